@@ -105,6 +105,7 @@ export interface Ports {
   limiter: WriteLimiter;
   /** Without it, no server counts as empty. */
   queryPlayers?: QueryPlayers;
+  recorder?: Pick<EventRecorder, 'record'>;
   /** Whether the admission policy for claims was missing at the last check. */
   isClaimPolicyMissing?: () => boolean;
   /** Has a workflow rebuilt, if it proves to be behind its object. Returns at once. */

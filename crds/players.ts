@@ -24,6 +24,15 @@ const playersShape = z.object({
       'For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or ' +
         'an object with the field `players` or `count`.',
     ),
+  containers: z
+    .array(z.string().min(1).max(63))
+    .min(1)
+    .max(16)
+    .optional()
+    .describe(
+      'The containers that players depend on. An update that restarts only others waits neither for players nor for a ' +
+        'hook. Defaults to all containers, because a sidecar can be a proxy.',
+    ),
 });
 
 export type PlayersSpec = z.infer<typeof playersShape>;

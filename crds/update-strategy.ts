@@ -29,7 +29,7 @@ const inPlaceUpdateStrategySchema = z.object({
 
 export const UPDATE_TYPE_DESCRIPTION =
   'How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes ' +
-  'container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod ' +
+  'container images without recreating the pod, and `HotPatchUpdate` does so without the readiness gate and, with the pod ' +
   'annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.';
 
 export const updateStrategyFields = {

@@ -1,5 +1,5 @@
 /**
- * The admission policy that compares `spec.hostPorts` and `spec.players.port` with the template. Needs Kubernetes 1.30.
+ * The admission policy that compares `spec.hostPorts` and `spec.players` with the template. Needs Kubernetes 1.30.
  *
  * A CRD's rules see only the fields that its schema types, and need a limit on each list. Typing a container's `ports`
  * would reject stored objects, and on 1.29 a rule that runs on create cannot exempt a mistake that is already stored.
@@ -129,6 +129,17 @@ const PLAYERS_VALIDATION = {
   reason: 'Invalid',
 };
 
+const listUnknownContainers = (version: Version): string =>
+  `dyn(${version}).spec.?players.?containers.orValue([]).filter(name, !${runningContainers(version)}.exists(container, container.name == name))`;
+
+const NEW_UNKNOWN_CONTAINERS = `${listUnknownContainers('object')}.filter(unknown, oldObject == null || !(unknown in ${listUnknownContainers('oldObject')}))`;
+
+const CONTAINERS_VALIDATION = {
+  expression: 'size(variables.unknownContainers) == 0',
+  messageExpression: `'spec.players.containers: the template has no container or sidecar named "' + string(variables.unknownContainers[0]) + '".'`,
+  reason: 'Invalid',
+};
+
 export const hostPortPolicyObjects = (): KubernetesObject[] =>
   policyObjects(HOST_PORT_POLICY, {
     // The expressions fail on a malformed template, which the controller reports with a better message.
@@ -146,6 +157,7 @@ export const hostPortPolicyObjects = (): KubernetesObject[] =>
     variables: [
       ...CHECKS.map((check) => ({ name: check.name, expression: listNewMistakes(check) })),
       { name: 'playersPort', expression: playersPort('object') },
+      { name: 'unknownContainers', expression: NEW_UNKNOWN_CONTAINERS },
     ],
-    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION],
+    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION, CONTAINERS_VALIDATION],
   });

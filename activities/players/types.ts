@@ -1,6 +1,6 @@
 import type { PlayersSpec } from '../../crds/players.ts';
 
-export interface PlayerQuery extends Omit<PlayersSpec, 'port'> {
+export interface PlayerQuery extends Omit<PlayersSpec, 'port' | 'containers'> {
   /** An IP address. */
   host: string;
   port: number;

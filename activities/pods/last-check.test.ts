@@ -1,18 +1,43 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import type { LastCheck } from '../../core/game-stop/types.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
+import { isActive } from '../../core/pods/predicates.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import { aGamePod, PLAYERS, WAITING } from '../../test/support/fixtures/game-pods.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
-import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-it.each([
-  ['deletes a pod whose game has not started', false, 1],
-  ['keeps a silent server whose start the store has missed', true, 0],
-])('%s', async (_title, hasStarted, done) => {
-  const fixture = new PodActivityFixture();
-  const running = aPod('r1', 'lobby-a').build();
-  const pending = fixture.adopt({ ...running, status: { phase: 'Pending' } });
+/** The store has missed the start of the game. */
+async function deleteWith(check: LastCheck | undefined, players?: number) {
+  const fixture = new PodActivityFixture({ players: PLAYERS });
+  const running = aGamePod(0, 'starting', WAITING).build();
+  fixture.adopt({ ...running, status: { phase: 'Pending' } });
   fixture.cluster.isWatchPaused = true;
-  const pod = hasStarted ? fixture.adopt(running) : pending;
-  const move: Move = { act: 'delete', ...moveTargetOf(pod), spends: true, mustBeEmpty: true };
-  expect(await runMoves(fixture.ports, fixture.moveRequest([move]), anAttempt())).toMatchObject({ done });
+  const pod = fixture.adopt(running);
+  const record = vi.fn();
+  const queryPlayers = async () => (players === undefined ? { problem: 'no reply' } : { players });
+  const move = { act: 'delete', ...moveTargetOf(pod), spends: true, permit: check } as Move;
+  await runMoves({ ...fixture.ports, queryPlayers, recorder: { record } }, fixture.moveRequest([move]), anAttempt());
+  const after = fixture.cluster.pod(move.pod);
+  return { state: after && isActive(after) ? playerStateOf(after) : 'deleted', events: record.mock.calls.flat() };
+}
+
+it.each([
+  ['empty', 0, 'deleted'],
+  ['empty', undefined, 'starting'],
+  ['empty', 1, 'occupied'],
+  ['notOccupied', undefined, 'deleted'],
+  ['notOccupied', 1, 'occupied'],
+  ['stopped', undefined, 'deleted'],
+  ['waived', 0, 'deleted'],
+  // A move that 0.6.0 has planned.
+  [undefined, 1, 'occupied'],
+] as const)('with the permit %s and the answer %s, the pod is %s', async (check, players, state) => {
+  expect(await deleteWith(check, players)).toEqual({ state, events: [] });
+});
+
+it('a waived stop says how many players it cuts off', async () => {
+  const { state, events } = await deleteWith('waived', 3);
+  expect([state, events]).toMatchObject(['deleted', [{ reason: 'PlayersCutOff' }]]);
+  expect(JSON.stringify(events)).toContain('cuts off 3 players');
 });

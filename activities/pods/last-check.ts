@@ -1,49 +1,68 @@
 /** Asks a server for its players just before the write that would cut them off. */
-import { isGameRunning } from '../../core/players/game.ts';
-import { ignoresSilence, imagePatchOf } from '../../core/pods/in-place/state.ts';
+import { describeCutOff, needsQuery, passesLastCheck } from '../../core/game-stop/last-check.ts';
+import type { Count } from '../../core/game-stop/types.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { askPod } from '../players/ask-pod.ts';
+import { countPlayers, labelIfOccupied } from '../players/count.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
+import type { MoveResultCollector } from './move-results.ts';
+import type { MoveOutcome } from './types.ts';
 import type { WriteTools } from './writes.ts';
 
-/** Undefined if the server does not answer. */
-async function countPlayers(
-  { queryPlayers }: Pick<Ports, 'queryPlayers'>,
-  pod: Pod,
-  workload: GameWorkload,
-): Promise<number | undefined> {
-  if (!isGameRunning(pod, workload)) return 0;
-  const answer = queryPlayers && (await askPod(queryPlayers, pod, workload));
-  return answer !== undefined && 'players' in answer ? answer.players : undefined;
+interface CheckContext {
+  ports: Ports;
+  tools: WriteTools;
+  namespace: string;
+  observed: MoveSources;
+  results: MoveResultCollector;
 }
 
-export const isEmptyNow = async (...question: Parameters<typeof countPlayers>): Promise<boolean> =>
-  (await countPlayers(...question)) === 0;
+/** Calls `write` only if the server's answer is one that the move's permit allows. */
+export async function withLastCheck(
+  item: StoppingMove,
+  context: CheckContext,
+  write: () => Promise<MoveOutcome>,
+): Promise<MoveOutcome> {
+  const { ports, observed } = context;
+  const { workload } = observed;
+  if (workload.spec.players === undefined || !needsQuery(item.permit)) return await write();
+  const pod = await findCurrentPod(item, context);
+  if (pod?.metadata.uid !== item.uid) return { item, outcome: { result: 'moved' } };
+  const count = await countPlayers(ports, pod, workload);
+  if (!passesLastCheck(item.permit, count)) {
+    await recordFailure(pod, count, context);
+    return { item, outcome: { result: 'moved' } };
+  }
+  const written = await write();
+  if (item.permit === 'waived' && count !== 0 && isFirstStop(written, pod) && ports.recorder)
+    recordWarning(ports.recorder, workload, 'Stop', describeCutOff(item.pod, count));
+  return written;
+}
 
-/** If the server is not empty, its HookRun is deleted. The next plan then runs the hook again (docs/adr/0016). */
-export async function passesLastCheck(
-  { uid, pod: name, resourceVersion }: { uid: string; pod: string; resourceVersion: string },
-  { ports, tools, observed }: { ports: Ports; tools: WriteTools; observed: MoveSources },
-): Promise<boolean> {
-  const { namespace = '' } = observed.workload.metadata;
-  const cached = ports.stores.pods.getByUid(uid);
-  // An older copy may show a game that has not started, which would pass without a query.
-  const isCurrent = cached?.metadata.resourceVersion === resourceVersion;
-  const pod = isCurrent ? cached : await ports.client.get(pods, { namespace, name }).catch(() => undefined);
-  if (pod?.metadata.uid !== uid) return false;
-  if (ignoresSilence(imagePatchOf(pod)) && getMoveMark(pod) === undefined)
-    return !(await countPlayers(ports, pod, observed.workload));
-  if (await isEmptyNow(ports, pod, observed.workload)) return true;
-  const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
-  if (run?.status?.phase !== 'Successful') return false;
-  const { name: runName, uid: runUid = '' } = run.metadata;
-  await terminateAndDeleteHookRun(tools, { namespace, name: runName, uid: runUid, isFinished: true }, (err) =>
-    ports.log.warn({ err, hookRun: runName }, 'failed to delete HookRun'),
+/** An update can take several writes. The one that uses up the pod's mark is the point of no return. */
+const isFirstStop = ({ item, outcome }: MoveOutcome, before: Pod): boolean =>
+  outcome.result === 'done' && item.act !== 'close-gate' && getMoveMark(before) !== undefined;
+
+/** An older copy may show a game that has not started, which cannot be asked. */
+async function findCurrentPod(item: StoppingMove, { ports, namespace }: CheckContext): Promise<Pod | undefined> {
+  const cached = ports.stores.pods.getByUid(item.uid);
+  if (cached?.metadata.resourceVersion === item.resourceVersion) return cached;
+  return await ports.client.get(pods, { namespace, name: item.pod }).catch(() => undefined);
+}
+
+/** Takes back what the plan relied on, so that the next plan waits again (docs/adr/0016). */
+async function recordFailure(pod: Pod, count: Count, context: CheckContext): Promise<void> {
+  const { ports, tools, namespace, observed, results } = context;
+  if (tools.fence.isOpen(false)) results.recordVersion('pods', await labelIfOccupied(ports, pod, count));
+  const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', pod.metadata.uid, observed.input.hookRuns);
+  if (run?.status?.phase !== 'Successful') return;
+  const { name, uid = '' } = run.metadata;
+  await terminateAndDeleteHookRun(tools, { namespace, name, uid, isFinished: true }, (err) =>
+    ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),
   );
-  return false;
 }

@@ -4,8 +4,8 @@
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
-import { PLAYERS_TEMPLATE } from '../../core/players/wait.ts';
-import { getMarkedHookRunNames } from '../../core/pods/marks.ts';
+import { WAIT_TEMPLATE } from '../../core/players/wait.ts';
+import { getMarkedHookRunNames, isWaitMark } from '../../core/pods/marks.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
 import { findInheritedRuns } from '../../core/workload/plan/hooks/inherited-runs.ts';
@@ -65,7 +65,7 @@ function buildRunForMark(
   item: MarkMove,
   { workload, input }: MoveSources,
 ): { hookRun: HookRun } | { message: string } {
-  const template = item.mark.onlyWaits ? PLAYERS_TEMPLATE : input.hookTemplates[item.template];
+  const template = isWaitMark(item.mark) ? WAIT_TEMPLATE : input.hookTemplates[item.template];
   const built =
     template &&
     buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions, reason: item.reason });

@@ -4,6 +4,8 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
+import { labelAfterPatch } from '../../core/game-stop/last-check.ts';
+import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
   buildImagePatch,
@@ -11,10 +13,10 @@ import {
   buildReadinessGateOffPatch,
   buildReadinessGateOnPatch,
 } from '../../core/pods/in-place/patches.ts';
-import { imagePatchOf, inPlaceStageOf } from '../../core/pods/in-place/state.ts';
+import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
-import { asStarting } from '../../core/pods/player-state.ts';
+import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import {
@@ -29,7 +31,6 @@ import {
   REMOVE_MOVE_MARK,
   withPostUpdateMark,
 } from '../../core/workload/plan/hooks/mark-annotations.ts';
-import { getLifecycleHook } from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -106,20 +107,17 @@ function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchC
   };
 }
 
-function patchImages(
-  { revision, spends, isHot, mustBeEmpty }: MoveOf<'patch-images'>,
-  context: PatchContext,
-): BasePatch {
+function patchImages({ revision, spends, isHot, permit }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
   const { revisions, policy, nowMs, workload } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
+  const mayCutOff = permit === 'waived' || undefined;
   const isLoadOnly = isHot || workload.spec.updateStrategy?.type === 'HotPatchUpdate';
   return {
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter, mustBeEmpty }, nowMs());
-      const isLoad = revisionOf(pod) === revision && imagePatchOf(pod)?.delivery?.staysInService;
-      return isHot || isLoad || !('spec' in patch) ? patch : asStarting(patch as Partial<Pod>, workload);
+      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff }, nowMs());
+      return withPlayerLabel(patch as Partial<Pod>, workload, labelAfterPatch(permit, pod, 'spec' in patch));
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.

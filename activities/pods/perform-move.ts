@@ -7,11 +7,12 @@ import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
-import { asStarting } from '../../core/pods/player-state.ts';
+import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
+import { isStoppingMove } from '../../core/workload/plan/disruption.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -22,12 +23,13 @@ import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
-import { passesLastCheck } from './last-check.ts';
+import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing, templateOf } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
+import type { MoveOutcome } from './types.ts';
 import { createVolumeClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
@@ -45,16 +47,11 @@ export interface MoveContext {
   canAdopt: () => Promise<boolean>;
 }
 
-/** If a `close-gate` move went on to its image patch, `item` is that patch and not the original move. */
-interface MoveOutcome {
-  item: Move;
-  outcome: WriteOutcome;
-}
-
 /** An unexpected error gives an unknown outcome, so the move counts against the budget until it is resolved. */
 export async function tryPerform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   try {
-    return await perform(item, context);
+    const write = (): Promise<MoveOutcome> => perform(item, context);
+    return await (isStoppingMove(item) ? withLastCheck(item, context, write) : write());
   } catch (error) {
     if (error instanceof RevisionMissing) return { item, outcome: { result: 'refused', message: error.message } };
     context.ports.log.warn({ err: error, act: item.act, pod: item.pod }, 'move failed unexpectedly');
@@ -64,7 +61,6 @@ export async function tryPerform(item: Move, context: MoveContext): Promise<Move
 
 async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   if (item.act === 'create') return { item, outcome: await performCreate(item, context) };
-  if (item.mustBeEmpty && !(await passesLastCheck(item, context))) return { item, outcome: { result: 'moved' } };
   if (item.act === 'delete') return { item, outcome: await performDelete(item, context) };
   if (!context.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
   if (item.act === 'end-hook') {
@@ -94,7 +90,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
       item.hostPorts,
       workload.spec.hostPorts,
     );
-    return asStarting(injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports), workload);
+    const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
+    return withPlayerLabel(pod, workload, 'starting');
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)
@@ -165,7 +162,7 @@ async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: Po
   const closed = await patchPod(tools, pod, patch);
   if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
   results.recordVersion('pods', closed.pod);
-  const { uid, revision, reason, mustBeEmpty } = item;
+  const { uid, revision, reason, permit } = item;
   const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
   const next: Move = {
     act: 'patch-images',
@@ -175,7 +172,7 @@ async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: Po
     reason,
     revision,
     spends: false,
-    mustBeEmpty,
+    permit,
   };
   return {
     item: next,

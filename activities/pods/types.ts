@@ -1,6 +1,7 @@
 /** Payloads of the activities that write to pods. Workflow histories store them, so field names must not change. */
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { Fence, PlanContext, WorkloadKey } from '../workload/types.ts';
+import type { WriteOutcome } from './write-outcome.ts';
 
 export interface MoveRequest {
   key: WorkloadKey;
@@ -48,4 +49,10 @@ export interface PodActivities {
   adoptPods(request: MoveRequest): Promise<MoveResult>;
   /** After an orphaning delete, removes marks and opens the readiness gates of partly updated pods. */
   releasePods(request: { key: WorkloadKey; uid: string }): Promise<void>;
+}
+
+/** If a `close-gate` move went on to its image patch, `item` is that patch and not the original move. */
+export interface MoveOutcome {
+  item: Move;
+  outcome: WriteOutcome;
 }

@@ -1,6 +1,6 @@
 /** The text of a workload's plan. */
 import type { ObjectPlan } from '../../client/plan/types.ts';
-import { PLAYERS_HOOK } from '../../core/players/wait.ts';
+import { WAIT_NAME } from '../../core/hooks/names.ts';
 import {
   POD_ACTIONS,
   type PodAction,
@@ -86,7 +86,7 @@ function chooseExplained(groups: PodGroup[]): PodGroup[] {
 }
 
 function describePodHooks(groups: PodGroup[]): string[] {
-  const nameOf = (hook: string): string => (hook === PLAYERS_HOOK.templateName ? 'a check for players' : hook);
+  const nameOf = (hook: string): string => (hook === WAIT_NAME ? 'a check for players' : hook);
   const occasionOf = ({ action }: PodGroup): string => HOOK_OCCASIONS[action] ?? 'deletion';
   const describe = (field: 'hookBefore' | 'hookAfter', when: string): string[] =>
     [...Map.groupBy(groups, (group) => group[field])].flatMap(([hook, all]) =>

@@ -1,5 +1,6 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
 import { UserFacingError } from '../../core/errors.ts';
+import { findContainer } from '../../core/pods/containers.ts';
 import { findDeclaredPort } from '../../core/pods/declared-ports.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
 import { hotPatchConfigOf, validateHotPatch } from '../../core/pods/hot-patch/config.ts';
@@ -24,10 +25,12 @@ const NEW_UID = 'new';
 const LOADER = { script: 'exit' };
 
 /** A client dry run does not reach the admission policy that refuses this. */
-const findPlayersPortProblem = ({ spec: { players, template } }: GameWorkload): string | undefined =>
-  players === undefined || findDeclaredPort(template.spec, players.port) !== undefined
-    ? undefined
-    : `spec.players.port: no container or sidecar of the template declares the port "${players.port}"`;
+function findPlayersProblem({ spec: { players, template } }: GameWorkload): string | undefined {
+  if (players !== undefined && findDeclaredPort(template.spec, players.port) === undefined)
+    return `spec.players.port: no container or sidecar of the template declares the port "${players.port}"`;
+  const unknown = players?.containers?.find((name) => findContainer(template.spec, name) === undefined);
+  return unknown && `spec.players.containers: the template has no container or sidecar named "${unknown}"`;
+}
 
 /** @throws UserFacingError if the controller would reject the template. */
 export function checkTemplate(workload: GameWorkload): void {
@@ -35,7 +38,7 @@ export function checkTemplate(workload: GameWorkload): void {
     validateSelector(workload) ??
     validateHotPatch(workload.spec.template) ??
     findHostPortProblem(workload) ??
-    findPlayersPortProblem(workload);
+    findPlayersProblem(workload);
   if (problem !== undefined) throw new UserFacingError(problem);
 }
 

@@ -1,11 +1,13 @@
-import { assert, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import { aCountingRun } from '../../test/support/fixtures/game-pods.ts';
+import { PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { backOff, claim, MatchFixture } from '../../test/support/fixtures/matches.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { PLAYERS_HOOK } from '../players/wait.ts';
+import type { Count, Stop } from '../game-stop/types.ts';
+import { WAIT_NAME } from '../hooks/names.ts';
+import { WAIT_TEMPLATE } from '../players/wait.ts';
 import type { Mark } from '../pods/marks.ts';
 import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../well-known-keys.ts';
 import { buildHookRunForMark } from '../workload/plan/hooks/hook-runs.ts';
@@ -20,8 +22,9 @@ const template = {
   spec: { args: [{ name: 'PodName' }, { name: 'port' }], metrics: [{ name: 'players' }], activeDeadlineSeconds: 9 },
 } as HookTemplate;
 
-const decide = (input: Partial<RemovalInput>) =>
-  decideRemoval({ pod, workload, hook, template, resultValidMs: 60_000, nowMs: NOW, ...input });
+const stop: Stop = { cause: 'eviction', pod, workload, isNodeReady: true, nowMs: NOW };
+const decide = (input: Partial<RemovalInput>, facts: Partial<Stop> = {}) =>
+  decideRemoval({ stop: { ...stop, ...facts }, template, resultValidMs: 60_000, ...input });
 
 function run(phase: HookPhase, secondsAgo = 0, labels = {}): HookRun {
   const mark = { kind: 'scale-in', attempt: '1', hookRun: 'run' } as Mark;
@@ -36,7 +39,7 @@ test('starts the run that a scale-in would, owned by the pod and kept long enoug
   assert(decision.action === 'start');
   const { spec, metadata } = decision.hookRun;
   expect(spec).toEqual({ ...run('Running').spec, ttlSecondsAfterFinished: 3600 });
-  expect(metadata.name).toBe(removalRunName(pod, hook));
+  expect(metadata.name).toBe(removalRunName(pod, workload));
   expect(metadata.ownerReferences).toMatchObject([{ kind: 'Pod', uid: pod.metadata.uid }]);
 });
 
@@ -63,30 +66,50 @@ test.each<[string, Partial<RemovalInput>]>([
   ['ended as Error. To run it again, delete it or wait 45 s', { removalRun: run('Error', 15) }],
   ['holdfast retry gamedeployment/lobby -n default --pod lobby-a', { workloadRun: run('Failed', 600) }],
   ['spec.preDeleteUpdateStrategy.hook.templateName: HookTemplate "drain"', { template: undefined }],
-  ['spec.preDeleteUpdateStrategy.hook.args: ', { hook: { templateName: 'drain' } }],
+  [
+    'spec.preDeleteUpdateStrategy.hook.args: ',
+    { stop: { ...stop, workload: aWorkload({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } }) } },
+  ],
 ])('refuses with: %s', (reason, input) => {
   expect(decide(input)).toEqual({ action: 'refuse', reason: expect.stringContaining(reason) });
 });
 
-test('with spec.players, a success counts only while the server is empty', () => {
-  const input = {
-    workload: aWorkload({ players: { protocol: 'A2S', port: 1 } }),
-    hook: PLAYERS_HOOK,
-    template: undefined,
+describe('with spec.players', () => {
+  const counting = aWorkload({ ...workload.spec, players: PLAYERS });
+  const wait = (phase: HookPhase, failed = 0): HookRun => {
+    const { status, ...rest } = run(phase);
+    const metricResults = [{ name: WAIT_NAME, phase, failed }];
+    return { ...rest, spec: WAIT_TEMPLATE.spec, status: { ...status, metricResults } };
   };
-  const { spec, status } = aCountingRun(0, 'Successful', { value: '0' });
-  const removalRun = { ...run('Successful'), spec, status };
-  expect(decide({ ...input, removalRun })).toEqual({ action: 'allow', mustBeEmpty: true });
-  expect(decide({ ...input, removalRun, hasFailedLastCheck: true })).toMatchObject({
-    action: 'start',
-    hookRun: { spec: { metrics: [{ provider: { players: {} } }] } },
+
+  test.each<[string, HookRun | undefined, Count, string]>([
+    ['the hook comes first', undefined, 2, 'players'],
+    ['an empty server goes after its hook', run('Successful'), 0, 'allow'],
+    ['an occupied one gets the wait', run('Successful'), 2, WAIT_NAME],
+    ['so does a silent one', run('Successful'), 'silent', WAIT_NAME],
+    ['the wait goes on', wait('Running'), 2, 'refuse'],
+    ['the hook runs again if people went on playing', wait('Successful', 1), 0, 'players'],
+    ['and if somebody has joined since', wait('Successful'), 1, 'players'],
+    ['but not otherwise', wait('Successful'), 0, 'allow'],
+  ])('%s', (_, removalRun, count, expected) => {
+    const decision = decide({ removalRun }, { workload: counting, count });
+    expect(decision.action === 'start' ? decision.hookRun.spec.metrics[0]?.name : decision.action).toBe(expected);
+  });
+
+  test('an override says how many players it cuts off', () => {
+    expect(decide({}, { workload: counting, count: 2, isOverridden: true })).toEqual({
+      action: 'allow',
+      warning: 'Stopping the game in pod lobby-a cuts off 2 players.',
+    });
   });
 });
 
 test('a game that cannot start goes once its hook gets no answer, unless a match may have survived in the helper', () => {
   const match = new MatchFixture({ hasHelper: true });
+  const expired = aWorkload({ ...workload.spec, fleet: { maxPods: 2, claimSeconds: 0 } });
   match.write(backOff('game'));
-  const actionOf = (removalRun?: HookRun) => decide({ pod: match.cluster.pod('lobby-a')!, removalRun }).action;
+  const actionOf = (removalRun?: HookRun) =>
+    decide({ removalRun }, { pod: match.cluster.pod('lobby-a')!, workload: expired }).action;
   expect([actionOf(), actionOf(run('Running')), actionOf(run('Error'))]).toEqual(['start', 'refuse', 'allow']);
   match.write(claim('match-1'));
   expect(actionOf(run('Error'))).toBe('refuse');

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
-import { CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import { CLAIMED_AT_ANNOTATION, PLAYERS_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { aCountingRun, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { ownerReference } from '../pods/new-pod.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
-import { ALLOW_REMOVAL_ANNOTATION, describeEarlyRemoval, getProtection } from './protection.ts';
+import { describeEarlyRemoval } from './early-removal.ts';
+import { ALLOW_REMOVAL_ANNOTATION, getProtection, toEviction } from './protection.ts';
 
 const hook = { templateName: 'drain' };
 const workload = aWorkload({ preDeleteUpdateStrategy: { hook } });
@@ -18,18 +21,27 @@ const STATES = [undefined, 'free', 'claimed'];
 const inState = (state?: string) => (pod: Pod) => Object.assign(pod.metadata.labels!, { [STATE_LABEL]: state });
 const GATE_CLOSED = { type: READINESS_GATE, status: 'False' } as const;
 
+function protectionOf(target: Pod, owner: typeof workload, on: Node | undefined) {
+  const stop = toEviction(target, owner, on, NOW);
+  return stop ? getProtection(stop) : {};
+}
+
+const warningsOf = (target: Pod, owner: typeof workload, runs: HookRun[] = []) =>
+  describeEarlyRemoval(toEviction(target, owner, node('True'), NOW)!, runs, 3);
+
 test.each([
+  ['is pending although its game runs', pod().phase('Pending')],
   ['is ready', pod()],
   ['is not ready, as a draining server often is', pod().notReady()],
   ['restarts for an in-place update', waiting('ContainerCreating').condition(GATE_CLOSED)],
   ['survived an earlier eviction', disrupted('EvictionByEvictionAPI')],
   ['has the override set to false', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'false' })],
 ])('protects a pod that %s', (_, builder) => {
-  expect(getProtection(builder.build(), workload, node('True'), NOW)).toEqual({ hook });
+  expect(protectionOf(builder.build(), workload, node('True'))).toEqual({ mustAsk: true });
 });
 
 test.each([
-  ['is pending', pod().phase('Pending')],
+  ['is pending', waiting('ContainerCreating').phase('Pending')],
   ['has failed', pod().phase('Failed')],
   ['is terminating', pod().with(withMetadata({ deletionTimestamp: iso(NOW) }))],
   ['is crash-looping', waiting('CrashLoopBackOff')],
@@ -39,12 +51,11 @@ test.each([
   ['has the override', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'true' })],
 ])('does not protect a pod that %s', (_, builder) => {
   for (const state of STATES)
-    expect(getProtection(builder.with(inState(state)).build(), workload, node('True'), NOW)).toEqual({});
+    expect(protectionOf(builder.with(inState(state)).build(), workload, node('True'))).toEqual({});
 });
 
 test.each([node('Unknown'), node('False'), undefined])('does not protect a pod on node %j', (dead) => {
-  for (const state of STATES)
-    expect(getProtection(pod().with(inState(state)).build(), workload, dead, NOW)).toEqual({});
+  for (const state of STATES) expect(protectionOf(pod().with(inState(state)).build(), workload, dead)).toEqual({});
 });
 
 test.each([
@@ -52,7 +63,7 @@ test.each([
   ['is being deleted', { ...workload, metadata: { ...workload.metadata, deletionTimestamp: iso(NOW) } }],
   ['was recreated', { ...workload, metadata: { ...workload.metadata, uid: 'other' } }],
 ])('does not protect a pod whose workload %s', (_, owner) => {
-  expect(getProtection(pod().build(), owner, node('True'), NOW)).toEqual({});
+  expect(protectionOf(pod().build(), owner, node('True'))).toEqual({});
 });
 
 const fleet = aWorkload({ fleet: { maxPods: 9 } });
@@ -67,13 +78,13 @@ test.each([
   ['a claimed pod that is not ready', claimed().notReady(), fleet, { isHeldByClaim: true }],
   ['a claimed pod after the removal of spec.fleet', claimed(9999), workload, { isHeldByClaim: true }],
   ['a claim that has not expired', claimed(59), expiring, { isHeldByClaim: true }],
-  ['an expired claim', claimed(60), expiring, { hook }],
-  ['a free pod', pod().with(inState('free')), expiring, { mustRetire: true, hook }],
+  ['an expired claim', claimed(60), expiring, { mustAsk: true }],
+  ['a free pod', pod().with(inState('free')), expiring, { mustRetire: true, mustAsk: true }],
   ['a free pod after the removal of spec.fleet', pod().with(inState('free')), aWorkload(), { mustRetire: true }],
   ['a pod that is not offered yet', pod(), fleet, { mustRetire: true }],
-  ['a retired pod', pod().with(inState('retired')), expiring, { hook }],
+  ['a retired pod', pod().with(inState('retired')), expiring, { mustAsk: true }],
 ])('the protection of %s', (_, builder, owner, protection) => {
-  expect(getProtection(builder.build(), owner, node('True'), NOW)).toEqual(protection);
+  expect(protectionOf(builder.build(), owner, node('True'))).toEqual(protection);
 });
 
 test('the Warning names a claim, unless podsToDelete has ended it', () => {
@@ -81,11 +92,22 @@ test('the Warning names a claim, unless podsToDelete has ended it', () => {
     .condition({ type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' })
     .build();
   const { name } = removed.metadata;
-  expect(describeEarlyRemoval(removed, fleet)).toEqual({
-    reason: 'RemovedWhileClaimed',
-    message: `Pod ${name} was removed while it was claimed (PreemptionByScheduler).`,
-  });
-  expect(describeEarlyRemoval(removed, aWorkload({ scaleStrategy: { podsToDelete: [name] } }))).toBeUndefined();
-  expect(describeEarlyRemoval(pod().build(), fleet)).toBeUndefined();
-  expect(describeEarlyRemoval(pod().build(), expiring)?.reason).toBe('RemovedBeforeHook');
+  expect(warningsOf(removed, fleet)).toEqual([
+    { reason: 'RemovedWhileClaimed', message: `Pod ${name} was removed while it was claimed (PreemptionByScheduler).` },
+  ]);
+  expect(warningsOf(removed, aWorkload({ scaleStrategy: { podsToDelete: [name] } }))).toEqual([]);
+  expect(warningsOf(pod().build(), fleet)).toEqual([]);
+  expect(warningsOf(pod().build(), expiring)).toMatchObject([{ reason: 'RemovedBeforeHook' }]);
+});
+
+test('a Warning counts the players of a removed pod, unless its wait is newer than its label', () => {
+  const owner = aWorkload({ players: PLAYERS });
+  const occupied = pod()
+    .with(({ metadata }) => Object.assign(metadata.labels!, { [PLAYERS_LABEL]: 'occupied' }))
+    .build();
+  expect(warningsOf(occupied, owner)).toMatchObject([
+    { reason: 'RemovedBeforeHook' },
+    { reason: 'PlayersCutOff', message: expect.stringContaining('cuts off 3 players') },
+  ]);
+  expect(warningsOf(occupied, owner, [aCountingRun(0, 'Successful', { value: '0' })])).toEqual([]);
 });

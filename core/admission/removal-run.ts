@@ -1,12 +1,15 @@
 /** The HookRun that an eviction or deletion starts (docs/adr/0028). */
 
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { podArguments } from '../hooks/arguments.ts';
+import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { lifecycleRunName } from '../hooks/names.ts';
 import { type BuiltHookRun, buildHookRun, getLifecycleHookType, type HookRunPurpose } from '../hooks/new-hook-run.ts';
+import { WAIT_HOOK } from '../players/wait.ts';
 import { instanceIdOf, revisionOf } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { controllerOf } from '../util/ownership.ts';
@@ -26,9 +29,14 @@ function purposeOf(pod: Pod): Extract<HookRunPurpose, { type: 'gate' }> {
   };
 }
 
-/** Every replica derives the same name, so concurrent requests start one run. */
-export const removalRunName = (pod: Pod, { templateName }: HookStep): string =>
-  lifecycleRunName({ ...purposeOf(pod), templateName });
+/**
+ * Every replica derives the same name, so concurrent requests start one run. The wait that follows a hook keeps that name,
+ * so a removal has one run at a time.
+ */
+export function removalRunName(pod: Pod, workload: GameWorkload): string {
+  const { templateName } = getLifecycleHook(workload, 'predelete') ?? WAIT_HOOK;
+  return lifecycleRunName({ ...purposeOf(pod), templateName });
+}
 
 /** The pod owns the run. It is therefore deleted with the pod, and the workload's own cleanup does not see it. */
 export function buildRemovalRun(pod: Pod, hook: HookStep, template: HookTemplate, cause?: string): BuiltHookRun {

@@ -37,6 +37,10 @@ export const isFree = (pod: Pod): boolean => isOffered(pod) && isActive(pod) && 
 /** Somebody has asked to remove the pod, so it is never offered again. */
 export const isRetired = (pod: Pod): boolean => stateOf(pod) === 'retired';
 
+/** `podsToDelete` ends a claim on purpose. */
+export const isListedForDeletion = ({ metadata }: Pod, workload: GameWorkload): boolean =>
+  workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(metadata.name) === true;
+
 /** Without the annotation, the pod's creation is the only bound that is known. */
 export const claimedAtMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[CLAIMED_AT_ANNOTATION]) || parseTimestampMs(metadata.creationTimestamp) || 0;

@@ -34,7 +34,7 @@ export interface ClaimEnd {
 export interface ClaimContext {
   workload: GameDeployment;
   node: Node | undefined;
-  /** The pod's pre-delete HookRuns: that of its mark, and that of the admission server. */
+  /** The HookRuns that precede the pod's deletion: that of its mark, and that of the admission server. */
   hookRuns: readonly HookRun[];
   nowMs: number;
 }

@@ -1,11 +1,18 @@
 /** HookRun names only need to be unique and readable. Labels identify the purpose of a run. */
 
+import type { HookRun } from '../../crds/hook-run.ts';
 import { shortHash } from '../util/hash.ts';
 
 /** Object names are DNS subdomains. */
 const MAX_NAME_LENGTH = 253;
 
 export type LifecycleHookType = 'predelete' | 'preinplace' | 'postinplace';
+
+/** Names both the template and the metric of the wait for players. */
+export const WAIT_NAME = 'holdfast-players';
+
+/** Release 0.6.0 appended the wait's metric to the user's hook instead. */
+export const isWaitRun = ({ spec }: HookRun): boolean => spec.metrics[0]?.name === WAIT_NAME;
 
 export interface CanaryRunName {
   updateRevision: string;

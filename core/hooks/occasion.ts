@@ -5,6 +5,7 @@ import { controllerOf } from '../util/ownership.ts';
 import { CANARY_STEP_LABEL, HOOK_RUN_TYPE_LABEL } from '../well-known-keys.ts';
 import { isCanaryStepRun } from './expiry.ts';
 import type { LifecycleHookType } from './names.ts';
+import { isWaitRun } from './names.ts';
 import { CAUSE_ANNOTATION, getLifecycleHookType } from './new-hook-run.ts';
 
 /** Users' text in it is quoted. */
@@ -40,6 +41,7 @@ function describeSubject(run: HookRun): string {
   const { name, labels = {} } = run.metadata;
   const type = getLifecycleHookType(run);
   const pod = findHookPod(run);
+  if (pod !== undefined && isWaitRun(run)) return `wait for the players on pod ${quote(pod)}`;
   if (type !== undefined && pod !== undefined) return `${LIFECYCLE_NAMES[type]} hook of pod ${quote(pod)}`;
   const owner = controllerOf(run);
   if (owner === undefined) return `HookRun ${quote(name)}`;

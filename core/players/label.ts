@@ -2,7 +2,7 @@
 import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
-import { isUnanswered, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import { isUnanswered, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 
 /** A game does not answer while it loads a map or saves. */
@@ -13,16 +13,18 @@ export interface QueryOutcome {
   players?: number;
   /** The game that last answered no longer runs. */
   hasStopped: boolean;
+  /** The same by a guess at the game's container, which must not erase a player. */
+  seemsStopped: boolean;
   /** Since the first of the queries that have failed in a row. */
   unansweredMs: number;
 }
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, unansweredMs }: QueryOutcome,
+  { players, hasStopped, seemsStopped, unansweredMs }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
-  if (hasStopped || current === 'starting') return 'starting';
+  if (hasStopped || current === 'starting' || (seemsStopped && !mayBeOccupied(current))) return 'starting';
   return unansweredMs >= SILENT_AFTER_MS ? 'silent' : current;
 }
 

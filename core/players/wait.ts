@@ -1,54 +1,59 @@
-/** The wait for players is one metric of a lifecycle hook. See docs/adr/0054-player-counts.md. */
+/** The HookRun that waits for a server's players, and what any HookRun has found out about them. */
 import { API_VERSION, HOOK_TEMPLATE } from '../../crds/api.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { HookRun } from '../../crds/hook-run.ts';
+import type { HookRun, MetricResult } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { findMetricResult } from '../hooks/find-result.ts';
+import { isWaitRun, WAIT_NAME } from '../hooks/names.ts';
 
-const NAME = 'holdfast-players';
-export const PLAYERS_METRIC = NAME;
+export const WAIT_HOOK: HookStep = { templateName: WAIT_NAME };
 
-const WAIT: Metric = {
-  name: NAME,
-  interval: '5s',
-  successfulLimit: 1,
-  successCondition: 'result == 0',
-  dialect: 'Holdfast',
-  provider: { players: {} },
-};
-
-/** The pre-delete hook of a workload that has `spec.players`, and none of its own. Compare it by identity. */
-export const PLAYERS_HOOK: HookStep = { templateName: NAME };
-
-export const PLAYERS_TEMPLATE: HookTemplate = {
+export const WAIT_TEMPLATE: HookTemplate = {
   apiVersion: API_VERSION,
   kind: HOOK_TEMPLATE.kind,
-  metadata: { name: NAME },
-  spec: { metrics: [WAIT] },
+  metadata: { name: WAIT_NAME },
+  spec: {
+    metrics: [
+      {
+        name: WAIT_NAME,
+        interval: '5s',
+        successfulLimit: 1,
+        successCondition: 'result == 0',
+        dialect: 'Holdfast',
+        provider: { players: {} },
+      },
+    ],
+  },
 };
 
-const countsPlayers = ({ provider }: Metric): boolean => provider.players !== undefined;
+/** A metric without a condition only records the count. */
+export const waitsForPlayers = ({ provider, successCondition, failureCondition }: Metric): boolean =>
+  provider?.players !== undefined && Boolean(successCondition || failureCondition);
 
-/** Adding a hook, such as one that saves the world, must not end the protection. A hook that counts players sets its own terms. */
-export function withPlayerWait(template: HookTemplate, { spec }: GameWorkload): HookTemplate {
-  const { metrics } = template.spec;
-  if (spec.players === undefined || metrics.some(countsPlayers)) return template;
-  return { ...template, spec: { ...template.spec, metrics: [...metrics, WAIT] } };
+function findCount(run: HookRun | undefined): MetricResult | undefined {
+  const metric = run?.spec.metrics.findLast(waitsForPlayers);
+  return metric && findMetricResult(run?.status ?? {}, metric.name);
 }
 
-/** Whether the run's success holds only while the server is empty. One that has passed with players on it had a deadline. */
-export function needsLastCheck({ spec, status }: HookRun, workload: GameWorkload): boolean {
-  if (workload.spec.players === undefined || status?.phase !== 'Successful') return false;
-  const last = spec.metrics.findLast(countsPlayers);
-  return last === undefined || findMetricResult(status, last.name)?.measurements?.at(-1)?.value === '0';
+/** Undefined if none of the measurements that the run has kept got an answer. */
+export function lastCountOf(run: HookRun | undefined): number | undefined {
+  const value = findCount(run)?.measurements?.findLast((each) => each.value)?.value;
+  return value === undefined ? undefined : Number(value);
 }
 
-/** Whether people went on playing after the hook's own metrics, so that a save among those is out of date. It then runs again. */
-export const wasOutlastedByPlayers = ({ spec, status = {} }: HookRun): boolean =>
-  (findMetricResult(status, NAME)?.failed ?? 0) > 0 && spec.metrics.length > 1;
+export const hasFoundEmpty = (run: HookRun | undefined): boolean => findCount(run)?.measurements?.at(-1)?.value === '0';
 
-/** Whether the template's runs get the wait that has no limit. */
-export const waitsUntilEmpty = (template: HookTemplate, workload: GameWorkload): boolean =>
-  workload.spec.players !== undefined && withPlayerWait(template, workload).spec.metrics.includes(WAIT);
+/** Whether a user's metric has stopped waiting for players on its own terms, such as a deadline. */
+export function hasGivenUp(run: HookRun | undefined): boolean {
+  const count = findCount(run);
+  return count?.phase === 'Successful' && count.name !== WAIT_NAME && !hasFoundEmpty(run);
+}
+
+/** Whether to skip this failed run is to cut the players off: it is the wait, or was aborted while it waited for them. */
+export const isEndedWait = (run: HookRun): boolean =>
+  isWaitRun(run) || (run.status?.phase === 'Terminated' && findCount(run)?.phase === 'Terminated');
+
+/** Whether people went on playing during the wait, so that a save from before it is out of date. */
+export const wasOutlastedByPlayers = (run: HookRun | undefined): boolean =>
+  (findMetricResult(run?.status ?? {}, WAIT_NAME)?.failed ?? 0) > 0;

@@ -18,10 +18,12 @@ export interface Mark {
   gate?: 'preinplace';
   /** The previous run failed and the user requested a retry. */
   isRetry?: true;
-  /** The hook includes the wait of `spec.players`, which has no limit. */
+  /** The stop waits for the players without a time limit, in this run or the next. */
   untilEmpty?: true;
-  /** The hook is nothing but that wait, so the pod serves as before. */
+  /** The run is that wait, and no hook has preceded it, so the pod serves as before. */
   onlyWaits?: true;
+  /** The run is that wait, and has followed the user's hook. */
+  afterHook?: HookOutcome;
   /** The hook has passed before the grace period, and now repeats what it polled. */
   isRecheck?: true;
   /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */
@@ -29,6 +31,11 @@ export interface Mark {
   /** A canceled HookRun that must end before this mark's run starts. */
   after?: string;
 }
+
+export type HookOutcome = 'passed' | 'skipped';
+
+export const isWaitMark = ({ onlyWaits, afterHook }: Pick<Mark, 'onlyWaits' | 'afterHook'>): boolean =>
+  (onlyWaits ?? afterHook) !== undefined;
 
 /** Returns undefined if the annotation is missing or malformed. */
 export const getMoveMark = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);

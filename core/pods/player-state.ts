@@ -18,8 +18,12 @@ export const isUnanswered = (state: PlayerState | undefined): boolean => state =
 /** Silence never means empty. */
 export const mayBeOccupied = (state: PlayerState | undefined): boolean => state === 'occupied' || state === 'silent';
 
-/** For a new pod, or the patch that restarts one: the answers of an earlier process must not count for the next. */
-export function asStarting<T extends { metadata?: { labels?: object } }>(body: T, { spec }: GameWorkload): T {
-  if (spec.players === undefined) return body;
-  return { ...body, metadata: { ...body.metadata, labels: { ...body.metadata?.labels, [PLAYERS_LABEL]: 'starting' } } };
+/** `body` is a new pod or a patch. */
+export function withPlayerLabel<T extends { metadata?: { labels?: object } }>(
+  body: T,
+  { spec }: GameWorkload,
+  state: PlayerState | undefined,
+): T {
+  if (spec.players === undefined || state === undefined) return body;
+  return { ...body, metadata: { ...body.metadata, labels: { ...body.metadata?.labels, [PLAYERS_LABEL]: state } } };
 }

@@ -1,12 +1,14 @@
 /** Says what a move of the planner means for its pod, and why the planner chose it. */
 
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet } from '../kinds.ts';
+import { WAIT_HOOK } from '../players/wait.ts';
 import { hasLoader } from '../pods/hot-patch/loader-status.ts';
 import { isReload, type RevisionDiff } from '../pods/in-place/diff.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { ordinalOf } from '../pods/ordinals.ts';
-import { getHookTypeForMark, getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
+import { getHookTypeForMark } from '../workload/plan/hooks/pod-hooks.ts';
 import type { PodView } from '../workload/plan/pod-view.ts';
 import type { PlanSnapshot } from '../workload/plan/snapshot.ts';
 import { isBrokenSupersededPod } from '../workload/plan/superseded-pods.ts';
@@ -40,18 +42,22 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   if (change === undefined) return undefined;
   const { workload } = moved.snapshot.input;
   const { mark, revision, pod } = moved.view;
-  const isGuarded = mark !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod));
-  const before = isGuarded ? getLifecycleHook(workload, getHookTypeForMark(mark)) : undefined;
+  const isGuarded =
+    mark !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod) || affectsPlayers(move));
+  const wait = workload.spec.players && WAIT_HOOK;
+  const before = isGuarded ? (getLifecycleHook(workload, getHookTypeForMark(mark)) ?? wait) : undefined;
   const hasNewConfig = move.act === 'patch-images' && 'slots' in moved.diff;
   const after = isRestartInPlace(move, pod) || hasNewConfig ? getLifecycleHook(workload, 'postinplace') : undefined;
   return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
 }
 
+export const affectsPlayers = (move: Move): boolean => 'permit' in move && move.permit !== 'none';
+
 /** The move goes on with a reload or a hot patch that has begun before the plan. */
 const continuesInService = (move: Move, pod: Pod): boolean =>
   move.act === 'patch-images' && move.isFollowUp === true && imagePatchOf(pod)?.delivery?.staysInService === true;
 
-export const isRestartInPlace = (move: Move, pod: Pod): boolean =>
+const isRestartInPlace = (move: Move, pod: Pod): boolean =>
   move.act === 'close-gate' || (move.act === 'patch-images' && move.isHot !== true && !continuesInService(move, pod));
 
 function classify(move: Move, moved: MovedPod): PodChange | undefined {

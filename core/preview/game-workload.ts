@@ -7,8 +7,8 @@ import { isClaimed } from '../claims/claim.ts';
 import { OFFER_ANNOTATION } from '../claims/spent.ts';
 import { hasConfig, withRevisionTemplate } from '../config-maps/template.ts';
 import { UserFacingError } from '../errors.ts';
+import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
-import { PLAYERS_HOOK } from '../players/wait.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
@@ -24,7 +24,6 @@ import { restoreBarePauses } from '../rollout/bare-pauses.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
 import { isOrdered } from '../workload/plan/game-stateful-set/limits.ts';
-import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
 import type { Blocker, NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
 import { recoverStable } from '../workload/stable-revision.ts';
 import { countWantedPods, unclaimedOf, warnAboutClaims, warnAboutHostPorts, withoutExpiry } from './claims.ts';
@@ -174,7 +173,7 @@ export const listHooks = (workload: GameWorkload): HookStep[] =>
     ...(['predelete', 'preinplace', 'postinplace'] as const).map((type) => getLifecycleHook(workload, type)),
     ...stepsOf(workload.spec).map(({ hook }) => hook),
     workload.spec.updateStrategy?.canary?.backgroundHook,
-  ].filter((hook): hook is HookStep => hook !== undefined && hook !== PLAYERS_HOOK);
+  ].filter((hook): hook is HookStep => hook !== undefined);
 
 const isOnDelete = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'OnDelete';
 

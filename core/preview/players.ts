@@ -24,7 +24,7 @@ export function withPlayerLabels(input: Input): Input {
   return { ...input, pods };
 }
 
-/** A change that runs no hook, such as a hot patch, waits for nobody. */
+/** A change that runs no hook, such as a reload, waits for nobody. */
 export function findAwaitedServers({ pods }: Input, steps: PreviewStep[]): WorkloadPreview['waitsForPlayers'] {
   const guarded = new Set(steps.flatMap((step) => step.pods).flatMap((group) => (group.hookBefore ? group.pods : [])));
   const [occupied = [], silent = []] = ['occupied', 'silent'].map((state) =>

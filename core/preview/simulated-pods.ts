@@ -14,7 +14,7 @@ import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/res
 import { getMoveMark } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
 import { splitImage } from '../pods/pinned-images.ts';
-import { asStarting, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import { mayBeOccupied, type PlayerState, playerStateOf, withPlayerLabel } from '../pods/player-state.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { canonicalQuantity } from '../util/quantity.ts';
@@ -100,7 +100,10 @@ export function createPod(
   const config = hotPatchConfigOf(revision.template);
   const pod = config === undefined ? plain : withLoader(plain, config, { script: '' });
   const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };
-  return toReadyPod(asStarting({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload), nowMs);
+  return toReadyPod(
+    withPlayerLabel({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload, 'starting'),
+    nowMs,
+  );
 }
 
 export function withRevision(pod: Pod, revision: string): Pod {

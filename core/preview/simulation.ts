@@ -17,7 +17,7 @@ import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import type { Move, Plan, PlanInput } from '../workload/plan/types.ts';
 import { createDiffLookup } from '../workload/plan/updates.ts';
 import { countWantedPods, unclaimedOf, withOffer } from './claims.ts';
-import { explainMove, isRestartInPlace, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
+import { affectsPlayers, explainMove, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
 import type { PodEvent } from './pod-groups.ts';
 import {
   createPod,
@@ -179,7 +179,7 @@ function applyMove(move: PodMove, { view: { pod, revision }, diff }: MovedPod, n
       return undefined;
     case 'close-gate':
     case 'patch-images':
-      return toReadyPod(withRevision(isRestartInPlace(move, pod) ? withoutPlayers(pod) : pod, move.revision), nowMs);
+      return toReadyPod(withRevision(affectsPlayers(move) ? withoutPlayers(pod) : pod, move.revision), nowMs);
     case 'patch-metadata':
       return withRevision(pod, move.revision);
     case 'resize':

@@ -1,8 +1,8 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
+import { getHookTypeForField } from '../hooks/lifecycle.ts';
 import { factsOf } from '../reasons.ts';
 import type { CommandInput } from '../rollout/types.ts';
-import { getHookTypeForField } from './plan/hooks/pod-hooks.ts';
 import type { HookCommandState, HookCommandTimes } from './plan/types.ts';
 import { addWorkloadNotice, type WorkloadState } from './state.ts';
 

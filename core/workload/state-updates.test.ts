@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { afterFailures } from '../../test/support/fixtures/plans.ts';
+import { aPermit } from '../../test/support/fixtures/pods.ts';
 import type { Counts } from '../rollout/messages.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import type { HookCommandState, Move, UnresolvedWrite } from './plan/types.ts';
@@ -17,7 +18,15 @@ import {
 } from './state-updates.ts';
 
 const deletion: Move = {
-  ...{ act: 'delete', pod: 'lobby-a', uid: 'u-a', resourceVersion: '40', reason: 'test', spends: true },
+  ...{
+    act: 'delete',
+    permit: aPermit(),
+    pod: 'lobby-a',
+    uid: 'u-a',
+    resourceVersion: '40',
+    reason: 'test',
+    spends: true,
+  },
 };
 
 const outcome = (changes: object = {}) => ({ unresolved: [], written: {}, gone: [], quorum: false, ...changes });
@@ -182,7 +191,9 @@ describe('backoff', () => {
 
   it('takes the failed starts of a plan only once its moves have had an effect', () => {
     const state = newWorkloadState();
-    const moves: Move[] = [{ act: 'delete', pod: 'a', uid: 'a', resourceVersion: '1', reason: '', spends: false }];
+    const moves: Move[] = [
+      { act: 'delete', permit: aPermit(), pod: 'a', uid: 'a', resourceVersion: '1', reason: '', spends: false },
+    ];
     const wave = { ...idleObservation(), ...afterFailures('r2'), moves, asOfMs: 0 };
     const result = { unresolved: [], written: {}, gone: [], quorum: false };
     resetBackoffs(state, wave);

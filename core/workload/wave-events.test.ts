@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { aPermit } from '../../test/support/fixtures/pods.ts';
 import type { Mark } from '../pods/marks.ts';
 import type { Move, UnresolvedWrite } from './plan/types.ts';
 import { waveEvents } from './wave-events.ts';
 
-const item = (pod: string) => ({ pod, uid: `uid-${pod}`, resourceVersion: '1', reason: 'test' });
+const item = (pod: string) => ({ pod, uid: `uid-${pod}`, resourceVersion: '1', reason: 'test', permit: aPermit() });
 const remove = (pod: string, more: object = {}): Move => ({ act: 'delete', ...item(pod), spends: true, ...more });
 const mark = (kind: Mark['kind']): Move => ({
   ...{ act: 'mark', ...item('a'), template: 'drain' },

@@ -393,6 +393,15 @@ spec:
                       description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
                       type: string
                       maxLength: 256
+                    containers:
+                      description: The containers that players depend on. An update that restarts only others waits neither for players nor for a hook. Defaults to all containers, because a sidecar can be a proxy.
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
                 config:
                   description: ConfigMaps whose content belongs to the revision. An edit of one starts a rollout, and each pod gets a copy of its revision's content. Adding or removing an entry needs new pods.
                   maxItems: 16
@@ -463,7 +472,7 @@ spec:
                       fieldPath: .maxUnavailable
                   properties:
                     type:
-                      description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
+                      description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without the readiness gate and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
                       type: string
                       enum:
                         - RollingUpdate

@@ -3,20 +3,17 @@
  * production code and removed the way the activities remove them.
  */
 
+import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import { PLAYERS_HOOK } from '../../core/players/wait.ts';
-import { getMarkedHookRunNames, getMoveMark, type Mark } from '../../core/pods/marks.ts';
+import { WAIT_TEMPLATE } from '../../core/players/wait.ts';
+import { getMarkedHookRunNames, getMoveMark, isWaitMark, type Mark } from '../../core/pods/marks.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
 import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
 import { getHookCommandTimes } from '../../core/workload/plan/hooks/lifecycle-hooks.ts';
-import {
-  getHookTypeForMark,
-  getLifecycleHook,
-  getPreUpdateHookType,
-} from '../../core/workload/plan/hooks/pod-hooks.ts';
+import { getHookTypeForMark, getPreUpdateHookType } from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { HookCommandState, Move } from '../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../core/workload/state.ts';
@@ -91,7 +88,7 @@ export class RandomHooks {
     const exists = this.runs.some(({ metadata }) => metadata.name === name);
     const built = buildHookRunForMark(pod, mark, {
       workload,
-      template: this.templates[TEMPLATE]!,
+      template: isWaitMark(mark) ? WAIT_TEMPLATE : this.templates[TEMPLATE]!,
       revisions: REVISIONS,
     });
     if (exists || built === undefined || 'unresolved' in built || this.#random.chance(0.05)) return;
@@ -187,10 +184,9 @@ export class RandomHooks {
     if (!(isDelete || isUpdate) || isInProgress || !isActive(pod) || pod.status?.phase !== 'Running') return false;
     const hookType = isDelete ? 'predelete' : getPreUpdateHookType(workload);
     const mark = getMoveMark(pod);
-    // Every hook before a move includes the wait for players.
-    const isOnlyWait = getLifecycleHook(workload, hookType) === PLAYERS_HOOK;
+    const isOnlyWait = getLifecycleHook(workload, hookType) === undefined;
     const isSameHook = mark !== undefined && (isOnlyWait || getHookTypeForMark(mark) === hookType);
     const hasPassed = isSameHook && this.hasPassed(this.findRun(pod, mark), pod.metadata.name);
-    return getLifecycleHook(workload, hookType) !== undefined && !hasPassed;
+    return (!isOnlyWait || workload.spec.players !== undefined) && !hasPassed;
   }
 }

@@ -5,7 +5,7 @@ import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { aPod } from '../support/fixtures/pods.ts';
+import { aPermit, aPod } from '../support/fixtures/pods.ts';
 import { EPOCH_MS, ModelApi } from './api-server.ts';
 import { RandomHooks } from './hook-results.ts';
 import { beginsUpdate, PostUpdateBlocks } from './post-update-blocks.ts';
@@ -86,7 +86,7 @@ describe('a failed post-update hook', () => {
 
 describe('beginsUpdate', () => {
   const pod = aPod('r1').build();
-  const item = { pod: pod.metadata.name, uid: '', resourceVersion: '', spends: true };
+  const item = { pod: pod.metadata.name, uid: '', resourceVersion: '', spends: true, permit: aPermit() };
   it.each<[title: string, move: Move, begins: boolean]>([
     [
       'is true for a readiness-gate-off patch',

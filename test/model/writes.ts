@@ -162,9 +162,18 @@ export function applyFirstGate({ api, checker }: Pick<ModelWriteContext, 'api' |
  */
 export function patchAfterGate(context: ModelWriteContext, move: Extract<Move, { act: 'close-gate' }>): WriteResult {
   const pod = context.api.pods.get(move.pod);
-  const { uid, revision, reason } = move;
+  const { uid, revision, reason, permit } = move;
   const resourceVersion = pod?.metadata.resourceVersion ?? '';
-  const next: Move = { act: 'patch-images', pod: move.pod, uid, resourceVersion, reason, revision, spends: false };
+  const next: Move = {
+    act: 'patch-images',
+    pod: move.pod,
+    uid,
+    resourceVersion,
+    reason,
+    revision,
+    spends: false,
+    permit,
+  };
   if (pod === undefined || !isMoveStillValid(pod, next, context.api.nowMs)) return 'conflict';
   return commit(context, next, next);
 }

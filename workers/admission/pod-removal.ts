@@ -1,9 +1,9 @@
 /**
- * The plugin that makes evictions and deletions wait for the pod's claim and pre-delete hook. Requests from Holdfast and
+ * The plugin that makes evictions and deletions wait for the pod's claim, hook and players. Requests from Holdfast and
  * from Kubernetes components never arrive here: see the matchConditions in deploy/chart/templates/admission-webhooks.yaml.
  */
 
-import { isEmptyNow } from '../../activities/pods/last-check.ts';
+import { countPlayers, labelIfOccupied } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { RECOVERY_MS } from '../../core/admission/drains.ts';
@@ -12,13 +12,14 @@ import {
   describeClaimRefusal,
   describeRefusal,
   overrideCommand,
-  type RemovalDecision,
   type RemovalInput,
 } from '../../core/admission/pod-removal.ts';
-import { getProtection, type Protection } from '../../core/admission/protection.ts';
+import { getProtection, toEviction } from '../../core/admission/protection.ts';
 import { removalRunName } from '../../core/admission/removal-run.ts';
 import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import type { Stop } from '../../core/game-stop/types.ts';
+import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
@@ -92,23 +93,23 @@ async function decide(
   attempt = 1,
 ): Promise<Verdict> {
   const { pod, node } = (await findPodInScope(ports, target, signal)) ?? {};
-  const protection = pod && (await findProtection(ports, pod, node, signal));
-  if (pod === undefined || protection === undefined) return ALLOWED;
+  const stop = pod && (await findEviction(ports, pod, node, signal));
+  if (pod === undefined || stop === undefined) return ALLOWED;
   const review = { isDryRun: target.isDryRun, cause: target.cause, signal };
-  const { workload, hook } = protection;
+  const protection = getProtection(stop);
   if (protection.isHeldByClaim) return await judgeClaim(ports, pod, review);
   if (protection.mustRetire && !review.isDryRun) {
     try {
       const body = buildRetirePatch(pod) as PatchBody;
-      await ports.client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal });
+      stop.pod = await ports.client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal });
     } catch (error) {
       if (isApiError(error, 'conflict', 'notFound') && attempt < RETIRE_ATTEMPTS)
         return await decide(ports, target, signal, attempt + 1);
       return await refuseAfterFailure(ports, pod, 'retire', error, signal);
     }
   }
-  if (hook === undefined) return ALLOWED;
-  return await judgeHook(ports, { pod, workload, hook }, review).catch((error: unknown) =>
+  if (!protection.mustAsk) return ALLOWED;
+  return await judgeGame(ports, stop, review).catch((error: unknown) =>
     refuseAfterFailure(ports, pod, 'hook', error, signal),
   );
 }
@@ -158,12 +159,12 @@ async function refuseAfterFailure(
  * Returns undefined if the pod has no workload. Everything is read from the API server: an override or a result must
  * count at once, and hook arguments must not come from the request, whose sender is not authenticated.
  */
-async function findProtection(
+async function findEviction(
   { client, nowMs }: PodRemovalPorts,
   pod: Pod,
   knownNode: Node | undefined,
   signal: AbortSignal,
-): Promise<(Protection & Pick<RemovalInput, 'workload'>) | undefined> {
+): Promise<Stop | undefined> {
   const owner = ownerKeyOf(pod);
   const { nodeName } = pod.spec;
   if (owner === undefined || !nodeName) return undefined;
@@ -171,7 +172,7 @@ async function findProtection(
     findObject(client, workloadTypeOf(owner.kind), owner, { signal }),
     knownNode ?? findObject(client, nodes, { name: nodeName }, { signal }),
   ]);
-  return workload && { workload, ...getProtection(pod, workload, node, nowMs()) };
+  return workload && toEviction(pod, workload, node, nowMs());
 }
 
 async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }: Review): Promise<Verdict> {
@@ -181,48 +182,45 @@ async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }
   return { allowed: false, message: describeClaimRefusal(pod) };
 }
 
-async function judgeHook(
-  ports: PodRemovalPorts,
-  protection: Pick<RemovalInput, 'pod' | 'workload' | 'hook'>,
-  { isDryRun, cause, signal }: Review,
-): Promise<Verdict> {
-  const { client, nowMs, resultValidMs, temporalNamespace } = ports;
-  const { pod, hook } = protection;
+async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, signal }: Review): Promise<Verdict> {
+  const { nowMs, resultValidMs, temporalNamespace } = ports;
+  const { pod, workload } = stop;
+  const { namespace = '', name } = pod.metadata;
+  // An override must work even if these reads do not.
+  const { isUnattended, ...runs }: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
+  // The query comes last, to leave a player the least time to join.
+  const count = workload.spec.players && (await countPlayers(ports, pod, workload));
+  const asked = { ...stop, count, isUnattended, nowMs: nowMs() };
+  const decision = decideRemoval({ stop: asked, ...runs, cause, resultValidMs, temporalNamespace });
+  if (decision.action === 'allow') {
+    const skipped = isUnattended ? `No controller is left to run the pre-delete hook of pod ${name}.` : undefined;
+    return { allowed: true, warning: decision.warning ?? skipped };
+  }
+  if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
+  if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
+  await labelIfOccupied(ports, pod, count);
+  if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
+  return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
+}
+
+type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun'> & Pick<Stop, 'isUnattended'>;
+
+async function readHooks(ports: PodRemovalPorts, { pod, workload }: Stop, signal: AbortSignal): Promise<Hooks> {
+  const { client, removalScope } = ports;
   const { namespace = '' } = pod.metadata;
+  const hook = getLifecycleHook(workload, 'predelete');
   const findRun = async (name?: string): Promise<HookRun | undefined> =>
     name ? await findObject(client, hookRuns, { namespace, name }, { signal }) : undefined;
   const [markedRun, removalRun, template, outage] = await Promise.all([
     findRun(getMoveMark(pod)?.hookRun),
-    findRun(removalRunName(pod, hook)),
-    findObject(client, hookTemplates, { namespace, name: hook.templateName }, { signal }),
+    findRun(removalRunName(pod, workload)),
+    hook && findObject(client, hookTemplates, { namespace, name: hook.templateName }, { signal }),
     findOutage(ports, signal),
   ]);
-  // The protection that nobody has asked for must not let an outage of Holdfast stop the cluster's drains.
-  if (outage === 'controllers' && ports.removalScope === 'drains')
-    return { allowed: true, warning: `No controller is left to run the pre-delete hook of pod ${pod.metadata.name}.` };
   // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A removal run does not.
   const workloadRun = outage === 'temporal' && markedRun?.status?.phase !== 'Successful' ? undefined : markedRun;
-  const settings = { resultValidMs, temporalNamespace, nowMs: nowMs() };
-  const decision = await decideWithLastCheck(ports, {
-    ...protection,
-    template,
-    workloadRun,
-    removalRun,
-    cause,
-    ...settings,
-  });
-  if (decision.action === 'allow' || (await isNamespaceTerminating(ports, namespace, signal))) return ALLOWED;
-  if (isDryRun)
-    return { allowed: true, warning: `Pod ${pod.metadata.name} would have to pass its pre-delete hook first.` };
-  if (decision.action === 'start') await replaceRun(ports, removalRun, decision.hookRun, signal);
-  return { allowed: false, message: describeRefusal(pod, decision.reason) };
-}
-
-async function decideWithLastCheck(ports: PodRemovalPorts, input: RemovalInput): Promise<RemovalDecision> {
-  const decision = decideRemoval(input);
-  if (decision.action !== 'allow' || !decision.mustBeEmpty) return decision;
-  const isEmpty = await isEmptyNow(ports, input.pod, input.workload);
-  return isEmpty ? decision : decideRemoval({ ...input, hasFailedLastCheck: true });
+  // The protection that nobody has asked for must not let an outage of Holdfast stop the drains of empty servers.
+  return { template, workloadRun, removalRun, isUnattended: outage === 'controllers' && removalScope === 'drains' };
 }
 
 /** Reads the leader's Lease. A server that was set up by hand for the scope `all` may lack the permission. */

@@ -187,7 +187,7 @@ describe('the deletion of a claimed pod', () => {
 
   test("is an expiry after the admission server's hook, even if that run is deleted at once", async () => {
     const { match, settle } = startMatch({ claimSeconds: 5 });
-    const name = removalRunName(match.cluster.pod('lobby-a')!, { templateName: 'empty' });
+    const name = removalRunName(match.cluster.pod('lobby-a')!, match.workload);
     match.putHookRun({ phase: 'Successful' }, name);
     match.write(disrupt('EvictionByEvictionAPI'), terminate);
     match.cluster.remove('hookruns', name);

@@ -8,7 +8,6 @@ import type { Feature, FeatureContext } from '../feature.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { readTemporalOptions } from '../temporal/connection.ts';
 import { createHookRunController } from './controller.ts';
-import { reportEarlyRemovals } from './early-removals.ts';
 import { measureDuringOutages } from './outage.ts';
 import { reportUnansweredHooks } from './unanswered.ts';
 
@@ -28,7 +27,6 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
   return {
     leaderTasks: [
       () => measureDuringOutages(hookPorts, { isOutage, slots: slots.hooks }),
-      () => reportEarlyRemovals(ports),
       () => reportUnansweredHooks(ports),
     ],
     workers: () => [

@@ -1,11 +1,14 @@
-/** Registers the queries of `spec.players`. */
+/** Registers the queries of `spec.players`, and the Warnings about removed servers. */
 import type { Feature, FeatureContext } from '../feature.ts';
 import { exposePlayers } from '../metrics/players.ts';
+import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 
 export function setUpPlayers({ ports }: FeatureContext): Feature {
   const poller = new PlayerPoller(ports);
   const countPlayers = () => poller.totals();
   exposePlayers(ports.metrics, countPlayers);
-  return { leaderTasks: [() => poller.lead()], workers: () => [], controllers: () => [], countPlayers };
+  // The Warnings come first, because the poller forgets a pod that is gone.
+  const leaderTasks = [() => reportEarlyRemovals(ports, (pod) => poller.playersOf(pod)), () => poller.lead()];
+  return { leaderTasks, workers: () => [], controllers: () => [], countPlayers };
 }

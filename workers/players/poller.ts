@@ -9,9 +9,10 @@ import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts'
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
-import { listGameProcesses } from '../../core/players/game.ts';
+import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/players/game.ts';
 import { buildPlayerStatePatch, nextPlayerState } from '../../core/players/label.ts';
-import { inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
+import { containerStatusOf } from '../../core/pods/containers.ts';
+import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -45,7 +46,7 @@ interface Server {
   /** From the last answer. */
   players?: number;
   unansweredSinceMs?: number;
-  /** It has not answered since it took the place of another run. */
+  /** It has taken the place of another run, and the label does not show that yet. */
   isRestarted: boolean;
 }
 
@@ -54,7 +55,9 @@ const podProjection = (pod: Pod): string =>
   JSON.stringify([
     playerStateOf(pod) === 'starting' && getReadinessGateState(pod),
     pod.metadata.ownerReferences,
-    pod.status?.containerStatuses?.map(({ containerID, state }) => state?.running && containerID),
+    [pod.status?.containerStatuses, pod.status?.initContainerStatuses].map((statuses) =>
+      statuses?.map(({ containerID, state }) => state?.running && containerID),
+    ),
   ]);
 
 export class PlayerPoller {
@@ -119,6 +122,11 @@ export class PlayerPoller {
       });
   }
 
+  /** From the server's last answer. */
+  playersOf({ metadata }: Pod): number | undefined {
+    return this.#servers.get(metadata.uid)?.players;
+  }
+
   #podsOf({ metadata }: GameWorkload): readonly Pod[] {
     return this.#ports.stores.pods.byIndex(CONTROLLER_INDEX, metadata.uid ?? '');
   }
@@ -147,17 +155,21 @@ export class PlayerPoller {
   async #poll(pod: Pod, workload: GameWorkload, signal: AbortSignal): Promise<Requeue> {
     const { queryPlayers, nowMs } = this.#ports;
     const current = playerStateOf(pod);
-    // The process that an update is about to stop would still answer.
-    if (current === 'starting' && isPatchPending(pod, nowMs())) return { afterMs: STARTING_INTERVAL_MS };
-    const server = this.#track(pod, listGameProcesses(pod, workload));
+    const isUpdating = current === 'starting' && isPatchPending(pod, nowMs());
+    if (isUpdating && awaitsRestart(pod, workload)) return { afterMs: STARTING_INTERVAL_MS };
+    const { possible, likely } = classifyContainers(pod, workload);
+    const before = this.#servers.get(pod.metadata.uid)?.processes;
+    const seemsStopped = !listProcesses(pod, likely).some((id) => before?.includes(id) ?? true);
+    const server = this.#track(pod, listProcesses(pod, possible));
     if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
     const answer = await askPod(queryPlayers, pod, workload);
     const unansweredMs = recordAnswer(server, answer, nowMs());
-    const state = nextPlayerState(current, { ...answer, hasStopped: server.isRestarted, unansweredMs });
+    const state = nextPlayerState(current, { ...answer, hasStopped: server.isRestarted, seemsStopped, unansweredMs });
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
-    if (current === 'starting' && state === 'empty' && inPlaceStageOf(pod, nowMs()).stage === 'restarted')
-      return { afterMs: STARTING_INTERVAL_MS };
+    const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
+    if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
     await this.#label(pod, state, signal);
+    server.isRestarted = false;
     const isOverdue = state === 'silent' || unansweredMs >= STUCK_AFTER_MS;
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
     // The jitter spreads the queries that a new leader starts together.
@@ -191,6 +203,14 @@ export class PlayerPoller {
     const message = `Pod ${pod.metadata.name} does not answer: ${problem}. ${advice}.`;
     recordWarning(recorder, workload, 'Query', { reason: 'PlayerQueryFailed', message });
   }
+}
+
+/** The process that an update is about to stop would still answer. */
+function awaitsRestart(pod: Pod, workload: GameWorkload): boolean {
+  const name = findQueriedContainer(pod, workload) ?? '';
+  const { lastContainerStatuses, pending } = imagePatchOf(pod) ?? {};
+  const patchedId = lastContainerStatuses?.[name]?.containerID;
+  return !pending?.includes(name) && patchedId === containerStatusOf(pod, name)?.containerID;
 }
 
 /** A key lives as long as its pod, so it must not keep an old version's metadata. */

@@ -1,6 +1,6 @@
 /** The `players` provider: counts the people on the hook's pod, as `spec.players` of its workload says. */
 
-import { PLAYERS_METRIC } from '../../../core/players/wait.ts';
+import { WAIT_NAME } from '../../../core/hooks/names.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { askPod } from '../../players/ask-pod.ts';
 import { findOwner, readCachedPod, resolveTarget } from './target.ts';
@@ -13,8 +13,8 @@ export const measurePlayers: MeasureProvider<object> = async (_provider, context
   const pod = await readCachedPod(context, target);
   const workload = findOwner(context, pod);
   if (workload?.spec.players === undefined) {
-    // The wait was added to this run for a field that has since been removed.
-    if (workload !== undefined && context.metricName === PLAYERS_METRIC) return { phase: 'Successful' };
+    // The wait was started for a field that has since been removed.
+    if (workload !== undefined && context.metricName === WAIT_NAME) return { phase: 'Successful' };
     throw new ProviderError(FIELD, `${target.title} does not belong to a workload with spec.players`);
   }
   const answer = await askPod(context.ports.players.query, pod, workload);

@@ -24,7 +24,6 @@ interface Resize {
  * The difference between two revisions. `metadata` needs no restart. A `resize` is applied before the other changes.
  * `images` is any change that reaches containers in place. Its `images` are empty if only their inputs differ.
  * `other` requires a new pod, and `where` is the first field that cannot change in place.
- * It has `replacesRestart` if the edit would restart containers in place, but this pod has to be recreated.
  * `restart` means that `kubectl.kubernetes.io/restartedAt` requests a new pod, whether or not images differ too.
  */
 export type RevisionDiff =
@@ -32,7 +31,7 @@ export type RevisionDiff =
   | { kind: 'metadata'; resize?: Resize }
   | ({ kind: 'images' } & ContainerChanges)
   | ({ kind: 'restart' } & ContainerChanges)
-  | { kind: 'other'; where: string; cause?: string; replacesRestart?: boolean };
+  | { kind: 'other'; where: string; cause?: string };
 
 export const resizeOf = (diff: RevisionDiff): Resize | undefined => ('resize' in diff ? diff.resize : undefined);
 

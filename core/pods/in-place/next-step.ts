@@ -26,7 +26,7 @@ export interface ImageChange {
   isLoadOnly?: boolean;
   /** The HookTemplate name of the post-update hook, if any. */
   hookAfter?: string;
-  mustBeEmpty?: true;
+  mayCutOff?: true;
 }
 
 interface Step {
@@ -38,10 +38,10 @@ interface Step {
 }
 
 /** What all patches of one update have in common, as of this one. */
-type Progress = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads' | 'mustBeEmpty'> & { policy?: InPlacePolicy };
+type Progress = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads'> & { policy?: InPlacePolicy };
 
 function startProgress(change: ImageChange, unfinished: ImagePatch | undefined): Progress {
-  const { from, to, isHot = false, policy, mustBeEmpty } = change;
+  const { from, to, isHot = false, policy } = change;
   const diff = diffRevisions(from, to.template);
   const { slots, restarts, reloads = [] } = 'images' in diff ? diff : {};
   const hasPendingRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
@@ -57,7 +57,6 @@ function startProgress(change: ImageChange, unfinished: ImagePatch | undefined):
     delivery,
     reloads: all.length > 0 ? all : undefined,
     policy: isHot ? undefined : policy,
-    mustBeEmpty: isHot ? unfinished?.mustBeEmpty : mustBeEmpty,
   };
 }
 
@@ -112,7 +111,11 @@ function buildImages(pod: Pod, now: ContainerWrite[], isLoadOnly: boolean): Pick
   };
 }
 
-function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Progress): Partial<InPlaceState> {
+function describeRest(
+  later: ContainerWrite[],
+  { policy }: Progress,
+  { mayCutOff }: ImageChange,
+): Partial<InPlaceState> {
   if (later.length === 0) return {};
   const restarts = later
     .filter(({ mustRestart }) => mustRestart)
@@ -121,7 +124,7 @@ function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Progress
     pending: later.map(({ name }) => name),
     policy: policy === 'DisOrdered' ? undefined : policy,
     restarts: restarts.length > 0 ? Object.fromEntries(restarts) : undefined,
-    mustBeEmpty,
+    mayCutOff,
   };
 }
 
@@ -141,7 +144,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
     operation: progress.operation ?? `${to.name}/${podGeneration}`,
     lastContainerStatuses: { ...carryOverRecords(unfinished), ...recordContainers(pod, images, now, nowMs) },
     podGeneration,
-    ...describeRest(writes.slice(now.length), progress),
+    ...describeRest(writes.slice(now.length), progress, change),
     reloads,
     delivery,
   };

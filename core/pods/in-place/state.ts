@@ -37,8 +37,8 @@ export interface InPlaceState {
   /** The containers whose files change under the running process. */
   reloads?: string[];
   delivery?: Delivery;
-  /** The server was empty when the update began, and the pending containers wait if a player has joined since. */
-  mustBeEmpty?: true;
+  /** A person or a deadline has ended the wait for players, so the pending containers do not wait either. */
+  mayCutOff?: true;
 }
 
 /**
@@ -82,13 +82,6 @@ export function imagePatchOf(pod: Pod): ImagePatch | undefined {
   const hot = parseState(pod, HOT_PATCH_STATE_ANNOTATION);
   return hot?.revision === label ? { ...hot, isHot: true } : undefined;
 }
-
-/**
- * Whether only a counted player holds the rest of an update that began on an empty server. Silence does not, because
- * once one of its containers has restarted, a game may be silent until all of them have.
- */
-export const ignoresSilence = (patch: ImagePatch | undefined): boolean =>
-  patch?.mustBeEmpty === true && !isDelivering(patch.delivery);
 
 export type InPlaceStage =
   /** No in-place update is in progress. */

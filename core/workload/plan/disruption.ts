@@ -1,5 +1,8 @@
 /** Classifies moves by their effect on availability. */
-import type { Move } from './types.ts';
+import type { Move, StoppingMove } from './types.ts';
+
+export const isStoppingMove = (move: Move): move is StoppingMove =>
+  move.act === 'delete' || move.act === 'close-gate' || move.act === 'patch-images';
 
 export const isDisruptiveMove = (move: Move): boolean => 'spends' in move && move.spends;
 

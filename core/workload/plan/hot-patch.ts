@@ -1,4 +1,4 @@
-/** Plans hot patches and reloads. They leave the readiness gate alone, and no hook precedes them. */
+/** Plans hot patches and reloads. They leave the readiness gate alone. */
 
 import { containerStatusOf } from '../../pods/containers.ts';
 import { hasLoader, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
@@ -7,6 +7,7 @@ import { parseTimestampMs } from '../../util/timestamps.ts';
 import { buildMoveBase, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { planStop, takeSlot } from './stops.ts';
 
 /** How long an unready server without a startup probe counts as starting. */
 export const STARTUP_WAIT_MS = 60_000;
@@ -42,27 +43,32 @@ export const getHotPatchDeadlinesMs = ({ unavailable, target }: PlanSnapshot): n
 
 /** If the pod has no loader, the kubelet either restarts the container or swaps its image. */
 export function planHotPatch(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
-  if (startsUntilMs(view) > snapshot.input.nowMs || !takeBudget(snapshot, view, staysInService(snapshot, view, diff)))
-    return {};
+  if (startsUntilMs(view) > snapshot.input.nowMs) return {};
   const { target: revision } = snapshot;
-  const base = buildMoveBase(view, `${view.revision} becomes ${revision}`);
-  return {
-    move: {
+  const reason = `${view.revision} becomes ${revision}`;
+  return planStop(snapshot, view, {
+    cause: 'hotPatch',
+    revision,
+    markReason: reason,
+    takeBudget: () => takeBudget(snapshot, view, staysInService(snapshot, view, diff)),
+    move: (permit) => ({
       act: 'patch-images',
-      ...base,
+      ...buildMoveBase(view, reason),
       revision,
       spends: view.isServing,
+      permit,
       isHot: true,
       ...(isReload(diff) && { isReload: true }),
-    },
-  };
+    }),
+  });
 }
 
 /** With `maxUnavailable: 0`, loaders and reloads get no surge pod to make room for them, so they run one at a time. */
-function takeBudget({ budget, limits }: PlanSnapshot, view: PodView, hasNoSurge: boolean): boolean {
+function takeBudget(snapshot: PlanSnapshot, view: PodView, hasNoSurge: boolean): boolean {
+  const { budget, limits } = snapshot;
   const extraSlots = limits.maxUnavailable === 0 && hasNoSurge ? 1 : 0;
   budget.free += extraSlots;
-  const isGranted = view.mark === undefined ? budget.take(view) : budget.takeReserved(view);
+  const isGranted = takeSlot(snapshot, view);
   budget.free -= extraSlots;
   return isGranted;
 }

@@ -4,17 +4,18 @@
  */
 
 import { isDelivering } from '../../pods/in-place/delivery.ts';
-import { ignoresSilence, imagePatchOf, patchStageOf } from '../../pods/in-place/state.ts';
-import { playerStateOf } from '../../pods/player-state.ts';
+import { imagePatchOf, isPatchPending, patchStageOf } from '../../pods/in-place/state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
-import { mustReturnToService, planAfterRecheck } from './hooks/last-check.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import { needsRecheck } from './hooks/recheck.ts';
 import type { PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
+import { isMidUpdateMark } from './pod-view.ts';
 import { planResizeReverts } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { decidePodStop, planStop, type StopRequest } from './stops.ts';
 import type { Blocker, Move } from './types.ts';
 import { hasExitedBeforePatch } from './updates.ts';
 
@@ -47,9 +48,32 @@ export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: Po
 function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;
   if (!isOver || (hasReadinessGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return {};
-  const item = buildMoveBase(view, 'its grace period has ended');
-  const patch: Move = { act: 'patch-images', ...item, revision: view.stage.revision, spends: isReady(view.pod) };
-  return view.stage.revision === view.revision ? { move: patch } : planAfterRecheck(snapshot, view, patch);
+  const { revision } = view.stage;
+  const item = { ...buildMoveBase(view, 'its grace period has ended'), revision, spends: isReady(view.pod) };
+  return planStop(snapshot, view, {
+    ...requestAfterGrace(snapshot, view, revision),
+    markReason: 'ask once more after its grace period',
+    isSpare: true,
+    move: (permit) => ({ act: 'patch-images', ...item, permit }),
+  });
+}
+
+/** The update counts as begun if a BCS operator has started it, or if nothing could tell that a player has joined. */
+function requestAfterGrace(snapshot: PlanSnapshot, view: PodView, revision: string): StopRequest {
+  if (revision === view.revision) return { cause: 'nextContainer', revision };
+  if (snapshot.input.workload.spec.players !== undefined) return { cause: 'restart', revision };
+  const isRecheck = needsRecheck(snapshot, view);
+  return { cause: isRecheck ? 'restart' : 'nextContainer', revision, isRecheck };
+}
+
+/**
+ * Whether a pod in its grace period has to wait again, as after a failed last check. Back in service, it holds up no other
+ * pod. One with an unfinished earlier update cannot return, and waits where it is.
+ */
+function mustReturnToService(snapshot: PlanSnapshot, view: PodView): boolean {
+  const { workload, nowMs } = snapshot.input;
+  if (workload.spec.players === undefined || isPatchPending(view.pod, nowMs)) return false;
+  return decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target }).next !== 'stop';
 }
 
 /**
@@ -73,49 +97,44 @@ export const getAbandonedUpdateBlockers = (
       };
     });
 
-function isHeldByLatePlayer({ pod, mayBeOccupied }: PodView): boolean {
-  const patch = imagePatchOf(pod);
-  if (!patch?.mustBeEmpty) return false;
-  return ignoresSilence(patch) ? playerStateOf(pod) === 'occupied' : mayBeOccupied;
-}
-
-const describeLatePlayer = ({ name }: PodView): Blocker => ({
-  reason: 'GateWaiting',
-  message: `The update of pod ${name} waits, because a player may have joined since it began; delete the pod to go on regardless.`,
-  pod: name,
-});
-
 /**
  * Patches the next container of a pod whose containers are updated in sequence. This continues while paused, because
  * finishing is the fastest way back into service. A pod without a readiness gate may be serving again and then needs
  * another budget slot.
  */
-function planNextContainer(snapshot: PlanSnapshot, view: PodView): Move[] {
-  if (!snapshot.revisions.has(view.revision)) return [];
-  const { delivery, mustBeEmpty } = imagePatchOf(view.pod) ?? {};
+function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
+  const { pod, revision, mark } = view;
+  if (!snapshot.revisions.has(revision)) return {};
+  const request = { cause: 'nextContainer', revision } as const;
+  const hasOwnMark = isMidUpdateMark(view, mark);
+  // A pod has one mark, and that of a newer update or a scale-in waits for the same players.
+  if (mark !== undefined && !hasOwnMark && decidePodStop(snapshot, view, request).next !== 'stop') return {};
+  const { delivery } = imagePatchOf(pod) ?? {};
   const spends = view.isServing && !delivery?.staysInService;
-  if (isHeldByLatePlayer(view) || (spends && !snapshot.budget.take(view))) return [];
   const isFollowUp = isDelivering(delivery);
-  const item = buildMoveBase(
-    view,
-    isFollowUp ? 'its new configuration is due' : 'its next container is due for the update',
-  );
-  const flags = { ...(isFollowUp && { isFollowUp }), ...(mustBeEmpty && { mustBeEmpty }) };
-  return [{ act: 'patch-images', ...item, revision: view.revision, spends, ...flags }];
+  const reason = isFollowUp ? 'its new configuration is due' : 'its next container is due for the update';
+  const item = { ...buildMoveBase(view, reason), revision, spends, ...(isFollowUp && { isFollowUp }) };
+  return planStop(snapshot, view, {
+    ...request,
+    markReason: 'a player may have joined since its update began',
+    isSpare: true,
+    takeBudget: () => !spends || (hasOwnMark ? snapshot.budget.takeReserved(view) : snapshot.budget.take(view)),
+    move: (permit) => ({ act: 'patch-images', ...item, permit }),
+  });
 }
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
-function cancelUpdate(snapshot: PlanSnapshot, view: PodView, reason: string): Move[] {
+function cancelUpdate(snapshot: PlanSnapshot, view: PodView, reason: string): PodDecision {
   switch (patchStageOf(view.pod, snapshot.input.nowMs).stage) {
     case 'next':
       return planNextContainer(snapshot, view);
     case 'restarting':
-      return [];
+      return {};
     default:
       // BCS operators record the grace period in an annotation. It remains if the revision is gone, so the readiness
       // gate may already be True.
-      if (getReadinessGateState(view.pod) === 'open' || getReadinessGateState(view.pod) === 'none') return [];
-      return [{ act: 'open-gate', ...buildMoveBase(view, reason) }];
+      if (getReadinessGateState(view.pod) === 'open' || getReadinessGateState(view.pod) === 'none') return {};
+      return { move: { act: 'open-gate', ...buildMoveBase(view, reason) } };
   }
 }
 
@@ -124,12 +143,12 @@ export function planNextContainers(snapshot: PlanSnapshot, toDelete: PodView[]):
   const deleting = new Set(toDelete);
   return snapshot.updating
     .filter((view) => view.stage.stage === 'next' && view.revision === snapshot.target && !deleting.has(view))
-    .flatMap((view) => planNextContainer(snapshot, view));
+    .flatMap((view) => planNextContainer(snapshot, view).move ?? []);
 }
 
 function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string>): PodDecision {
   const { stage } = view;
-  const cancel = (reason: string): PodDecision => ({ move: cancelUpdate(snapshot, view, reason)[0] });
+  const cancel = (reason: string): PodDecision => cancelUpdate(snapshot, view, reason);
   switch (stage.stage) {
     case 'grace':
       if (!shouldFinishUpdate(snapshot, view, chosen)) return cancel(`${stage.revision} is no longer wanted`);
@@ -137,9 +156,7 @@ function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string
       if (hasExitedBeforePatch(snapshot, view)) return {};
       return mustReturnToService(snapshot, view) ? cancel('it may have players') : planImagePatch(snapshot, view);
     case 'next':
-      return isHeldByLatePlayer(view)
-        ? { blocker: describeLatePlayer(view) }
-        : { move: planNextContainer(snapshot, view)[0] };
+      return planNextContainer(snapshot, view);
     case 'restarted':
       return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
     default:

@@ -151,19 +151,6 @@ describe('the plan', () => {
     expect(update(podOf(templates[0]), templates, spec).moves).toEqual([]);
     expect(update(aPod('r2').build(), templates, spec).reached).toBe(false);
   });
-
-  it.each(['occupied', 'silent'])(
-    'asks for players before each later patch, and waits for a server that is %s',
-    (state) => {
-      const pod = podOf(templates[0]);
-      const change = { from: templates[0], to: { name: 'r2', template: templates[1] }, mustBeEmpty: true } as const;
-      const begun = merge(pod, buildImagePatch(pod, change, NOW)) as Pod;
-      expect(update(begun, templates).moves).toMatchObject([{ isFollowUp: true, mustBeEmpty: true }]);
-      const occupied = merge(begun, { metadata: { labels: { 'holdfast.dev/players': state } } }) as Pod;
-      const { moves, blockers } = update(occupied, templates);
-      expect([moves, blockers[0]?.reason]).toEqual([[], 'GateWaiting']);
-    },
-  );
 });
 
 describe('a restart', () => {

@@ -24,9 +24,7 @@ import { checkCreationDeadline } from './creation-deadline.ts';
 import { addAvoidedNodes, reportFailingNodes } from './failed-starts/failing-nodes.ts';
 import { isEmpty } from './failed-starts/history.ts';
 import { planReplacements, type Replacements } from './failed-starts/replace.ts';
-import { getHookDeadlinesMs } from './hooks/crashed-games.ts';
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
-import { addLastChecks } from './hooks/last-check.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { addHostPorts, checkHostPorts, getHostPortBlockers } from './host-ports.ts';
@@ -44,6 +42,7 @@ import { getResizeDeadlinesMs } from './resize.ts';
 import { getSampleEndMs, markIfRoutine } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
 import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { getHookDeadlinesMs } from './stops.ts';
 import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
@@ -223,7 +222,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   const busyUids = uidsOf(withExtras);
   for (const { uid } of toDelete.now) busyUids.add(uid);
   const progress = planInPlaceProgress(snapshot, update.chosen, busyUids);
-  const withProgress = addLastChecks(snapshot, [...withExtras, ...progress.moves]);
+  const withProgress = [...withExtras, ...progress.moves];
 
   // Remove stale marks, run post-update hooks, release unselected pods and fence unresolved writes.
   const unmarks = planUnmarks(snapshot, {

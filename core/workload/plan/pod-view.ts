@@ -140,6 +140,10 @@ export const isRestartPending = ({ stage }: PodView): boolean =>
 export const isServingMidUpdate = ({ stage, isServing }: PodView): boolean =>
   stage.stage === 'next' && isServing && !stage.delivery?.staysInService;
 
+/** Whether the mark is for the rest of the pod's unfinished update, which a late player holds up. */
+export const isMidUpdateMark = ({ stage, revision }: PodView, mark: Mark | undefined): boolean =>
+  mark?.kind === 'update' && mark.revision === revision && stage.stage !== 'none' && stage.stage !== 'restarted';
+
 /** Such a pod counts against maxUnavailable even if it is Ready, because the hook may be what gives it traffic. */
 export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean => postUpdateMark !== undefined;
 

@@ -6,10 +6,12 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
+import { asksBeforeStop } from '../../game-stop/decide.ts';
+import { classifyContainers, isAnyRunning } from '../../players/game.ts';
 import { canOpenReadinessGate, inPlaceStageOf, listSlotsToWrite, patchStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
-import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import type { Move } from './types.ts';
 
 /**
@@ -26,9 +28,10 @@ function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   return patched === 'next' && revisionOf(pod) === revision;
 }
 
-/** The plan skips the hook of a pod that is not running, and the pod may have started since. */
-const mayNeedHook = (pod: Pod, workload: GameWorkload): boolean =>
-  hasStarted(pod) && getLifecycleHook(workload, getPreUpdateHookType(workload)) !== undefined;
+/** The plan skips the hook and the wait of a game that is not running, and the game may have started since. */
+const mayHaveToAsk = (pod: Pod, workload: GameWorkload): boolean =>
+  asksBeforeStop(workload, 'restart') &&
+  (hasStarted(pod) || isAnyRunning(pod, classifyContainers(pod, workload).possible));
 
 /** Returns false for disruptive moves. They must be planned again and are never retried on another resourceVersion. */
 export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?: GameWorkload): boolean {
@@ -37,10 +40,12 @@ export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?:
   if (isClaimed(pod)) return false;
   switch (move.act) {
     case 'patch-images':
+      // The change may be that a player was counted after the last check.
+      if (playerStateOf(pod) === 'occupied' && move.permit !== 'none' && move.permit !== 'waived') return false;
       return isImagePatchValid(pod, move.revision, nowMs);
     case 'close-gate':
       return (
-        !move.spends && !isReady(pod) && revisionOf(pod) !== move.revision && !(workload && mayNeedHook(pod, workload))
+        !move.spends && !isReady(pod) && revisionOf(pod) !== move.revision && !(workload && mayHaveToAsk(pod, workload))
       );
     case 'open-gate':
       return canOpenReadinessGate(pod, nowMs);

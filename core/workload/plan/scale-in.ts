@@ -1,86 +1,20 @@
-/** Turns chosen pods into moves, subject to their lifecycle hook and the budget. */
+/** Plans the deletion of the pods that a scale-in has chosen. */
 
-import {
-  buildHookFailureBlocker,
-  buildMarkMove,
-  buildMoveBase,
-  collectDecisions,
-  evaluatePodHook,
-  type GuardedOperation,
-  lastsUntilEmpty,
-  type MarkPurpose,
-  onlyWaits,
-  type PodDecision,
-  planPendingHook,
-} from './hooks/lifecycle-hooks.ts';
+import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan, PodSelection } from './kind-planner.ts';
-import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
 import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move } from './types.ts';
+import { planStop, takeSlot } from './stops.ts';
 
-/** A move that must pass a lifecycle hook first. */
-interface GuardedMove extends GuardedOperation {
-  markReason: string;
-  /** The move needs no budget. */
-  isFree: boolean;
-  /** Neither does its hook. */
-  isSpare?: boolean;
-  /** Built lazily, because most chosen pods of a large workload are still waiting for budget. */
-  move: () => Move;
-}
-
-/** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
-const MAX_WAITS = 10;
-
-function takeSlotForHook(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose): boolean {
-  const { budget } = snapshot;
-  const isWait = view.mayBeOccupied && lastsUntilEmpty(snapshot, purpose);
-  if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
-  return isWait && view.isAvailable && yieldsToEmptyPods(view)
-    ? budget.takeWait(onlyWaits(snapshot, purpose) ? MAX_WAITS : undefined)
-    : budget.take(view);
-}
-
-/** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */
-export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: GuardedMove): PodDecision {
-  const { purpose, markReason, isFree, isSpare = false, move } = guarded;
-  const hook = evaluatePodHook(snapshot, view, guarded);
-  const { budget } = snapshot;
-  switch (hook.state) {
-    case 'exempt':
-    case 'passed': {
-      const granted = isFree || isSpare || (view.mark === undefined ? budget.take(view) : budget.takeReserved(view));
-      return granted ? { move: move() } : {};
-    }
-    case 'unmarked':
-      return isSpare || takeSlotForHook(snapshot, view, purpose)
-        ? { move: buildMarkMove(snapshot, view, purpose, markReason) }
-        : {};
-    case 'waiting':
-      return view.mark === undefined ? {} : planPendingHook(snapshot, view, view.mark, hook);
-    case 'failed':
-      return { blocker: { reason: 'GateFailed', ...buildHookFailureBlocker(snapshot, view, view.mark, hook) } };
-    case 'blocked':
-      return { blocker: hook.blocker };
-  }
-}
-
-function buildDeletion(view: PodView, purpose: MarkPurpose, reason: string): GuardedMove {
-  const isFree = purpose.kind === 'scale-in' && !view.isServing;
-  const cause = purpose.kind === 'update' ? ({ cause: 'update' } as const) : {};
-  const move = (): Move => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, ...cause });
-  return { purpose, isInPlace: false, markReason: reason, isFree, move };
-}
-
-/** Plans the deletion of one pod, either for scale-in or to recreate it at the target revision. */
-export function planPodDeletion(
-  snapshot: PlanSnapshot,
-  view: PodView,
-  purpose: MarkPurpose,
-  reason: string,
-): PodDecision {
-  return planGuardedMove(snapshot, view, buildDeletion(view, purpose, reason));
+function planDeletion(snapshot: PlanSnapshot, view: PodView, reason: string, isSpare: boolean): PodDecision {
+  return planStop(snapshot, view, {
+    // Surges, reverts and fleets get rid of outdated pods in this way.
+    cause: view.revision === snapshot.target ? 'scaleIn' : 'recreate',
+    markReason: reason,
+    isSpare,
+    takeBudget: () => isSpare || !view.isServing || takeSlot(snapshot, view),
+    move: (permit) => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, permit }),
+  });
 }
 
 /**
@@ -115,8 +49,7 @@ export function planScaleIn(
     views.filter((view) => !setAside.has(view)),
   );
   const decisions = views.map((view) => {
-    const deletion = buildDeletion(view, { kind: 'scale-in' }, getReason(view));
-    const decision = planGuardedMove(snapshot, view, { ...deletion, isSpare: spare.has(view) || setAside.has(view) });
+    const decision = planDeletion(snapshot, view, getReason(view), spare.has(view) || setAside.has(view));
     const { move } = decision;
     // Only the pod's first move has the flag, so that there is one warning.
     const isCostly = costly?.has(view) && view.mark === undefined && move !== undefined && move.act !== 'create';

@@ -2,7 +2,7 @@
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
-import { isGameRunning } from '../../players/game.ts';
+import { classifyContainers, isAnyRunning } from '../../players/game.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -51,7 +51,7 @@ function checkSilence({ input, unavailable, setAside }: PlanSnapshot): PodTroubl
   const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
     isNodeReady &&
     (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
-    isGameRunning(pod, workload);
+    isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
   return silent.map(({ pod, name, mayBeOccupied }) => {
     const dueAtMs = mayBeOccupied ? 0 : examinePod(pod).dueAtMs;

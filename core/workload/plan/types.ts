@@ -5,6 +5,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { ControllerRevision, Pod, Taint } from '../../../crds/kubernetes.ts';
+import type { StopPermit } from '../../game-stop/types.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
@@ -39,8 +40,11 @@ interface PodItem {
   postUpdateMark?: Mark;
   /** The scale-in takes this pod, which has a positive deletion cost, and keeps one that has none. */
   isCostly?: true;
-  /** The write is sent only if the server still has no players. See hooks/last-check.ts. */
-  mustBeEmpty?: true;
+}
+
+/** A move that can stop a game. */
+interface StopItem extends PodItem {
+  permit: StopPermit;
 }
 
 /**
@@ -60,17 +64,22 @@ export type Move =
    * is absent for scale-in, `update` for a recreation, `failed` for a pod that has ended, `stuck` for one that does not
    * start, and `failed-match` for a pod that has failed while it was claimed.
    */
-  | (PodItem & { act: 'delete'; spends: boolean; force?: true; cause?: 'update' | 'failed' | 'stuck' | 'failed-match' })
+  | (StopItem & {
+      act: 'delete';
+      spends: boolean;
+      force?: true;
+      cause?: 'update' | 'failed' | 'stuck' | 'failed-match';
+    })
   /**
    * Sets the readiness gate to False. With `thenPatch`, the image patch follows in the same activity, without a grace
    * period.
    */
-  | (PodItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean })
+  | (StopItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean })
   /**
    * Patches the images, revision label and state annotation in one write. Disruptive if the pod is still serving, as in
    * a hot patch. A reload is hot too. New ConfigMap contents take further patches, which have `isFollowUp`.
    */
-  | (PodItem & {
+  | (StopItem & {
       act: 'patch-images';
       revision: string;
       spends: boolean;
@@ -96,6 +105,8 @@ export type Move =
   | (PodItem & { act: 'adopt' })
   /** Orphans a pod that no longer matches the selector, and removes its marks. */
   | (PodItem & { act: 'release' });
+
+export type StoppingMove = Extract<Move, StopItem>;
 
 export type MoveAction = Move['act'];
 

@@ -2,6 +2,7 @@
 
 import { fleetOf } from '../../claims/claim.ts';
 import { findExitedContainers } from '../../claims/exit.ts';
+import type { StopPermit } from '../../game-stop/types.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,
@@ -14,24 +15,17 @@ import { isPatchPending } from '../../pods/in-place/state.ts';
 import { hasReadinessGate } from '../../pods/predicates.ts';
 import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
-import {
-  buildMoveBase,
-  collectDecisions,
-  evaluatePodHook,
-  type GuardedOperation,
-  type MarkPurpose,
-  type PodDecision,
-} from './hooks/lifecycle-hooks.ts';
-import { getContainersToModify, getPreUpdateHookType } from './hooks/pod-hooks.ts';
+import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import { getContainersToModify } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isWaitingForDigest, withInputRequirements } from './new-inputs.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
-import { planGuardedMove, planPodDeletion } from './scale-in.ts';
 import { getIgnoredPatchBlockers, withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { decidePodStop, planStop } from './stops.ts';
 import type { Blocker, Move } from './types.ts';
 
 export interface UpdatePlan extends PartialPlan {
@@ -69,10 +63,9 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     withGateRequirement,
   ];
   return (view) => {
-    const edit = compare(view.revision);
-    let diff = edit;
+    let diff = compare(view.revision);
     for (const applyRule of podRules) diff = applyRule(snapshot, view, diff);
-    return diff.kind === 'other' && listPatchedContainers(edit).length > 0 ? { ...diff, replacesRestart: true } : diff;
+    return diff;
   };
 }
 
@@ -132,49 +125,49 @@ function buildNotInPlaceBlocker(
  * Starts an in-place update with the readiness-gate-off patch, or with the image patch if the pod has no readiness
  * gate. A pod that is not serving skips the grace period.
  */
-function buildInPlaceMove(snapshot: PlanSnapshot, view: PodView): Move {
+function buildInPlaceMove(snapshot: PlanSnapshot, view: PodView, permit: StopPermit): Move {
   const reason = `${view.revision} becomes ${snapshot.target}`;
-  const item = { ...buildMoveBase(view, reason), revision: snapshot.target, spends: view.isServing };
+  const item = { ...buildMoveBase(view, reason), revision: snapshot.target, spends: view.isServing, permit };
   if (!hasReadinessGate(view.pod)) return { act: 'patch-images', ...item };
   const thenPatch = snapshot.limits.gracePeriodSeconds === 0 || !view.isServing;
   return { act: 'close-gate', ...item, thenPatch };
 }
 
-export function getInPlaceOperation({ input, target }: PlanSnapshot): GuardedOperation {
-  const hookField = getPreUpdateHookType(input.workload) === 'preinplace' ? ({ gate: 'preinplace' } as const) : {};
-  return { purpose: { kind: 'update', revision: target, ...hookField }, isInPlace: true };
-}
-
-function updateInPlace(snapshot: PlanSnapshot, view: PodView): PodDecision {
-  const markReason = `run its hook before the update to ${snapshot.target}`;
-  const move = () => buildInPlaceMove(snapshot, view);
-  return planGuardedMove(snapshot, view, { ...getInPlaceOperation(snapshot), markReason, isFree: false, move });
-}
+const updateInPlace = (snapshot: PlanSnapshot, view: PodView): PodDecision =>
+  planStop(snapshot, view, {
+    cause: 'restart',
+    revision: snapshot.target,
+    markReason: `run its hook before the update to ${snapshot.target}`,
+    move: (permit) => buildInPlaceMove(snapshot, view, permit),
+  });
 
 /** The old process keeps its resources while its hook runs, which can take a whole match. */
 function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean {
   if (diff.kind !== 'images' || diff.resize === undefined || isHotPatch(snapshot, view, diff)) return false;
-  const { state } = evaluatePodHook(snapshot, view, getInPlaceOperation(snapshot));
-  return state !== 'exempt' && state !== 'passed';
+  return decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target }).next !== 'stop';
 }
 
 const isRestartedInPlace = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
   isInPlaceStrategy(snapshot) && diff.kind === 'images' && !isHotPatch(snapshot, view, diff);
 
-/** Without a pre-delete hook, the pre-update hook drains the pod, as it would have for the restart. */
-function deleteInsteadOfRestart(snapshot: PlanSnapshot, view: PodView): PodDecision {
-  const { input, target: revision } = snapshot;
-  const purpose: MarkPurpose = input.workload.spec.preDeleteUpdateStrategy?.hook
-    ? { kind: 'update', revision }
-    : getInPlaceOperation(snapshot).purpose;
-  return planPodDeletion(snapshot, view, purpose, `${view.revision} becomes ${revision}`);
+function recreate(snapshot: PlanSnapshot, view: PodView): PodDecision {
+  // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
+  const reason = `${view.revision} becomes ${snapshot.target}`;
+  return planStop(snapshot, view, {
+    cause: 'recreate',
+    revision: snapshot.target,
+    markReason: reason,
+    move: (permit) => ({
+      act: 'delete',
+      ...buildMoveBase(view, reason),
+      spends: view.isServing,
+      cause: 'update',
+      permit,
+    }),
+  });
 }
 
 function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
-  const { target: revision } = snapshot;
-  // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
-  const recreate = () =>
-    planPodDeletion(snapshot, view, { kind: 'update', revision }, `${view.revision} becomes ${revision}`);
   // The revision label identifies the pending restart, so it must not change until that restart is confirmed.
   const relabel = (reason: string): PodDecision =>
     isPatchPending(view.pod, snapshot.input.nowMs)
@@ -186,7 +179,7 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
   // Revisions recorded by an earlier release can be equivalent under the current rules. A different name alone must not
   // restart a pod.
   if (diff.kind === 'none') return relabel('both revisions define the same pod');
-  if (!isInPlaceStrategy(snapshot)) return recreate();
+  if (!isInPlaceStrategy(snapshot)) return recreate(snapshot, view);
   switch (diff.kind) {
     case 'metadata':
       return relabel('only metadata differs');
@@ -194,13 +187,10 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
       if (isWaitingForDigest(snapshot, view, diff)) return {};
       return isHotPatch(snapshot, view, diff) ? planHotPatch(snapshot, view, diff) : updateInPlace(snapshot, view);
     case 'restart':
-      return recreate();
+      return recreate(snapshot, view);
     case 'other':
       // A blocker from the hook is more urgent and overrides this one.
-      return {
-        blocker: buildNotInPlaceBlocker(snapshot, view, diff),
-        ...(diff.replacesRestart ? deleteInsteadOfRestart(snapshot, view) : recreate()),
-      };
+      return { blocker: buildNotInPlaceBlocker(snapshot, view, diff), ...recreate(snapshot, view) };
   }
 }
 
@@ -278,7 +268,7 @@ export function planUpdates(
     .map((view) => {
       const diff = diffOf(view);
       const isSurplus = candidates.surplus?.has(view) && isRestartedInPlace(snapshot, view, diff);
-      return isSurplus ? deleteInsteadOfRestart(snapshot, view) : updatePod(snapshot, view, diff);
+      return isSurplus ? recreate(snapshot, view) : updatePod(snapshot, view, diff);
     });
   const { moves, blockers } = collectDecisions(decisions);
   return {

@@ -65,8 +65,11 @@ webhooks:
         expression: >-
           has(oldObject.metadata.ownerReferences) &&
           oldObject.metadata.ownerReferences.exists(owner, owner.kind in ['GameDeployment', 'GameStatefulSet'])
+      # A sidecar that cannot start keeps its pod Pending, although the game runs.
       - name: pod-is-running
-        expression: oldObject.status.phase == 'Running' && !has(oldObject.metadata.deletionTimestamp)
+        expression: >-
+          !has(oldObject.metadata.deletionTimestamp) && (oldObject.status.phase == 'Running' || (oldObject.status.phase == 'Pending' &&
+          oldObject.status.?containerStatuses.orValue([]).exists(each, each.?state.?running.hasValue())))
       - name: pod-has-no-override
         expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
   {{- end }}

@@ -16,7 +16,9 @@ const voiceRange = { name: 'voice', from: 7100, to: 7199 };
 const passed = { ...range, passthrough: true };
 const helper = { name: 'helper', image: 'helper:1' };
 const paired = { ...range, with: ['voice'] };
-const asking = (port: string | number) => ({ 'spec.players': { protocol: 'A2S', port } });
+const asking = (port: string | number, containers?: string[]) => ({
+  'spec.players': { protocol: 'A2S', port, containers },
+});
 const manyPorts = Array.from({ length: 1000 }, (_, index) => ({ containerPort: 10_000 + index }));
 
 const REFUSED: [string, Changes, string][] = [
@@ -68,6 +70,11 @@ const REFUSED: [string, Changes, string][] = [
     `${RANGES}[0].to`,
   ],
   ['players at an unknown name', { ...asking('query'), [RANGES]: undefined }, 'spec.players.port: no container'],
+  [
+    'players in an unknown container',
+    asking(7000, ['gaem']),
+    'spec.players.containers: the template has no container or sidecar named "gaem"',
+  ],
   ['players at an unknown number', asking(7001), 'declares the port "7001"'],
   [
     'players in an init container',
@@ -96,7 +103,10 @@ const ACCEPTED: [string, Changes][] = [
   ['players at a number', asking(7000)],
   [
     'players in a sidecar',
-    { ...asking('voice'), [`${POD}.initContainers`]: [{ ...helper, restartPolicy: 'Always', ports: [voice] }] },
+    {
+      ...asking('voice', ['helper']),
+      [`${POD}.initContainers`]: [{ ...helper, restartPolicy: 'Always', ports: [voice] }],
+    },
   ],
   ['a thousand ports', { [RANGES]: [passed], [PORTS]: [...manyPorts, players] }],
   ['a port without a number, which the controller reports', { [RANGES]: [passed], [PORTS]: [{ name: 'players' }] }],

@@ -14,6 +14,7 @@ const ORDER = [
   'pods',
   'claims',
   'players',
+  'game-stop',
   'rollout',
   'outcome',
   'revisions',

@@ -41,9 +41,10 @@ export async function openGameNode(cluster: Commands, nodeName: string) {
     read,
     serverOf,
     imagesOf: async (name: string) => (await podsOf(name)).map(({ spec }) => spec.containers[0]?.image).sort(),
-    async create(kind: string, name: string, changes: object): Promise<Pod[]> {
+    async create(kind: string, name: string, changes: object, sidecars: object[] = []): Promise<Pod[]> {
       const labels = { app: name };
       const containers = [
+        ...sidecars,
         { name: 'game', image: 'game:1', ports: [{ name: 'query', containerPort: port, protocol: 'UDP' }] },
       ];
       const template = { metadata: { labels }, spec: { nodeName, containers, terminationGracePeriodSeconds: 1 } };

@@ -62,5 +62,5 @@ export function listPossiblePairs(scope: Scope): string[] {
   ];
   return pairsOf(groups)
     .flatMap(([first, second]) => first!.flatMap((a) => second!.map((b) => `${a},${b}`)))
-    .filter((pair) => !pair.startsWith('sidecar=none,sidecar'));
+    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && pair !== 'players=none,silence');
 }

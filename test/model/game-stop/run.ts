@@ -49,6 +49,7 @@ export class Run {
       await this.#step();
     }
     world.isOpen = false;
+    for (const pod of world.api.pods) world.serverOf(pod).players = [];
     world.faults.clear();
     await this.#settle();
     const faults = world.draw.faults.filter((fault) => world.struck.has(fault));

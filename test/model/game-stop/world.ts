@@ -41,6 +41,7 @@ export class World {
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
   readonly trace: string[] = [];
+  /** Players come and go at random. */
   isOpen = false;
   readonly #servers = new Map<string | undefined, Server>();
 
@@ -79,7 +80,7 @@ export class World {
   tick(): void {
     this.api.nowMs += 2_000;
     for (const pod of this.api.pods) {
-      if (!this.isOpen || this.random.chance(0.08)) this.serverOf(pod).players = [];
+      if (this.isOpen && this.random.chance(0.08)) this.serverOf(pod).players = [];
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8)) this.#sync(pod);
     }
@@ -112,7 +113,7 @@ export class World {
     const before = containerStatusOf(pod, name);
     if (before?.state?.terminated) return before;
     const now = iso(this.api.nowMs);
-    const down = (state: object) => ({ name, image, restartCount: 0, ...before, ready: false, state });
+    const down = (state: object) => ({ name, image, imageID: '', restartCount: 0, ...before, ready: false, state });
     if (name === 'side' && !isUp(pod, name) && this.has('sidecarPull', pod))
       return down({ waiting: { reason: 'ImagePullBackOff' } });
     if (before?.containerID && name === 'side' && this.has('sidecarExit', pod))

@@ -2,15 +2,12 @@
  * Checks, from the API history, that each pod passed its lifecycle hook before the controller took it out of service.
  */
 
+import { getLifecycleHook } from '../../../core/hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../../../core/hooks/names.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL, READINESS_GATE } from '../../../core/well-known-keys.ts';
-import {
-  getHookTypeForMark,
-  getLifecycleHook,
-  getPreUpdateHookType,
-} from '../../../core/workload/plan/hooks/pod-hooks.ts';
+import { getHookTypeForMark, getPreUpdateHookType } from '../../../core/workload/plan/hooks/pod-hooks.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ScenarioWorkload } from './workload.ts';
 

@@ -53,7 +53,7 @@ describe('lifecycle hooks with reserved ordinals', () => {
       expect(checkpoints.map(({ isDone }) => isDone)).toEqual([true, true, true]);
       const pods = names.map((ordinal) => `lobby-${ordinal} of r2 with game:2 and side:2`);
       expect(finalState.slice(0, 3)).toEqual(pods);
-      const runsHook = spec.preDeleteUpdateStrategy !== undefined || type === 'InplaceUpdate';
+      const runsHook = hook !== 'post-update hook' || type === 'InplaceUpdate';
       expect(trace.includes('start hook')).toBe(hook !== 'no hook' && runsHook);
     },
   );

@@ -1,17 +1,18 @@
 import { findExitedContainers } from '../../../claims/exit.ts';
+import type { StopPermit } from '../../../game-stop/types.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
-import { mayHavePlayersWithoutClaim } from '../../../players/game.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { isAvailableOrClaimed, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
+import { permitCleanup } from '../stops.ts';
 import { getMinServiceMs } from './history.ts';
 import { findRefusedPods } from './refused-ports.ts';
 import type { Failure } from './types.ts';
 
 /** A replica that is not expected to become available, although another pod in its place might. */
-export interface FailedStart extends Failure {
+interface Candidate extends Failure {
   view: PodView;
   /**
    * An `ended` pod never runs again. The scheduler keeps trying an `unschedulable` one, and the kubelet a `stuck` one.
@@ -21,6 +22,8 @@ export interface FailedStart extends Failure {
   /** How long the pod itself gets, unless its place is due for another revision. */
   startDeadlineMs: number;
 }
+
+export type FailedStart = Candidate & { permit: StopPermit };
 
 /**
  * Whether a pod that is no longer ready had been available, so that its start was no failure. The Ready condition of a pod that was
@@ -34,7 +37,7 @@ export function hasServed(snapshot: PlanSnapshot, { pod }: PodView): boolean {
   return starts.length > 0 && endMs - Math.max(...starts) >= getMinServiceMs(snapshot);
 }
 
-const toEnded = (view: PodView, nowMs: number): FailedStart => ({
+const toEnded = (view: PodView, nowMs: number): Candidate => ({
   view,
   state: 'ended',
   startDeadlineMs: 0,
@@ -42,7 +45,7 @@ const toEnded = (view: PodView, nowMs: number): FailedStart => ({
   troubleAtMs: nowMs + FAILING_AFTER_MS,
 });
 
-const findRefused = (snapshot: PlanSnapshot): FailedStart[] =>
+const findRefused = (snapshot: PlanSnapshot): Candidate[] =>
   findRefusedPods(snapshot).map((refused) => {
     const { dueAtMs, ...trouble } = examinePod(refused.view.pod);
     return { ...refused, trouble, troubleAtMs: dueAtMs };
@@ -63,16 +66,13 @@ function getSlowStartEndMs({ views }: PlanSnapshot, { revision, createdAtMs }: P
 }
 
 /** Only a fleet gives up on pods that are still running, because only there it is known that they have no players. */
-function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
+function findUnreadyServers(snapshot: PlanSnapshot): Candidate[] {
   const { unavailable, input, stable, target } = snapshot;
   if (isGameStatefulSet(input.workload) || input.workload.spec.fleet === undefined) return [];
   // An update never completes once a container has exited for good.
   const isUpdating = ({ stage, postUpdateMark, pod }: PodView): boolean =>
     (stage.stage !== 'none' || postUpdateMark !== undefined) && findExitedContainers(pod).length === 0;
-  const unready = unavailable.filter(
-    (view) =>
-      view.isNodeReady && !view.isReady && !isUpdating(view) && !mayHavePlayersWithoutClaim(view.pod, input.workload),
-  );
+  const unready = unavailable.filter((view) => view.isNodeReady && !view.isReady && !isUpdating(view));
   if (unready.length === 0) return [];
   const known = new Set([stable, target].filter((revision) => isKnownToStart(snapshot, revision)));
   return unready.map((view) => {
@@ -86,8 +86,12 @@ function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
 }
 
 /** A pod that is merely starting is among the results too, with the time at which it will count as stuck. */
-export const findFailedStarts = (snapshot: PlanSnapshot, terminal: readonly PodView[]): FailedStart[] => [
-  ...terminal.map((view) => toEnded(view, snapshot.input.nowMs)),
-  ...findRefused(snapshot),
-  ...findUnreadyServers(snapshot),
-];
+export const findFailedStarts = (snapshot: PlanSnapshot, terminal: readonly PodView[]): FailedStart[] =>
+  [
+    ...terminal.map((view) => toEnded(view, snapshot.input.nowMs)),
+    ...findRefused(snapshot),
+    ...findUnreadyServers(snapshot),
+  ].flatMap((candidate) => {
+    const permit = permitCleanup(snapshot.input, candidate.view.pod);
+    return permit === undefined ? [] : [{ ...candidate, permit }];
+  });

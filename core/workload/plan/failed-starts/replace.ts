@@ -33,7 +33,7 @@ function isNodeOut({ input, revisions }: PlanSnapshot, { pod: { spec }, revision
   return node?.ready !== true || hasUntoleratedTaint(spec, node.leavingTaints);
 }
 
-function buildDelete({ view, state }: FailedStart): Move {
+function buildDelete({ view, state, permit }: FailedStart): Move {
   const detail = view.isTerminal ? (view.pod.status?.reason ?? view.pod.status?.phase) : 'a container has exited';
   const reason = {
     ended: `it will not run again (${detail})`,
@@ -45,6 +45,7 @@ function buildDelete({ view, state }: FailedStart): Move {
     act: 'delete',
     ...buildMoveBase(view, reason),
     spends: false,
+    permit,
     cause: state === 'ended' ? 'failed' : 'stuck',
   };
 }

@@ -9,7 +9,7 @@ import {
   filterMoves,
   plan,
 } from '../../../../test/support/fixtures/plans.ts';
-import { aPod, aWorkload, NOW, revision } from '../../../../test/support/fixtures/pods.ts';
+import { aPermit, aPod, aWorkload, NOW, revision } from '../../../../test/support/fixtures/pods.ts';
 import { recoverStable } from '../../stable-revision.ts';
 import { waveEvents } from '../../wave-events.ts';
 import { isMoveStillValid } from '../revalidate.ts';
@@ -122,7 +122,11 @@ describe('the update of a fleet', () => {
     const pod = aClaimedPod('r1').notReady().build();
     const item = { pod: pod.metadata.name, uid: pod.metadata.uid!, resourceVersion: '1', reason: '' };
     expect(
-      isMoveStillValid(pod, { act: 'close-gate', ...item, revision: 'r2', thenPatch: true, spends: false }, NOW),
+      isMoveStillValid(
+        pod,
+        { act: 'close-gate', permit: aPermit(), ...item, revision: 'r2', thenPatch: true, spends: false },
+        NOW,
+      ),
     ).toBe(false);
   });
 });

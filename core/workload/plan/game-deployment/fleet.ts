@@ -5,6 +5,7 @@
 
 import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
 import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered } from '../../../claims/claim.ts';
+import { asksBeforeStop } from '../../../game-stop/decide.ts';
 import { isUnanswered, playerStateOf } from '../../../pods/player-state.ts';
 import { describeContainerFailure, revisionOf } from '../../../pods/predicates.ts';
 import { factsOf } from '../../../reasons.ts';
@@ -12,7 +13,6 @@ import { findCondition } from '../../../util/conditions.ts';
 import { TIMESTAMP_RESOLUTION_MS } from '../../../util/timestamps.ts';
 import { Budget } from '../budget.ts';
 import { findStreak, keepsFailing } from '../failed-starts/history.ts';
-import { getLifecycleHook } from '../hooks/pod-hooks.ts';
 import { resolveBudgets, resolveDeploymentLimits, type WorkloadLimits } from '../limits.ts';
 import { isAvailableOrClaimed, isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -126,12 +126,11 @@ export function findPodsToRemove(
 ): Map<PodView, string> {
   const { workload, nowMs } = input;
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
-  const hasHook = getLifecycleHook(workload, 'predelete') !== undefined;
   const findWhy = ({ pod, name, isNodeReady }: PodView): string | undefined => {
     if (!isClaimed(pod) || dead.has(pod)) return spent.get(pod);
     if (listed.has(name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
-    // Only the hook can tell that the match is over.
-    const canAsk = hasHook && isNodeReady && pod.status?.phase === 'Running';
+    // Only the server can tell that the match is over.
+    const canAsk = asksBeforeStop(workload, 'scaleIn') && isNodeReady && pod.status?.phase === 'Running';
     const isExpired = claimExpiresAtMs(pod, workload.spec.fleet) <= nowMs;
     return canAsk && isExpired ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
   };

@@ -57,9 +57,9 @@ function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candi
   return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, snapshot.input.nowMs)).length);
 }
 
-/** Whether the pod is empty, or a hook is already draining it for a scale-in. */
+/** Whether the pod is empty, or the hook of a scale-in has already taken it out of service. */
 const goesFirst = (view: PodView): boolean =>
-  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !isOnlyWaiting(view));
+  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !view.isAvailable && !isOnlyWaiting(view));
 
 /** Counts the empty updated pods to delete in place of occupied old ones. A canary's pods stay. */
 function countEmptyDeletes(

@@ -6,17 +6,17 @@
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { isClaimed, isFree, isRetired } from '../../../claims/claim.ts';
 import { claimIdOf, describeFinalCrash } from '../../../claims/end.ts';
-import { findExitedContainers, hasGameExited } from '../../../claims/exit.ts';
+import { findExitedContainers } from '../../../claims/exit.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
+import { hasExited } from '../../../game-stop/evidence.ts';
 import { resolveReplicas } from '../../../kinds.ts';
-import { mayHavePlayersWithoutClaim } from '../../../players/game.ts';
 import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
 import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
-import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
+import { permitCleanup, planCleanupDelete } from '../stops.ts';
 import { countTotal } from '../totals.ts';
 import type { Move, PlanInput } from '../types.ts';
 
@@ -69,9 +69,6 @@ const LOST_TAINTS = ['not-ready', 'unreachable'].map((name) => ({
   effect: 'NoSchedule',
 }));
 
-const isBeyondHooks = (pod: Pod, { workload }: PlanInput): boolean =>
-  findExitedContainers(pod).length > 0 && !mayHavePlayersWithoutClaim(pod, workload);
-
 const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
 
 function classify(input: PlanInput): SetAside {
@@ -86,13 +83,14 @@ function classify(input: PlanInput): SetAside {
       if (unwanted === undefined) aside.lost.add(pod);
       else aside.dead.set(pod, unwanted);
     } else if (unwanted !== undefined || mustLeave) {
-      if (isBeyondHooks(pod, input)) aside.dead.set(pod, unwanted ?? LEAVING);
+      if (findExitedContainers(pod).length > 0 && permitCleanup(input, pod)) aside.dead.set(pod, unwanted ?? LEAVING);
       else if (unwanted !== undefined || isBeingMoved(pod, nowMs)) aside.spent.set(pod, unwanted ?? LEAVING);
       else aside.leaving.add(pod);
     }
   };
   for (const pod of pods.filter(isActive)) {
-    if (isClaimed(pod) && hasGameExited(pod)) aside.dead.set(pod, 'its match is over');
+    if (isClaimed(pod) && hasExited({ pod, workload }) && permitCleanup(input, pod))
+      aside.dead.set(pod, 'its match is over');
     else if (isClaimed(pod)) aside.claimed.push(pod);
     else if (workload.spec.fleet !== undefined || isRetired(pod)) addIdle(pod);
   }
@@ -152,21 +150,20 @@ export function setPodsAside(input: PlanInput): SetAside | undefined {
   return aside;
 }
 
-function buildCleanup(view: PodView, reason: string): Move {
+function buildCleanup(snapshot: PlanSnapshot, view: PodView, reason: string): Move[] {
   const { pod } = view;
   const { phase, reason: podReason } = pod.status ?? {};
   const crash = describeFinalCrash(pod);
-  if (!isClaimed(pod) || (phase !== 'Failed' && crash === undefined))
-    return { act: 'delete', ...buildMoveBase(view, reason), spends: false };
+  if (!isClaimed(pod) || (phase !== 'Failed' && crash === undefined)) return planCleanupDelete(snapshot, view, reason);
   const failure = `claim "${claimIdOf(pod)}": ${podReason ?? crash ?? phase}`;
-  return { act: 'delete', ...buildMoveBase(view, failure), spends: false, cause: 'failed-match' };
+  return planCleanupDelete(snapshot, view, failure, { cause: 'failed-match' });
 }
 
 /** Deletes the dead pods, and those that have ended while they were claimed. */
-export const planCleanup = ({ finished, setAside }: PlanSnapshot, aside: SetAside | undefined): Move[] => [
-  ...finished.map((view) => buildCleanup(view, 'its match is over')),
-  ...setAside.flatMap((view) => {
+export const planCleanup = (snapshot: PlanSnapshot, aside: SetAside | undefined): Move[] => [
+  ...snapshot.finished.flatMap((view) => buildCleanup(snapshot, view, 'its match is over')),
+  ...snapshot.setAside.flatMap((view) => {
     const reason = aside?.dead.get(view.pod);
-    return reason === undefined ? [] : [buildCleanup(view, reason)];
+    return reason === undefined ? [] : buildCleanup(snapshot, view, reason);
   }),
 ];

@@ -3,9 +3,9 @@
 import { BROKEN_AFTER_MS } from '../../../pods/predicates.ts';
 import { mountedVolumeClaims } from '../../../pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../../well-known-keys.ts';
-import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import type { Extras } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
+import { planCleanupDelete } from '../stops.ts';
 import type { Blocker, Move } from '../types.ts';
 import { getScaleInDeadlinesMs } from './scale-in.ts';
 import { getTerminationDeadlineMs, type StatefulSetSnapshot } from './snapshot.ts';
@@ -28,9 +28,9 @@ const canForceDelete = ({ input }: StatefulSetSnapshot, view: PodView): boolean 
   !isAlreadyForceDeleted(view) &&
   view.pod.metadata.annotations?.[NODE_LOST_ANNOTATION] === 'true';
 
-function forceDelete(view: PodView): Move {
+function forceDelete(snapshot: StatefulSetSnapshot, view: PodView): Move[] {
   const reason = `node ${view.pod.spec.nodeName} is unreachable and ${NODE_LOST_ANNOTATION} allows force deletion`;
-  return { act: 'delete', ...buildMoveBase(view, reason), spends: false, force: true };
+  return planCleanupDelete(snapshot, view, reason, { force: true });
 }
 
 function buildOverdueBlocker(view: PodView): Blocker {
@@ -61,10 +61,8 @@ export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {
   const toRecreate = withoutClaim.filter((view) => isDue(view.createdAtMs + BROKEN_AFTER_MS));
   return {
     moves: [
-      ...toForceDelete.filter((view) => isDue(forceDeleteAtMs(view))).map(forceDelete),
-      ...toRecreate.map(
-        (view): Move => ({ act: 'delete', ...buildMoveBase(view, 'a claim that it mounts is gone'), spends: false }),
-      ),
+      ...toForceDelete.filter((view) => isDue(forceDeleteAtMs(view))).flatMap((view) => forceDelete(snapshot, view)),
+      ...toRecreate.flatMap((view) => planCleanupDelete(snapshot, view, 'a claim that it mounts is gone')),
     ],
     blockers: [
       ...unforced.filter((view) => isDue(getTerminationDeadlineMs(view))).map(buildOverdueBlocker),

@@ -5,6 +5,7 @@
  */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
+import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { LIFECYCLE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import {
@@ -22,7 +23,6 @@ import {
   evaluateLifecycleHookRun,
   getHookCommandTimes,
 } from './lifecycle-hooks.ts';
-import { getLifecycleHook } from './pod-hooks.ts';
 
 function belongsToDeletedPod(target: string, isActive: (uid: string) => boolean, { metadata }: HookRun): boolean {
   const {

@@ -3,14 +3,17 @@
  * out of a load balancer, and only the post-update hook puts it back. The patch that removes or replaces the pod's mark
  * also writes an `updated` mark, so a crash cannot lose the hook (docs/adr/0016).
  */
+
+import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { lifecycleRunName } from '../../../hooks/names.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import type { PodView } from '../pod-view.ts';
+import { isMidUpdateMark } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move } from '../types.ts';
 import { isInPlaceStrategy } from '../updates.ts';
-import { getContainersToModify, getLifecycleHook, getModifiedContainers, getPreUpdateHookType } from './pod-hooks.ts';
+import { getContainersToModify, getModifiedContainers, getPreUpdateHookType } from './pod-hooks.ts';
 
 /** Includes a pre-delete hook that stands in for the pre-update hook. */
 function isPreUpdateMark(snapshot: PlanSnapshot, mark: Mark | undefined): mark is Mark {
@@ -32,6 +35,7 @@ function needsNewMark(snapshot: PlanSnapshot, view: PodView, move: Move): boolea
       return move.isHot === true && (isDrained || isHookPending);
     case 'mark':
       if (move.mark.kind === 'updated' || move.mark.attempt === view.mark?.attempt) return false;
+      if (isMidUpdateMark(view, move.mark)) return false;
       // Replacing a pending mark cancels its run, which would undo the new drain.
       return isHookPending || (isPreUpdateMark(snapshot, view.mark) && !isPreUpdateMark(snapshot, move.mark));
     default:

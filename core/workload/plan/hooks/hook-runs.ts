@@ -5,11 +5,10 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { Metric } from '../../../../crds/metric.ts';
 import { resolveMetricRules } from '../../../hooks/metric-defaults.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
-import { withPlayerWait } from '../../../players/wait.ts';
 import { getMoveMark, type Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
-import { getBuiltInHookArguments, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
+import { getBuiltInHookArguments, getHookForMark, getHookTypeForMark } from './pod-hooks.ts';
 
 interface HookRunSources {
   workload: GameWorkload;
@@ -34,13 +33,9 @@ export function listFinalPolls({ spec: { metrics, policy } }: HookTemplate): Met
   return polls.map(({ initialDelay: _, ...metric }) => metric);
 }
 
-function adaptTemplate({ kind, isRecheck }: Mark, { template, workload }: HookRunSources): HookTemplate {
-  if (kind === 'updated') return template;
+function adaptTemplate({ isRecheck }: Mark, { template }: HookRunSources): HookTemplate {
   const metrics = isRecheck ? listFinalPolls(template) : [];
-  return withPlayerWait(
-    metrics.length === 0 ? template : { ...template, spec: { ...template.spec, metrics } },
-    workload,
-  );
+  return metrics.length === 0 ? template : { ...template, spec: { ...template.spec, metrics } };
 }
 
 /**
@@ -50,7 +45,7 @@ function adaptTemplate({ kind, isRecheck }: Mark, { template, workload }: HookRu
 export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSources): BuiltHookRun | undefined {
   const { workload, revisions } = sources;
   const hookType = getHookTypeForMark(mark);
-  const step = getLifecycleHook(workload, hookType);
+  const step = getHookForMark(workload, mark);
   if (step === undefined) return undefined;
   const built = buildHookRun({
     template: adaptTemplate(mark, sources),

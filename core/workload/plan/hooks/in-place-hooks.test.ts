@@ -96,7 +96,7 @@ describe('the pre-update hook', () => {
   });
 
   it('runs only for running pods', () => {
-    const pending = aPod('r1').phase('Pending').notReady().build();
+    const pending = aPod('r1').notReady().unstarted().build();
     const result = planFor([aReadyPod('r1'), pending], [], {
       spec: { ...spec, updateStrategy: { ...spec.updateStrategy, maxUnavailable: 2 } },
     });

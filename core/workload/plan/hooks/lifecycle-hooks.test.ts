@@ -37,7 +37,7 @@ describe('lifecycle hooks', () => {
     expect(result.moves).toMatchObject([{ act: 'mark', template: 'drain', mark: { kind: 'update', revision: 'r2' } }]);
   });
   it('skips the hook for a pod that is not running', () => {
-    const pending = aPod('r1').phase('Pending').notReady().build();
+    const pending = aPod('r1').notReady().unstarted().build();
     const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [aReadyPod('r1'), pending] });
     expect(filterMoves(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });

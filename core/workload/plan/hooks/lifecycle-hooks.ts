@@ -3,15 +3,15 @@
  * HookRun's result counts only if it matches the pod's UID and the attempt in the pod's mark.
  */
 import type { HookRun } from '../../../../crds/hook-run.ts';
-import type { HookStep } from '../../../../crds/hook-step.ts';
 import { describeUnresolved, resolveArguments } from '../../../hooks/arguments.ts';
+import { getHookPath } from '../../../hooks/lifecycle.ts';
 import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.ts';
 import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { recordedMessage } from '../../../hooks/recorded-status.ts';
 import { findUnansweredMetric } from '../../../hooks/unanswered.ts';
-import { PLAYERS_HOOK, waitsUntilEmpty, wasOutlastedByPlayers } from '../../../players/wait.ts';
 import type { Mark } from '../../../pods/marks.ts';
+import { isWaitMark } from '../../../pods/marks.ts';
 import { playerStateOf } from '../../../pods/player-state.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
@@ -20,17 +20,10 @@ import { ATTEMPT_LABEL } from '../../../well-known-keys.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, HookCommandState, HookCommandTimes, Move } from '../types.ts';
-import { maySkipHook } from './crashed-games.ts';
-import {
-  findHookTemplate,
-  getBuiltInHookArguments,
-  getHookPath,
-  getHookTypeForMark,
-  getLifecycleHook,
-} from './pod-hooks.ts';
+import { getBuiltInHookArguments, getHookForMark, getHookTypeForMark } from './pod-hooks.ts';
 
 export type LifecycleHookStatus =
-  /** No hook is configured, or the pod is not running. */
+  /** No hook is configured. */
   | { state: 'exempt' }
   | { state: 'passed' }
   /** The hook needs a new run, either its first or a retry. */
@@ -58,7 +51,7 @@ export function collectDecisions(decisions: readonly PodDecision[]): { moves: Mo
 }
 
 /** The part of a mark that records why the pod was chosen. */
-export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry' | 'isRecheck' | 'containers'>;
+export type MarkPurpose = Omit<Mark, 'attempt' | 'hookRun' | 'after'>;
 
 export const findHookRun = ({ hookRunsByPodUid }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
   hookRunsByPodUid
@@ -70,23 +63,29 @@ export const hasHookSucceeded = (snapshot: PlanSnapshot, view: PodView): boolean
   view.mark !== undefined && findHookRun(snapshot, view, view.mark)?.status?.phase === 'Successful';
 
 /** Returns a blocker that names the spec field at fault if the hook cannot run for this pod. */
-function findConfigurationError(
+export function findConfigurationError(
   { input }: PlanSnapshot,
   view: PodView,
   purpose: MarkPurpose,
-  hook: HookStep,
 ): Blocker | undefined {
-  const path = getHookPath(getHookTypeForMark(purpose));
-  const template = findHookTemplate(hook, input.hookTemplates);
-  if (template === undefined) {
-    const message = `${path}.templateName: HookTemplate "${hook.templateName}" does not exist in this namespace.`;
-    return { reason: 'HookTemplateMissing', message, pod: view.name };
-  }
+  const hook = getHookForMark(input.workload, purpose);
+  if (hook === undefined || isWaitMark(purpose)) return undefined;
+  // A misconfigured hook has no run to skip.
+  const block = (reason: Blocker['reason'], problem: string): Blocker => ({
+    reason,
+    message: `${getHookPath(getHookTypeForMark(purpose))}.${problem.replace(/\.$/, '')}; this cannot be skipped: fix it, or remove the hook from the spec.`,
+    pod: view.name,
+  });
+  const template = input.hookTemplates[hook.templateName];
+  if (template === undefined)
+    return block(
+      'HookTemplateMissing',
+      `templateName: HookTemplate "${hook.templateName}" does not exist in this namespace`,
+    );
   const builtIns = getBuiltInHookArguments(view.pod, purpose, input.revisions);
   const resolution = resolveArguments(template.spec.args ?? [], hook.args ?? [], builtIns);
   if (resolution.resolved) return undefined;
-  const message = `${path}.args: ${describeUnresolved(hook.templateName, resolution.unresolved)}`;
-  return { reason: 'HookArgumentUnresolved', message, pod: view.name };
+  return block('HookArgumentUnresolved', `args: ${describeUnresolved(hook.templateName, resolution.unresolved)}`);
 }
 
 /** Returns the latest time of each command that applies to this pod and hook type, or 0 if there was none. */
@@ -112,7 +111,7 @@ export function evaluateLifecycleHookRun(
 ): LifecycleHookStatus {
   const phase = run?.status?.phase;
   if (run === undefined) return { state: 'waiting', runMissing: true };
-  if (phase === 'Successful') return { state: wasOutlastedByPlayers(run) ? 'unmarked' : 'passed' };
+  if (phase === 'Successful') return { state: 'passed' };
   const { retriedAtMs, skippedAtMs, abortedAtMs } = getHookCommandTimes(
     snapshot.input.gates,
     pod,
@@ -136,71 +135,6 @@ export function evaluateLifecycleHookRun(
   return { state: 'failed', phase, message: recordedMessage(run), sinceMs: failedMs };
 }
 
-/** A misconfigured hook has no run to skip, so the user must fix the configuration. */
-const appendRemedy = ({ message }: Blocker): string =>
-  `${message.replace(/\.$/, '')}; this cannot be skipped: fix it, or remove the hook from the spec.`;
-
-/** Returns the status of the mark's HookRun. If a run has yet to be created, also checks that the hook can run. */
-export function evaluateMark(
-  snapshot: PlanSnapshot,
-  view: PodView,
-  mark: Mark | undefined,
-  purpose: MarkPurpose,
-): LifecycleHookStatus {
-  const hook = getLifecycleHook(snapshot.input.workload, getHookTypeForMark(purpose));
-  if (hook === undefined) return { state: 'exempt' };
-  const status: LifecycleHookStatus =
-    mark === undefined
-      ? { state: 'unmarked' }
-      : evaluateLifecycleHookRun(snapshot, view.name, findHookRun(snapshot, view, mark));
-  const needsRun = status.state === 'unmarked' || (status.state === 'waiting' && status.runMissing);
-  const blocker = needsRun ? findConfigurationError(snapshot, view, purpose, hook) : undefined;
-  return blocker === undefined ? status : { state: 'blocked', blocker: { ...blocker, message: appendRemedy(blocker) } };
-}
-
-/** The operation that a hook guards. `isInPlace` is true for an update that keeps the pod. */
-export interface GuardedOperation {
-  purpose: MarkPurpose;
-  isInPlace: boolean;
-}
-
-export function lastsUntilEmpty({ input }: PlanSnapshot, purpose: MarkPurpose): boolean {
-  const template = findHookTemplate(getLifecycleHook(input.workload, getHookTypeForMark(purpose)), input.hookTemplates);
-  return purpose.kind !== 'updated' && template !== undefined && waitsUntilEmpty(template, input.workload);
-}
-
-/** Whether the hook is only the wait of `spec.players`. */
-export const onlyWaits = ({ input }: PlanSnapshot, purpose: MarkPurpose): boolean =>
-  getLifecycleHook(input.workload, getHookTypeForMark(purpose)) === PLAYERS_HOOK;
-
-/**
- * Whether the mark's hook result is valid for the operation. Approval to delete a pod covers both a scale-in and a
- * recreation at the current target revision. A mark without a revision comes from an earlier release and is accepted.
- */
-function isMarkValidFor(snapshot: PlanSnapshot, mark: Mark, { purpose, isInPlace }: GuardedOperation): boolean {
-  if (getHookTypeForMark(mark) !== getHookTypeForMark(purpose)) return false;
-  // Adding a hook with a deadline is how a user ends a wait that takes too long.
-  if (Boolean(mark.onlyWaits) !== onlyWaits(snapshot, purpose) || (purpose.isRecheck && !mark.isRecheck)) return false;
-  if (mark.kind === 'scale-in') return !isInPlace;
-  return mark.revision === undefined || mark.revision === (purpose.revision ?? snapshot.target);
-}
-
-/** Returns the status of the hook that guards the operation. A mark made for a different operation is ignored. */
-export function evaluatePodHook(
-  snapshot: PlanSnapshot,
-  view: PodView,
-  operation: GuardedOperation,
-): LifecycleHookStatus {
-  if (view.pod.status?.phase !== 'Running') return { state: 'exempt' };
-  const { mark } = view;
-  const isValid = mark !== undefined && isMarkValidFor(snapshot, mark, operation);
-  const status = evaluateMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
-  if (view.isReady || status.state === 'exempt' || status.state === 'passed') return status;
-  const run = isValid ? findHookRun(snapshot, view, mark) : undefined;
-  const hook = { run, isBlocked: status.state === 'blocked', isInPlace: operation.isInPlace };
-  return maySkipHook(snapshot, view, hook) ? { state: 'passed' } : status;
-}
-
 /** The name depends on the resourceVersion at which the pod is marked, so each attempt gets its own run. */
 const buildRunName = (view: PodView, hookType: LifecycleHookType, template: string): string =>
   lifecycleRunName({
@@ -214,10 +148,8 @@ const buildRunName = (view: PodView, hookType: LifecycleHookType, template: stri
 /** Builds the move that marks the pod and starts a new HookRun. */
 export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose, reason: string): Move {
   const hookType = getHookTypeForMark(purpose);
-  const template = getLifecycleHook(snapshot.input.workload, hookType)?.templateName ?? '';
+  const template = getHookForMark(snapshot.input.workload, purpose)?.templateName ?? '';
   const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };
-  if (lastsUntilEmpty(snapshot, purpose)) mark.untilEmpty = true;
-  if (onlyWaits(snapshot, purpose)) mark.onlyWaits = true;
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 
@@ -230,7 +162,7 @@ export const describeOccasion = ({ revision }: PodView, mark: Mark): string =>
 
 /** Repeats an existing mark, which only creates its missing HookRun. */
 function buildRepeatMarkMove(snapshot: PlanSnapshot, view: PodView, mark: Mark): Move {
-  const template = getLifecycleHook(snapshot.input.workload, getHookTypeForMark(mark))?.templateName ?? '';
+  const template = getHookForMark(snapshot.input.workload, mark)?.templateName ?? '';
   const reason =
     mark.kind === 'updated' ? `run its hook ${describeOccasion(view, mark)}` : `HookRun ${mark.hookRun} is missing`;
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };

@@ -1,48 +1,33 @@
 /** Maps marks to the lifecycle hooks in a workload's spec, and computes the hooks' built-in arguments. */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
-import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
+import { findStopHookType } from '../../../game-stop/hook.ts';
 import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
+import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../../../hooks/names.ts';
-import { PLAYERS_HOOK, PLAYERS_TEMPLATE } from '../../../players/wait.ts';
+import { WAIT_HOOK } from '../../../players/wait.ts';
 import { runningContainers } from '../../../pods/containers.ts';
 import { LOADER_CONTAINER } from '../../../pods/hot-patch/loader-status.ts';
 import { diffRevisions, listPatchedContainers } from '../../../pods/in-place/diff.ts';
 import { imagePatchOf } from '../../../pods/in-place/state.ts';
 import type { Mark } from '../../../pods/marks.ts';
+import { isWaitMark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
-
-const STRATEGIES = {
-  predelete: 'preDeleteUpdateStrategy',
-  preinplace: 'preInplaceUpdateStrategy',
-  postinplace: 'postInplaceUpdateStrategy',
-} as const satisfies Record<LifecycleHookType, keyof GameWorkload['spec']>;
-
-export const getHookTypeForField = (field: string): LifecycleHookType | undefined =>
-  (Object.keys(STRATEGIES) as LifecycleHookType[]).find((hookType) => STRATEGIES[hookType] === field);
-
-export const getLifecycleHook = (
-  { spec }: Pick<GameWorkload, 'spec'>,
-  hookType: LifecycleHookType,
-): HookStep | undefined =>
-  spec[STRATEGIES[hookType]]?.hook ?? (hookType === 'predelete' && spec.players ? PLAYERS_HOOK : undefined);
-
-export const findHookTemplate = (
-  hook: HookStep | undefined,
-  templates: Record<string, HookTemplate>,
-): HookTemplate | undefined => (hook === PLAYERS_HOOK ? PLAYERS_TEMPLATE : hook && templates[hook.templateName]);
-
-/** Returns the hook's field path, for use in messages. */
-export const getHookPath = (hookType: LifecycleHookType): string => `spec.${STRATEGIES[hookType]}.hook`;
 
 export const getHookTypeForMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>): LifecycleHookType =>
   kind === 'updated' ? 'postinplace' : (gate ?? 'predelete');
 
+/** Returns what the mark's HookRun runs. */
+export const getHookForMark = (
+  workload: Pick<GameWorkload, 'spec'>,
+  mark: Pick<Mark, 'kind' | 'gate' | 'onlyWaits' | 'afterHook'>,
+): HookStep | undefined => (isWaitMark(mark) ? WAIT_HOOK : getLifecycleHook(workload, getHookTypeForMark(mark)));
+
 /** The pre-delete hook also guards in-place updates if there is no pre-update hook. */
 export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): LifecycleHookType =>
-  getLifecycleHook(workload, 'preinplace') === undefined ? 'predelete' : 'preinplace';
+  findStopHookType(workload, 'restart') ?? 'predelete';
 
 /** Leaves out the loader, which is not in the user's template. */
 const getContainerNames = ({ spec }: Pod): string[] =>
@@ -79,8 +64,11 @@ export function getBuiltInHookArguments(
   switch (getHookTypeForMark(mark)) {
     case 'predelete':
       return podArguments(pod);
-    case 'preinplace':
-      return podArguments(pod, getContainersToModify(pod, mark.revision, revisions));
+    case 'preinplace': {
+      // A recreation replaces all containers.
+      const patched = getContainersToModify(pod, mark.revision, revisions);
+      return podArguments(pod, patched.length > 0 ? patched : getContainerNames(pod));
+    }
     case 'postinplace':
       return podArguments(pod, getModifiedContainers(pod, mark));
   }

@@ -6,6 +6,7 @@
  * until the user sends retry, skip or abort. Updates in progress, scaling and pod replacement continue.
  */
 
+import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { playerStateOf } from '../../../pods/player-state.ts';
 import type { PartialPlan } from '../kind-planner.ts';
@@ -19,7 +20,9 @@ import {
   buildMoveBase,
   collectDecisions,
   describeOccasion,
-  evaluateMark,
+  evaluateLifecycleHookRun,
+  findConfigurationError,
+  findHookRun,
   isWithoutRestart,
   type LifecycleHookStatus,
   type MarkPurpose,
@@ -36,8 +39,16 @@ type UpdatedPod = PlanSnapshot['awaitingPostUpdateHook'][number];
 const isCompleted = ({ stage, pod }: UpdatedPod): boolean =>
   stage.stage === 'none' && playerStateOf(pod) !== 'starting';
 
-const evaluateHook = (snapshot: PlanSnapshot, view: UpdatedPod): LifecycleHookStatus =>
-  evaluateMark(snapshot, view, view.postUpdateMark, { kind: 'updated', containers: view.postUpdateMark.containers });
+/** If a run has yet to be created, also checks that the hook can run. */
+function evaluateHook(snapshot: PlanSnapshot, view: UpdatedPod): LifecycleHookStatus {
+  if (getLifecycleHook(snapshot.input.workload, 'postinplace') === undefined) return { state: 'exempt' };
+  const { postUpdateMark } = view;
+  const run = findHookRun(snapshot, view, postUpdateMark);
+  const status = evaluateLifecycleHookRun(snapshot, view.name, run);
+  if (run !== undefined && status.state !== 'unmarked') return status;
+  const blocker = findConfigurationError(snapshot, view, { kind: 'updated', containers: postUpdateMark.containers });
+  return blocker === undefined ? status : { state: 'blocked', blocker };
+}
 
 /** A hook at another revision only holds its pod's slot of the budget. */
 const isAtTarget = ({ revision }: PodView, { target }: PlanSnapshot): boolean => revision === target;

@@ -2,7 +2,7 @@
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isOnlyWaiting } from '../occupied-pods.ts';
-import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
+import { isMidUpdateMark, isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
 import { areUpdatesHalted, isInGracePeriodFor, type UpdatePlan } from '../updates.ts';
@@ -25,7 +25,10 @@ interface PlanSoFar {
 /** Counts the partly updated pods whose next container is waiting only for budget. */
 function countWaitingContainers({ updating, revisions }: PlanSnapshot, { toDelete, moving }: PlanSoFar): number {
   const isWaiting = (view: PodView) =>
-    isServingMidUpdate(view) && revisions.has(view.revision) && !moving.has(view.uid);
+    isServingMidUpdate(view) &&
+    !isMidUpdateMark(view, view.mark) &&
+    revisions.has(view.revision) &&
+    !moving.has(view.uid);
   const deleting = new Set(toDelete.now);
   return updating.filter((view) => isWaiting(view) && !deleting.has(view)).length;
 }
@@ -90,6 +93,7 @@ export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
   return untouched.flatMap((view): Move[] => {
     const { mark } = view;
     if (mark.kind === 'update' && isAwaitingAllowance(snapshot.input)) return [];
+    if (isMidUpdateMark(view, mark)) return [];
     const isStale = mark.kind === 'update' && mark.revision !== snapshot.target;
     const isChosen = deleting.has(view) || update.chosen.has(view.uid);
     if (isChosen && !isStale && !revoked.has(view)) return [];

@@ -154,7 +154,7 @@ spec:
     - configMap: rules
       reload: true
       rollback: { to: 0123456789abcdef, from: fedcba9876543210, generation: 3 }
-  players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}" }
+  players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}", containers: [game] }
   hostPorts:
     - { name: players, from: 7000, to: 7999, passthrough: true, with: [query] }
   preDeleteUpdateStrategy:

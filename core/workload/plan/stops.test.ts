@@ -1,21 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import type { HookRun } from '../../../../crds/hook-run.ts';
-import type { HookTemplate } from '../../../../crds/hook-template.ts';
-import type { Pod } from '../../../../crds/kubernetes.ts';
-import type { Metric } from '../../../../crds/metric.ts';
-import {
-  aCountingRun,
-  aGamePod,
-  COUNT,
-  PLAYERS,
-  UPDATE,
-  WAITING,
-} from '../../../../test/support/fixtures/game-pods.ts';
-import { plan } from '../../../../test/support/fixtures/plans.ts';
-import { aWorkload, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
-import type { Mark } from '../../../pods/marks.ts';
-import { GATE_CLOSED_REASON, READINESS_GATE } from '../../../well-known-keys.ts';
-import { buildHookRunForMark } from './hook-runs.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { HookTemplate } from '../../../crds/hook-template.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Metric } from '../../../crds/metric.ts';
+import { aCountingRun, aGamePod, COUNT, PLAYERS, UPDATE, WAITING } from '../../../test/support/fixtures/game-pods.ts';
+import { plan } from '../../../test/support/fixtures/plans.ts';
+import { aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.ts';
+import type { Mark } from '../../pods/marks.ts';
+import { GATE_CLOSED_REASON, READINESS_GATE } from '../../well-known-keys.ts';
+import { buildHookRunForMark } from './hooks/hook-runs.ts';
 
 const updateStrategy = {
   type: 'InplaceUpdate',
@@ -45,8 +38,8 @@ const afterGrace = (mark: Mark, hostPort = 7000): Pod =>
     .with(({ spec }) => Object.assign(spec.containers[0]!, { ports: [{ containerPort: 8303, hostPort }] }))
     .build();
 
-function metricsOf(mark: Mark, template: HookTemplate, spec = {}) {
-  const workload = aWorkload({ preDeleteUpdateStrategy, postInplaceUpdateStrategy: preDeleteUpdateStrategy, ...spec });
+function metricsOf(mark: Mark, template: HookTemplate) {
+  const workload = aWorkload({ preDeleteUpdateStrategy });
   const built = buildHookRunForMark(aGamePod(0).build(), mark, { workload, template, revisions: [] });
   return (built as { hookRun: HookRun }).hookRun.spec.metrics.map(({ name }) => name);
 }
@@ -54,7 +47,7 @@ function metricsOf(mark: Mark, template: HookTemplate, spec = {}) {
 describe('with spec.players', () => {
   const movesOf = (pod: Pod, observed: object, spec = {}) =>
     plan({ spec: { updateStrategy, players: PLAYERS, ...spec }, pods: [pod], ...observed }).moves.map(
-      (move) => `${move.act}${'mustBeEmpty' in move ? ' if empty' : ''}`,
+      (move) => `${move.act}${'permit' in move && move.permit === 'empty' ? ' if empty' : ''}`,
     );
   const waiting = () => aGamePod(0, 'occupied', WAITING).build();
 
@@ -76,7 +69,7 @@ describe('with spec.players', () => {
     expect([afterGrace(WAITING), waiting()].flatMap((pod) => movesOf(pod, {}))).toEqual(['open-gate', 'mark']);
   });
 
-  it('a hook that has saved before the players left runs again', () => {
+  it('a hook of 0.6.0 that has saved before the players left runs again', () => {
     const withWait = (failed: number) => ({
       hookTemplates: { drain: ordered(SAVE) },
       hookRuns: [
@@ -104,13 +97,6 @@ describe('with spec.players', () => {
   it('a new hook takes the place of the wait', () => {
     const observed = { hookRuns: [aCountingRun(0, 'Running')], hookTemplates: { drain: ordered(COUNT) } };
     expect([{}, { preDeleteUpdateStrategy }].map((spec) => movesOf(waiting(), observed, spec))).toEqual([[], ['mark']]);
-  });
-
-  it('a hook before a move gets the wait, unless it counts players itself', () => {
-    const spec = { players: PLAYERS };
-    expect(metricsOf(UPDATE, ordered(SAVE), spec)).toEqual(['save', 'holdfast-players']);
-    expect(metricsOf(UPDATE, ordered(COUNT, SAVE), spec)).toEqual(['count', 'save']);
-    expect(metricsOf({ ...UPDATE, kind: 'updated' }, ordered(SAVE), spec)).toEqual(['save']);
   });
 });
 

@@ -1,0 +1,54 @@
+/** The Warnings for a pod that is gone although `decideStop` would have kept it. */
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { fleetOf, isClaimed, isListedForDeletion } from '../claims/claim.ts';
+import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
+import { isOccupied } from '../game-stop/evidence.ts';
+import { describeCutOff } from '../game-stop/last-check.ts';
+import type { Stop } from '../game-stop/types.ts';
+import { isTerminal } from '../hooks/phases.ts';
+import { cannotStart, classifyContainers } from '../players/game.ts';
+import { hasGivenUp, isEndedWait } from '../players/wait.ts';
+import { conditionOf, isReady } from '../pods/predicates.ts';
+import { ALLOW_REMOVAL_ANNOTATION, isRemovalAllowed } from './protection.ts';
+import { isRemovalRun } from './removal-run.ts';
+
+export interface RemovalWarning {
+  reason: string;
+  message: string;
+}
+
+/** `stop` has the pod's last state before the removal, and `players` is the last count. */
+export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], players?: number): RemovalWarning[] {
+  if (decideStop({ ...stop, isOverridden: false }).next === 'stop') return [];
+  const passed = runs.filter(({ status }) => status?.phase === 'Successful');
+  // Holdfast's own deletion has reported a newer count.
+  const isReported = runs.some(
+    (run) => !isRemovalRun(run) && isTerminal(run.status?.phase) && (hasGivenUp(run) || isEndedWait(run)),
+  );
+  const isCutOff = isOccupied(stop) && (stop.isOverridden || (passed.every(hasGivenUp) && !isReported));
+  return [
+    ...(passed.length === 0 ? describeUnfinished(stop) : []),
+    ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : []),
+  ];
+}
+
+function describeUnfinished({ pod, workload }: Stop): RemovalWarning[] {
+  const describe = (reason: string, when: string): RemovalWarning[] => [
+    { reason, message: `Pod ${pod.metadata.name} was removed ${when}${describeCause(pod)}.` },
+  ];
+  if (isClaimed(pod) && !isListedForDeletion(pod, workload))
+    return describe('RemovedWhileClaimed', 'while it was claimed');
+  // Holdfast itself removes these without their hook: a game that cannot start, and a fleet's idle server that is not ready.
+  const isCrashed = cannotStart(pod, classifyContainers(pod, workload).likely);
+  if (!isClaimed(pod) && (isCrashed || (fleetOf(workload) !== undefined && !isReady(pod)))) return [];
+  return asksBeforeStop(workload, 'eviction')
+    ? describe('RemovedBeforeHook', 'before its pre-delete hook had passed')
+    : [];
+}
+
+function describeCause(pod: Pod): string {
+  if (isRemovalAllowed(pod)) return `, as its annotation ${ALLOW_REMOVAL_ANNOTATION} allowed`;
+  const disruption = conditionOf(pod, 'DisruptionTarget');
+  return disruption?.status === 'True' ? ` (${disruption.reason})` : '';
+}

@@ -1,0 +1,106 @@
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { STATE_LABEL } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { aCountingRun, aGamePod, COUNT, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
+import { aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
+import { merge } from '../../test/support/strategic-merge.ts';
+import { HOST_PORTS_ANNOTATION } from '../pods/host-ports.ts';
+import type { PlayerState } from '../pods/player-state.ts';
+import { decideStop } from './decide.ts';
+import { findStopHookType } from './hook.ts';
+import type { Stop, StopCause } from './types.ts';
+
+const HOOK = { hook: { templateName: 'drain' } };
+const HOOKS = { 'pre-delete': { preDeleteUpdateStrategy: HOOK }, 'pre-update': { preInplaceUpdateStrategy: HOOK } };
+const OCCUPIED = aGamePod(0, 'occupied').build();
+
+function outcomeOf(spec: object, facts: Partial<Stop> = {}) {
+  const workload = aWorkload({ players: PLAYERS, ...spec });
+  const decision = decideStop({ cause: 'restart', pod: OCCUPIED, workload, isNodeReady: true, nowMs: NOW, ...facts });
+  return decision.next === 'stop' ? decision.permit : decision.next;
+}
+
+const ROWS: Record<StopCause, string> = {
+  restart: 'An in-place update',
+  nextContainer: 'A later step',
+  hotPatch: 'A hot patch',
+  recreate: 'an outdated pod',
+  scaleIn: 'A scale-in',
+  eviction: 'An eviction',
+  cleanup: 'A failed start',
+};
+
+function describeHook(cause: StopCause): string {
+  const both = { ...HOOKS['pre-delete'], ...HOOKS['pre-update'] };
+  const names = Object.entries(HOOKS).flatMap(([name, spec]) => (outcomeOf(spec, { cause }) === 'hook' ? name : []));
+  if (names.length === 0) return 'none';
+  if (findStopHookType(aWorkload({ players: PLAYERS, ...both }), cause) === 'preinplace') names.reverse();
+  const text = names.join(', or else ');
+  if (outcomeOf(both, { cause, pod: aGamePod(0, 'empty').build() }) !== 'hook') return `${text}, for a late player`;
+  return outcomeOf({ ...both, players: undefined }, { cause }) === 'hook' ? text : `${text}, with \`players\``;
+}
+
+it("the manual's table says what each cause waits for", () => {
+  const page = readFileSync(new URL('../../docs/reference/stopping-a-game.md', import.meta.url), 'utf8');
+  const table = page.split('\n\n').find((block) => block.startsWith('| Cause'))!;
+  const rows = table.split('\n').map((row) => row.split(/ *\| */).slice(1, -1));
+  const claimed = merge(OCCUPIED, { metadata: { labels: { [STATE_LABEL]: 'claimed' } } }) as Pod;
+  expect(rows.slice(2)).toEqual(
+    (Object.keys(ROWS) as StopCause[]).map((cause) => [
+      expect.stringContaining(ROWS[cause]),
+      outcomeOf({}, { cause, pod: claimed }) === 'claim' ? 'waits' : 'no',
+      describeHook(cause),
+      outcomeOf({}, { cause }) === 'players' ? 'waits' : 'no',
+    ]),
+  );
+});
+
+const TWO = aCountingRun(0, 'Successful', { value: '2' });
+const ONLY_RECORDS = { ...TWO, spec: { metrics: [{ ...COUNT, successCondition: undefined }] } };
+
+it.each([
+  ['has given up waiting', 'passed', TWO, 'waived'],
+  ['only records the count', 'passed', ONLY_RECORDS, 'players'],
+  ['was aborted while it waited, and skipped', 'skipped', aCountingRun(0, 'Terminated'), 'waived'],
+  ['ran out of time, and was skipped', 'skipped', aCountingRun(0, 'Error'), 'players'],
+] as const)('a hook that counts players and %s', (_, state, hookRun, expected) => {
+  expect(outcomeOf(HOOKS['pre-delete'], { run: { kind: 'hook', state, hookRun } })).toBe(expected);
+});
+
+it('a hook runs again if its wait could not start soon after it', () => {
+  const run = { kind: 'hook', state: 'passed', hookRun: ONLY_RECORDS } as const;
+  expect(outcomeOf(HOOKS['pre-delete'], { run, nowMs: NOW + 120_000 })).toBe('hook');
+});
+
+it('a pod that lacks a container of spec.players.containers depends on all that it has', () => {
+  const outcomes = ['game', 'renamed'].map((name) =>
+    outcomeOf({ players: { ...PLAYERS, containers: [name] } }, { restarts: ['backup'] }),
+  );
+  expect(outcomes).toEqual(['none', 'players']);
+});
+
+const CRASHED = { waiting: { reason: 'CrashLoopBackOff' } };
+const FINISHED = { terminated: { exitCode: 0 } };
+
+it.each<[object, PlayerState, string[] | undefined, string]>([
+  [CRASHED, 'starting', undefined, 'notOccupied'],
+  [CRASHED, 'silent', undefined, 'players'],
+  [CRASHED, 'silent', ['game'], 'stopped'],
+  [FINISHED, 'occupied', undefined, 'players'],
+  [FINISHED, 'silent', undefined, 'notOccupied'],
+])('a game that is %j and %s beside its exporter, with the containers %j', (state, label, containers, expected) => {
+  const pod = aGamePod(0, label)
+    .annotated({ [HOST_PORTS_ANNOTATION]: '{"game":7000}' })
+    .with(({ spec, status }) => {
+      const [game] = status!.containerStatuses!;
+      spec.restartPolicy = 'OnFailure';
+      spec.containers.push({ name: 'exporter', ports: [{ containerPort: 9100 }] });
+      status!.containerStatuses = [
+        { ...game!, state },
+        { ...game!, name: 'exporter' },
+      ];
+    })
+    .build();
+  expect(outcomeOf({ players: { protocol: 'HTTP', port: 9100, containers } }, { pod })).toBe(expected);
+});

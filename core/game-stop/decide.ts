@@ -1,0 +1,88 @@
+/**
+ * The one decision whether a game may be stopped. Budgets and the order of pods are the planner's business.
+ * See docs/adr/0054-player-counts.md, and the table in docs/reference/stopping-a-game.md.
+ */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
+import { hasFoundEmpty, hasGivenUp, isEndedWait } from '../players/wait.ts';
+import { isDelivering } from '../pods/in-place/delivery.ts';
+import { imagePatchOf } from '../pods/in-place/state.ts';
+import { playerStateOf } from '../pods/player-state.ts';
+import {
+  hasCountedPlayers,
+  hasCrashedEntirely,
+  hasFinished,
+  hasMatch,
+  isOccupied,
+  isStopped,
+  listNeededRestarts,
+  seemsCrashed,
+  seemsUnstarted,
+} from './evidence.ts';
+import { findStopHookType, judgeHook } from './hook.ts';
+import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
+
+const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check as StopPermit });
+
+export function decideStop(stop: Stop): StopDecision {
+  const { workload, run } = stop;
+  const countsPlayers = workload.spec.players !== undefined;
+  if (listNeededRestarts(stop)?.length === 0) return allow('none');
+  if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none');
+  if (isHeldByClaim(stop)) return { next: 'claim' };
+  const hook = judgeHook(stop);
+  if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
+  const check = countsPlayers ? judgePlayers(stop) : 'none';
+  if (check !== undefined) return allow(check);
+  const isWaiting = run?.kind === 'wait' && (run.state === 'open' || run.state === 'missing');
+  return { next: 'players', needsRun: !isWaiting, afterHook: hook };
+}
+
+/** Whether a hook or a query comes before such a stop of a healthy server. */
+export const asksBeforeStop = (workload: GameWorkload, cause: StopCause): boolean =>
+  (workload.spec.players ?? findStopHookType(workload, cause)) !== undefined;
+
+/** Holdfast's own claim holds nothing here, because the check for players does. */
+function isHeldByClaim(stop: Stop): boolean {
+  const { pod, workload, cause, isNodeReady, nowMs } = stop;
+  if (!hasMatch(stop)) return false;
+  if (cause === 'eviction' ? !isNodeReady || hasCrashedEntirely(stop) : isListedForDeletion(pod, workload))
+    return false;
+  // Only the server can tell that the match of an expired claim is over.
+  return nowMs < claimExpiresAtMs(pod, fleetOf(workload)) || !asksBeforeStop(workload, 'scaleIn');
+}
+
+/** Undefined while the stop must wait for players. */
+function judgePlayers(stop: Stop): LastCheck | undefined {
+  if (isStopped(stop)) return 'stopped';
+  if (isWaived(stop)) return 'waived';
+  if (isSilenceExplained(stop)) return 'notOccupied';
+  return seemsEmpty(stop) ? 'empty' : undefined;
+}
+
+function isWaived({ run }: Stop): boolean {
+  const { state, hookRun } = run ?? {};
+  if (hookRun === undefined) return false;
+  return state === 'skipped' ? hasGivenUp(hookRun) || isEndedWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
+}
+
+function isSilenceExplained(stop: Stop): boolean {
+  const { cause, isNodeReady } = stop;
+  const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
+  // Such a server never answers again, so a count holds it only until it is labeled silent.
+  if (isLost || hasFinished(stop)) return !isOccupied(stop);
+  return !hasCountedPlayers(stop) && (seemsUnstarted(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
+}
+
+/** Once one of its containers has restarted, a game may be silent until all of them have. */
+function isHalfRestarted({ cause, pod }: Stop): boolean {
+  const patch = cause === 'nextContainer' ? imagePatchOf(pod) : undefined;
+  return patch?.pending !== undefined && !isDelivering(patch.delivery);
+}
+
+/** Whether the last check is worth trying. Where a wait can run, its result says so, because a label can be 10 s old. */
+function seemsEmpty({ cause, pod, run, count, isUnattended }: Stop): boolean {
+  if (count !== undefined) return count === 0 && (run?.state === 'passed' || isUnattended === true);
+  if (run !== undefined) return run.state === 'passed' && (run.kind === 'wait' || hasFoundEmpty(run.hookRun));
+  return (cause === 'cleanup' || cause === 'nextContainer') && playerStateOf(pod) === 'empty';
+}

@@ -1,0 +1,76 @@
+/** What a pod shows about its game. Only `isStopped` is certain, and `hasCountedPlayers` outranks the guesses. */
+import { isClaimed, isClaimedForPlayers } from '../claims/claim.ts';
+import { hasGameExited } from '../claims/exit.ts';
+import { findUnansweredMetric } from '../hooks/unanswered.ts';
+import { cannotStart, classifyContainers, findNamedContainers, isAnyRunning } from '../players/game.ts';
+import { lastCountOf } from '../players/wait.ts';
+import { containerStatusOf } from '../pods/containers.ts';
+import { playerStateOf } from '../pods/player-state.ts';
+import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
+import type { Stop } from './types.ts';
+
+/** Undefined if all containers may stop. */
+export function listNeededRestarts({ pod, workload, restarts }: Stop): string[] | undefined {
+  const named = findNamedContainers(pod, workload);
+  return named === undefined ? restarts : restarts?.filter((name) => named.includes(name));
+}
+
+export const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listNeededRestarts(stop) ?? []);
+
+export const hasExited = ({ pod, workload }: Pick<Stop, 'pod' | 'workload'>): boolean =>
+  hasGameExited(pod) &&
+  (findNamedContainers(pod, workload) === undefined || !isAnyRunning(pod, classifyContainers(pod, workload).likely));
+
+/** A container with a host port may be a proxy, but only a game exits on purpose. */
+export const hasFinished = (stop: Stop): boolean =>
+  hasExited(stop) &&
+  classifyContainers(stop.pod, stop.workload).likely.every(
+    (name) => containerStatusOf(stop.pod, name)?.state?.terminated?.exitCode === 0,
+  );
+
+/** A match survives the crashes of a proxy, so in its pod any container may be the game. */
+export const hasMatch = (stop: Stop): boolean =>
+  isClaimed(stop.pod) && !isClaimedForPlayers(stop.pod) && isActive(stop.pod) && !hasExited(stop);
+
+/** Whether the stop would end no process that could have a player. */
+export function isStopped(stop: Stop): boolean {
+  const { all, possible } = classifyContainers(stop.pod, stop.workload);
+  return !isActive(stop.pod) || !isAnyRunning(stop.pod, hasMatch(stop) ? all : possible) || restartsOnlyCrashed(stop);
+}
+
+/** A pod that is only between two images still holds its state. */
+export function hasCrashedEntirely({ pod }: Stop): boolean {
+  const states = (pod.status?.containerStatuses ?? []).map(({ state }) => state);
+  if (states.some((state) => state?.running !== undefined)) return false;
+  return getReadinessGateState(pod) !== 'closed' || states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
+}
+
+/** A sidecar that cannot start keeps its pod Pending, although the game runs. */
+export function seemsUnstarted({ pod, workload }: Stop): boolean {
+  if (hasStarted(pod)) return false;
+  if (!isActive(pod)) return true;
+  const hasAnswered = playerStateOf(pod) === 'empty';
+  return !hasAnswered && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]));
+}
+
+/** A hook or a query that gets no answer confirms a guess at the game's container. */
+export function seemsCrashed(stop: Stop): boolean {
+  const { pod, workload, run: { hookRun } = {} } = stop;
+  const { all, likely, isIdentified } = classifyContainers(pod, workload);
+  const isUnanswered =
+    playerStateOf(pod) === 'starting' ||
+    (hookRun !== undefined && (hookRun.status?.phase === 'Error' || findUnansweredMetric(hookRun) !== undefined));
+  return cannotStart(pod, !hasMatch(stop) && (isIdentified || isUnanswered) ? likely : all);
+}
+
+/** Whether the server has reported a player, and has not been silent for long. */
+export function isOccupied(stop: Stop): boolean {
+  const { pod, workload, run, count } = stop;
+  if (workload.spec.players === undefined || isStopped(stop)) return false;
+  if (typeof count === 'number') return count > 0;
+  return playerStateOf(pod) === 'occupied' || (run?.state === 'open' && Boolean(lastCountOf(run.hookRun)));
+}
+
+/** Whether the last answer of this game's process may have had a player, however long ago that was. */
+export const hasCountedPlayers = (stop: Stop): boolean =>
+  isOccupied(stop) || (playerStateOf(stop.pod) === 'silent' && stop.count !== 0 && !isStopped(stop));

@@ -1,0 +1,103 @@
+/** The part of `decideStop` that concerns the user's hook. Nothing here can waive the check for players. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import { getLifecycleHook } from '../hooks/lifecycle.ts';
+import type { LifecycleHookType } from '../hooks/names.ts';
+import { isTerminal } from '../hooks/phases.ts';
+import { getsNoAnswers } from '../hooks/unanswered.ts';
+import { hasFoundEmpty, hasGivenUp, wasOutlastedByPlayers } from '../players/wait.ts';
+import type { HookOutcome } from '../pods/marks.ts';
+import { hasStarted, isReady } from '../pods/predicates.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import {
+  hasCountedPlayers,
+  hasCrashedEntirely,
+  hasExited,
+  isOccupied,
+  restartsOnlyCrashed,
+  seemsCrashed,
+  seemsUnstarted,
+} from './evidence.ts';
+import type { Stop, StopCause, StopRun } from './types.ts';
+
+/** The first of `types` that the workload has is the one that runs. */
+const HOOKS: Record<StopCause, { types: LifecycleHookType[]; onlyWithPlayers?: true }> = {
+  restart: { types: ['preinplace', 'predelete'] },
+  nextContainer: { types: ['preinplace', 'predelete'], onlyWithPlayers: true },
+  hotPatch: { types: ['preinplace', 'predelete'], onlyWithPlayers: true },
+  recreate: { types: ['predelete', 'preinplace'] },
+  scaleIn: { types: ['predelete'] },
+  eviction: { types: ['predelete'] },
+  cleanup: { types: [] },
+};
+
+export function findStopHookType(
+  workload: Pick<GameWorkload, 'spec'>,
+  cause: StopCause,
+): LifecycleHookType | undefined {
+  const { types, onlyWithPlayers } = HOOKS[cause];
+  if (onlyWithPlayers && workload.spec.players === undefined) return undefined;
+  return types.find((type) => getLifecycleHook(workload, type) !== undefined);
+}
+
+/** The hook of a game that cannot start still gets this long, because it may call another service. */
+const CRASHED_HOOK_MS = 30_000;
+/** If the wait starts later than this after the hook, nothing tells whether people have played in between. */
+const MAX_GAP_MS = 60_000;
+
+export const getBypassTimeMs = ({ metadata }: HookRun): number =>
+  parseTimestampMs(metadata.creationTimestamp) + CRASHED_HOOK_MS;
+
+type HookProgress = HookOutcome | 'due' | 'open';
+
+/** Undefined if the stop has no hook. */
+export function judgeHook(stop: Stop): HookProgress | undefined {
+  if (findStopHookType(stop.workload, stop.cause) === undefined || isExempt(stop)) return undefined;
+  const progress = readProgress(stop);
+  return (progress === 'due' || progress === 'open') && mayBypass(stop) ? 'skipped' : progress;
+}
+
+function isExempt(stop: Stop): boolean {
+  if (stop.isUnattended) return true;
+  const isOutOfReach = stop.cause === 'eviction' && (!stop.isNodeReady || hasCrashedEntirely(stop) || hasExited(stop));
+  return (isOutOfReach && !isOccupied(stop)) || (seemsUnstarted(stop) && !hasCountedPlayers(stop));
+}
+
+function readProgress(stop: Stop): HookProgress {
+  const { run, cause } = stop;
+  // The hook has run before the update's first patch, and runs again only for somebody who has joined since.
+  if (run === undefined) return cause === 'nextContainer' && !isOccupied(stop) ? 'passed' : 'due';
+  if (run.kind === 'wait') {
+    if (run.afterHook !== 'passed') return run.afterHook ?? 'due';
+    // A last check that fails deletes the wait.
+    if (run.state === 'missing' || run.state === 'retried') return 'due';
+    const isOver = run.state === 'passed' || stop.workload.spec.players === undefined;
+    return isOver && isOutdated(stop, run) ? 'due' : 'passed';
+  }
+  if (run.state === 'retried' || (run.state === 'passed' && isOutdated(stop, run))) return 'due';
+  return run.state === 'missing' ? 'open' : run.state;
+}
+
+/** Whether people may have played since the hook. They need its announcement, and the world needs another save. */
+function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun }: StopRun): boolean {
+  if (wasOutlastedByPlayers(hookRun)) return true;
+  if (workload.spec.players === undefined || hasGivenUp(hookRun)) return false;
+  if (kind === 'wait' || hasFoundEmpty(hookRun)) return count !== 0;
+  // For an eviction, the administrator sets how long a result counts.
+  return cause !== 'eviction' && parseTimestampMs(hookRun?.status?.finishedAt) + MAX_GAP_MS < nowMs;
+}
+
+/** The hook of a game that cannot start must not hold up a revert or a fix. */
+function mayBypass(stop: Stop): boolean {
+  const { pod, workload, cause, run, nowMs } = stop;
+  if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
+  const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
+  const isUnanswered = hookRun !== undefined && getsNoAnswers(hookRun);
+  // The game in a Pending pod may be waiting for the container that does not start.
+  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop))
+    return isUnanswered && !hasStarted(pod) && workload.spec.players === undefined;
+  // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
+  if (isUnanswered || cause === 'scaleIn' || cause === 'eviction') return isUnanswered;
+  if (hookRun === undefined) return stop.isHookBlocked === true;
+  return isTerminal(hookRun.status?.phase) || getBypassTimeMs(hookRun) <= nowMs;
+}

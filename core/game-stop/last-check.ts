@@ -1,0 +1,30 @@
+/** What follows from the last query before a stop. A host port ignores readiness, so a player can join at any time. */
+import type { Pod } from '../../crds/kubernetes.ts';
+import { mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import type { Count, LastCheck } from './types.ts';
+
+export const needsQuery = (check: LastCheck): boolean => check !== 'none' && check !== 'stopped';
+
+/** A move that 0.6.0 has planned names no check, and so gets the strictest. */
+export const passesLastCheck = (check: LastCheck, count: Count): boolean =>
+  count === 0 || check === 'waived' || (check === 'notOccupied' && count === 'silent');
+
+/**
+ * The label that a patch of an in-place update writes, if any. The answers of a process must not count for the next one,
+ * but a patch that leaves the game alone must not erase its players.
+ */
+export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean): PlayerState | undefined {
+  if (check === 'none' || (check === 'stopped' && mayBeOccupied(playerStateOf(pod)))) return undefined;
+  if (hasRestart) return 'starting';
+  return check === 'empty' ? 'empty' : undefined;
+}
+
+export function describePlayers(count: Count | undefined): string {
+  if (typeof count !== 'number') return 'an unknown number of players';
+  return count === 1 ? '1 player' : `${count} players`;
+}
+
+export const describeCutOff = (pod: string, count: Count | undefined): { reason: string; message: string } => ({
+  reason: 'PlayersCutOff',
+  message: `Stopping the game in pod ${pod} cuts off ${describePlayers(count)}.`,
+});

@@ -1,0 +1,73 @@
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { HookOutcome } from '../pods/marks.ts';
+
+export type StopCause =
+  /** The first patch of an in-place update. */
+  | 'restart'
+  /** A later patch of that update, for another container or for new configuration. */
+  | 'nextContainer'
+  /** Includes a reload. */
+  | 'hotPatch'
+  /** Holdfast deletes a pod whose revision is not the wanted one. */
+  | 'recreate'
+  | 'scaleIn'
+  /** Somebody else evicts or deletes the pod. */
+  | 'eviction'
+  /** Holdfast deletes a pod that has ended or does not start. Outage mode has no other cause. */
+  | 'cleanup';
+
+/** The one HookRun that a stop has at a time: the user's hook, or the wait for players. */
+export interface StopRun {
+  kind: 'hook' | 'wait';
+  /** `open` includes a failed run that a person has yet to retry or skip. */
+  state: 'missing' | 'open' | 'passed' | 'skipped' | 'retried';
+  hookRun?: HookRun;
+  /** On a wait that has followed the user's hook. */
+  afterHook?: HookOutcome;
+}
+
+/** The result of one query. */
+export type Count = number | 'silent';
+
+/** Somebody wants to stop containers of a pod. */
+export interface Stop {
+  cause: StopCause;
+  pod: Pod;
+  workload: GameWorkload;
+  isNodeReady: boolean;
+  nowMs: number;
+  /** The containers that an update in place has yet to restart. Absent if all of them may stop. */
+  restarts?: string[];
+  run?: StopRun;
+  /** The server's answer just now, if the caller can ask before it decides. */
+  count?: Count;
+  /** A person has annotated the pod for its removal, or this update has been allowed to cut the players off. */
+  isOverridden?: boolean;
+  /** The hook lacks its template or an argument. */
+  isHookBlocked?: boolean;
+  /** No controller is left to run a hook or a wait. */
+  isUnattended?: boolean;
+}
+
+/**
+ * What the last query before the stop must find.
+ * - `none`: there is no query, because nobody counts players, or they do not depend on these containers.
+ * - `stopped`: there is no query, because nothing runs that could have a player.
+ * - `empty`: the server must report 0.
+ * - `notOccupied`: silence will do too, because the game seems to be down.
+ * - `waived`: anything will do. The query only counts the players who are cut off.
+ */
+export type LastCheck = 'none' | 'stopped' | 'empty' | 'notOccupied' | 'waived';
+
+declare const isDecided: unique symbol;
+
+/** Every move that can stop a game needs one, and only `decideStop` makes one. */
+export type StopPermit = LastCheck & { readonly [isDecided]: true };
+
+export type StopDecision =
+  | { next: 'stop'; permit: StopPermit }
+  | { next: 'claim' }
+  /** With `needsRun`, a new HookRun must take the place of the stop's current one. */
+  | { next: 'hook' | 'players'; needsRun: boolean; afterHook?: HookOutcome };

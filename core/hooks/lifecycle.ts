@@ -1,0 +1,21 @@
+/** Finds the lifecycle hooks in a workload's spec. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookStep } from '../../crds/hook-step.ts';
+import type { LifecycleHookType } from './names.ts';
+
+const STRATEGIES = {
+  predelete: 'preDeleteUpdateStrategy',
+  preinplace: 'preInplaceUpdateStrategy',
+  postinplace: 'postInplaceUpdateStrategy',
+} as const satisfies Record<LifecycleHookType, keyof GameWorkload['spec']>;
+
+export const getHookTypeForField = (field: string): LifecycleHookType | undefined =>
+  (Object.keys(STRATEGIES) as LifecycleHookType[]).find((hookType) => STRATEGIES[hookType] === field);
+
+export const getLifecycleHook = (
+  { spec }: Pick<GameWorkload, 'spec'>,
+  hookType: LifecycleHookType,
+): HookStep | undefined => spec[STRATEGIES[hookType]]?.hook;
+
+/** Returns the hook's field path, for use in messages. */
+export const getHookPath = (hookType: LifecycleHookType): string => `spec.${STRATEGIES[hookType]}.hook`;

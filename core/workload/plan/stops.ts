@@ -1,0 +1,171 @@
+/** Asks `decideStop` about a chosen pod, and turns its answer into a move or a blocker, within the budget. */
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { decideStop } from '../../game-stop/decide.ts';
+import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
+import { describePlayers } from '../../game-stop/last-check.ts';
+import type { StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
+import { getLifecycleHook } from '../../hooks/lifecycle.ts';
+import { hasGivenUp, isEndedWait, lastCountOf, waitsForPlayers } from '../../players/wait.ts';
+import { imagePatchOf } from '../../pods/in-place/state.ts';
+import { isWaitMark, type Mark } from '../../pods/marks.ts';
+import {
+  buildHookFailureBlocker,
+  buildMarkMove,
+  buildMoveBase,
+  evaluateLifecycleHookRun,
+  findConfigurationError,
+  findHookRun,
+  type MarkPurpose,
+  type PodDecision,
+  planPendingHook,
+} from './hooks/lifecycle-hooks.ts';
+import { getHookTypeForMark } from './hooks/pod-hooks.ts';
+import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
+import type { PodView } from './pod-view.ts';
+import { listRestarts } from './restarted-containers.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+import type { Move } from './types.ts';
+
+/** Why the planner wants to stop a pod's containers. */
+export interface StopRequest {
+  cause: Exclude<StopCause, 'eviction' | 'cleanup'>;
+  /** The revision that an update leads to. Absent for a scale-in. */
+  revision?: string;
+  /** See hooks/recheck.ts. */
+  isRecheck?: boolean;
+}
+
+interface StopPlan extends StopRequest {
+  markReason: string;
+  /** Neither the hook nor the wait needs a slot of the budget. */
+  isSpare?: boolean;
+  /** Returns whether the budget allows the move. By default it needs a slot, unless the pod is spare. */
+  takeBudget?: () => boolean;
+  move: (permit: StopPermit) => Move;
+}
+
+const isInPlace = ({ cause }: StopRequest): boolean => cause !== 'recreate' && cause !== 'scaleIn';
+
+function purposeOf({ input }: PlanSnapshot, { cause, revision, isRecheck }: StopRequest): MarkPurpose {
+  const purpose: MarkPurpose = revision === undefined ? { kind: 'scale-in' } : { kind: 'update', revision };
+  if (findStopHookType(input.workload, cause) === 'preinplace') purpose.gate = 'preinplace';
+  if (isRecheck) purpose.isRecheck = true;
+  return purpose;
+}
+
+/**
+ * Approval to delete a pod covers both a scale-in and a recreation at the current target revision. A mark without a
+ * revision comes from an earlier release and is accepted.
+ */
+function isMarkFor(snapshot: PlanSnapshot, mark: Mark, request: StopRequest): boolean {
+  if (mark.gate !== purposeOf(snapshot, request).gate || (request.isRecheck && !mark.isRecheck)) return false;
+  if (mark.kind === 'scale-in') return !isInPlace(request);
+  return mark.revision === undefined || mark.revision === (request.revision ?? snapshot.target);
+}
+
+function readRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): StopRun {
+  const hookRun = findHookRun(snapshot, view, mark);
+  const run = { kind: isWaitMark(mark) ? 'wait' : 'hook', afterHook: mark.afterHook, hookRun } as const;
+  if (hookRun === undefined) return { ...run, state: 'missing' };
+  const { state } = evaluateLifecycleHookRun(snapshot, view.name, hookRun);
+  if (state === 'passed') return { ...run, state: hookRun.status?.phase === 'Successful' ? 'passed' : 'skipped' };
+  return { ...run, state: state === 'unmarked' ? 'retried' : 'open' };
+}
+
+export function decidePodStop(snapshot: PlanSnapshot, view: PodView, request: StopRequest): StopDecision {
+  const { workload, nowMs } = snapshot.input;
+  const { pod, mark, isNodeReady, isReady } = view;
+  const { cause, revision = snapshot.target } = request;
+  // This runs for every old pod in every plan, so it leaves out what cannot matter.
+  const needsRestarts = isInPlace(request) && (!isReady || workload.spec.players !== undefined);
+  return decideStop({
+    cause,
+    pod,
+    workload,
+    isNodeReady,
+    nowMs,
+    restarts: needsRestarts ? listRestarts(snapshot, view, revision) : undefined,
+    run: mark !== undefined && isMarkFor(snapshot, mark, request) ? readRun(snapshot, view, mark) : undefined,
+    isOverridden: cause === 'nextContainer' && imagePatchOf(pod)?.mayCutOff === true,
+    isHookBlocked: !isReady && findConfigurationError(snapshot, view, purposeOf(snapshot, request)) !== undefined,
+  });
+}
+
+/** Undefined if the pod must stay. A cleanup starts no HookRun, so that outage mode can do it too. */
+export function permitCleanup({ workload, nodes, nowMs }: PlanSnapshot['input'], pod: Pod): StopPermit | undefined {
+  const isNodeReady = nodes[pod.spec.nodeName ?? '']?.ready === true;
+  const decision = decideStop({ cause: 'cleanup', pod, workload, isNodeReady, nowMs });
+  return decision.next === 'stop' ? decision.permit : undefined;
+}
+
+/** Returns the deletion of a pod that does not serve, unless the pod must stay. */
+export function planCleanupDelete(
+  { input }: PlanSnapshot,
+  view: PodView,
+  reason: string,
+  options: Pick<Extract<Move, { act: 'delete' }>, 'cause' | 'force'> = {},
+): Move[] {
+  const permit = permitCleanup(input, view.pod);
+  return permit ? [{ act: 'delete', ...buildMoveBase(view, reason), spends: false, permit, ...options }] : [];
+}
+
+/** Returns the move if it is allowed. Otherwise starts the hook or the wait, or reports on it. */
+export function planStop(snapshot: PlanSnapshot, view: PodView, plan: StopPlan): PodDecision {
+  const decision = decidePodStop(snapshot, view, plan);
+  if (decision.next === 'claim') return {};
+  if (decision.next === 'stop') {
+    const isGranted = plan.takeBudget?.() ?? (plan.isSpare || takeSlot(snapshot, view));
+    return isGranted ? { move: plan.move(decision.permit) } : {};
+  }
+  if (!decision.needsRun && view.mark !== undefined) return followRun(snapshot, view, view.mark);
+  const purpose = purposeOf(snapshot, plan);
+  if (decision.next === 'players') {
+    const { afterHook } = decision;
+    Object.assign(purpose, { untilEmpty: true }, afterHook ? { afterHook } : { onlyWaits: true });
+  } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
+  const blocker = findConfigurationError(snapshot, view, purpose);
+  if (blocker !== undefined) return { blocker };
+  const isGranted = plan.isSpare || takeSlotForRun(snapshot, view, purpose);
+  return isGranted ? { move: buildMarkMove(snapshot, view, purpose, plan.markReason) } : {};
+}
+
+export const takeSlot = ({ budget }: PlanSnapshot, view: PodView): boolean =>
+  view.mark === undefined ? budget.take(view) : budget.takeReserved(view);
+
+/** A hook that waits for players sets its own terms. */
+function isFollowedByWait({ input: { workload, hookTemplates } }: PlanSnapshot, purpose: MarkPurpose): boolean {
+  if (workload.spec.players === undefined) return false;
+  const template = hookTemplates[getLifecycleHook(workload, getHookTypeForMark(purpose))?.templateName ?? ''];
+  return !template?.spec.metrics.some(waitsForPlayers);
+}
+
+/** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
+const MAX_WAITS = 10;
+
+function takeSlotForRun({ budget }: PlanSnapshot, view: PodView, { untilEmpty, onlyWaits }: MarkPurpose): boolean {
+  const isWait = view.mayBeOccupied && untilEmpty === true;
+  if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
+  return isWait && view.isAvailable && yieldsToEmptyPods(view)
+    ? budget.takeWait(onlyWaits ? MAX_WAITS : undefined)
+    : budget.take(view);
+}
+
+function followRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): PodDecision {
+  const run = findHookRun(snapshot, view, mark);
+  const blocker = run === undefined ? findConfigurationError(snapshot, view, mark) : undefined;
+  if (blocker !== undefined) return { blocker };
+  const status = evaluateLifecycleHookRun(snapshot, view.name, run);
+  if (status.state === 'waiting') return planPendingHook(snapshot, view, mark, status);
+  if (status.state !== 'failed' || run === undefined) return {};
+  const failure = buildHookFailureBlocker(snapshot, view, mark, status);
+  return { blocker: { ...failure, reason: 'GateFailed', message: failure.message + describeSkip(view, run) } };
+}
+
+function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string {
+  if (isEndedWait(run) || hasGivenUp(run)) return ` A skip cuts off ${describePlayers(lastCountOf(run))}.`;
+  return mayBeOccupied ? ' After a skip, the pod still waits for its players.' : '';
+}
+
+export const getHookDeadlinesMs = ({ marked, hookRunsByPodUid }: PlanSnapshot): number[] =>
+  marked.filter(({ isBroken }) => isBroken).flatMap(({ uid }) => hookRunsByPodUid.get(uid)?.map(getBypassTimeMs) ?? []);

@@ -1,0 +1,189 @@
+/** Scripted runs in the model's world. Unlike the invariants, they also say what must happen. */
+import { expect, it } from 'vitest';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { Random } from '../random.ts';
+import type { Draw, Fault } from './draw.ts';
+import { Holdfast } from './holdfast.ts';
+import { isUp, World } from './world.ts';
+
+const PLAIN: Draw = {
+  kind: 'GameDeployment',
+  strategy: 'InplaceUpdate',
+  policy: 'DisOrdered',
+  gate: 'plain',
+  surge: 0,
+  config: 'none',
+  preDelete: 'none',
+  preUpdate: 'none',
+  postUpdate: false,
+  sidecar: 'last',
+  ports: 'game',
+  players: 'all',
+  faults: [],
+};
+
+/** Follows the workload's first pod. */
+class Script {
+  readonly world: World;
+  readonly holdfast: Holdfast;
+  cutOff = 0;
+
+  constructor(features: Partial<Draw>, replicas = 1) {
+    this.world = new World({ ...PLAIN, ...features }, new Random(1));
+    this.holdfast = new Holdfast(this.world);
+    this.edit({ replicas });
+    this.world.api.onPodWrite = (before, after) => {
+      if (!(after && isUp(after, 'game'))) this.cutOff += this.world.serverOf(before).players.splice(0).length;
+    };
+  }
+
+  get pod(): Pod {
+    return this.world.api.pods[0]!;
+  }
+
+  get status() {
+    return this.holdfast.plan!.blockers.map(({ reason, message }) => `${reason}: ${message}`).join('\n');
+  }
+
+  get saves() {
+    return this.world.trace.filter((line) => line.endsWith('save is Successful')).length;
+  }
+
+  edit(spec: object): void {
+    this.holdfast.workload = this.world.api.update(this.holdfast.workload, { spec });
+  }
+
+  setPlayers(length: number, pod = this.pod): void {
+    this.world.serverOf(pod).players = Array.from({ length }, () => ({ isCounted: false }));
+  }
+
+  /** Runs for two minutes, or until the condition holds. */
+  async run(until = () => false): Promise<void> {
+    for (let step = 0; step < 60 && !until(); step += 1) {
+      for (const pod of this.world.api.pods) this.world.serverOf(pod).isUnlucky = true;
+      this.world.tick();
+      await this.holdfast.step();
+    }
+  }
+
+  async updateOccupied(target: string, fault?: Fault): Promise<this> {
+    await this.run();
+    this.setPlayers(2);
+    if (fault) this.world.faults.add(fault);
+    await this.run();
+    this.holdfast.target = target;
+    await this.run();
+    return this;
+  }
+
+  async send(command: 'abortedAtMs' | 'skippedAtMs'): Promise<void> {
+    this.holdfast.commands.pods[this.pod.metadata.name] = { [command]: this.world.api.nowMs };
+    await this.run();
+  }
+
+  async expectToWaitAndFinish(): Promise<void> {
+    expect(this.status).toMatch(/GateWaiting: Pod \S+ has players/);
+    this.setPlayers(0);
+    this.world.faults.clear();
+    await this.run();
+    expect([this.cutOff, this.holdfast.plan?.reached]).toEqual([0, true]);
+  }
+}
+
+it("a hook's time limit does not apply to the wait, and the hook saves again after it", async () => {
+  const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2');
+  await script.expectToWaitAndFinish();
+  expect(script.saves).toBe(2);
+});
+
+it('a hot patch without the loader waits', async () => {
+  await (await new Script({ strategy: 'HotPatchUpdate' }).updateOccupied('r2')).expectToWaitAndFinish();
+});
+
+it('a Pending pod keeps its players', async () => {
+  const script = new Script({ strategy: 'RollingUpdate' });
+  script.world.faults.add('sidecarPull');
+  await script.updateOccupied('r3');
+  expect(script.pod.status?.phase).toBe('Pending');
+  await script.expectToWaitAndFinish();
+});
+
+it('a crashing sidecar with the only host port is not taken for a game that has players', async () => {
+  const script = await new Script({ ports: 'relay' }).updateOccupied('r6', 'sidecarCrash');
+  await script.expectToWaitAndFinish();
+});
+
+it.each(['none', 'all'] as const)('the pre-update hook runs before a recreation (players: %s)', async (players) => {
+  const script = await new Script({ preUpdate: 'kick', players }).updateOccupied('r6');
+  expect([script.cutOff, script.saves, revisionOf(script.pod)]).toEqual([0, 1, 'r6']);
+});
+
+it('a sidecar is updated under the players only if they do not depend on it', async () => {
+  const { cutOff, pod, holdfast } = await new Script({ players: 'named', preDelete: 'kick' }).updateOccupied('r3');
+  expect([cutOff, playerStateOf(pod), holdfast.plan?.reached]).toEqual([0, 'occupied', true]);
+  await (await new Script({}).updateOccupied('r3')).expectToWaitAndFinish();
+});
+
+it('skipping a failed hook leaves the wait, and ending that is a decision of its own', async () => {
+  const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2', 'hookFailure');
+  expect(script.status).toContain('After a skip, the pod still waits for its players.');
+  await script.send('skippedAtMs');
+  await script.send('abortedAtMs');
+  expect([script.cutOff, script.status]).toEqual([0, expect.stringContaining('A skip cuts off 2 players.')]);
+  await script.send('skippedAtMs');
+  expect([script.cutOff, revisionOf(script.pod)]).toEqual([2, 'r2']);
+});
+
+it('a scale-in with a deadline turns to a server that has emptied', async () => {
+  const script = new Script({ preDelete: 'deadline' }, 2);
+  const { api } = script.world;
+  await script.run();
+  for (const pod of api.pods) script.setPlayers(1, pod);
+  await script.run();
+  script.edit({ replicas: 1 });
+  await script.run(() => api.list('HookRun').length > 0);
+  script.setPlayers(
+    0,
+    api.pods.find(({ metadata }) => !metadata.annotations?.['holdfast.dev/move']),
+  );
+  await script.run();
+  expect([script.cutOff, api.pods.map(playerStateOf)]).toEqual([0, ['occupied']]);
+});
+
+const UNFINISHED: [string, Partial<Draw>, string][] = [
+  ['two containers', { policy: 'OrderedReady', sidecar: 'first' }, 'r4'],
+  ['new configuration and its restart', { config: 'restart' }, 'r5'],
+];
+
+async function joinMidUpdate(features: Partial<Draw>, target: string): Promise<Script> {
+  const script = new Script(features);
+  await script.run();
+  script.holdfast.target = target;
+  await script.run(() => revisionOf(script.pod) === target);
+  script.setPlayers(1);
+  await script.run();
+  return script;
+}
+
+it.each(UNFINISHED)('a player who joins between %s stays, even through a silence', async (_, features, target) => {
+  const script = await joinMidUpdate({ ...features, preUpdate: 'timed', postUpdate: true }, target);
+  script.world.faults.add('silence');
+  await script.run();
+  script.world.faults.clear();
+  await script.run();
+  await script.expectToWaitAndFinish();
+});
+
+it.each(UNFINISHED)('the wait between %s can be ended in each way', async (_, features, target) => {
+  const skipped = await joinMidUpdate(features, target);
+  await skipped.send('abortedAtMs');
+  await skipped.send('skippedAtMs');
+  const uncounted = await joinMidUpdate(features, target);
+  uncounted.edit({ players: null });
+  await uncounted.run();
+  const limited = await joinMidUpdate({ ...features, preUpdate: 'deadline' }, target);
+  for (const { cutOff, holdfast } of [skipped, uncounted, limited])
+    expect([cutOff, holdfast.plan?.reached]).toEqual([1, true]);
+});
