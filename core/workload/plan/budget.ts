@@ -2,7 +2,7 @@
 
 import { isOnlyWaiting } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
-import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, isRestartPending, isServingMidUpdate, isUndisrupted } from './pod-view.ts';
 
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
@@ -16,12 +16,19 @@ export class Budget {
   #awaitingHook: number;
   /** Those of them that are being drained for their next move. */
   #drainingAgain: number;
+  /** The pods that count as disrupted, but are available until the restart for their new configuration. */
+  readonly #beforeRestart: Set<PodView>;
   /** In a fleet a move's first write withdraws the offer. The rest costs nothing more, whatever claims have done since. */
   readonly #isWithdrawn: (view: PodView) => boolean;
 
   constructor(views: PodView[], minAvailable: number, isWithdrawn = (_view: PodView) => false) {
     this.#isWithdrawn = isWithdrawn;
     const undisrupted = views.filter(isUndisrupted);
+    this.#beforeRestart = new Set(
+      views.filter(
+        (view) => isServingMidUpdate(view) && isRestartPending(view) && view.isAvailable && !view.unresolved,
+      ),
+    );
     const inService = undisrupted.filter((view) => !isAwaitingPostUpdateHook(view));
     this.#awaitingHook = undisrupted.length - inService.length;
     this.#drainingAgain = undisrupted.filter((view) => isAwaitingPostUpdateHook(view) && view.mark).length;
@@ -38,7 +45,7 @@ export class Budget {
   take(view: PodView): boolean {
     if (this.#isWithdrawn(view)) return true;
     if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
-    if (view.unresolved !== undefined || isRestartPending(view)) return !this.#isOverdrawn();
+    if (view.unresolved !== undefined || isRestartPending(view)) return this.#takeAgain(view);
     if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free < 1) return false;
     this.free -= 1;
@@ -57,10 +64,18 @@ export class Budget {
     if (isOnlyWaiting(view)) return this.take(view);
     if (this.#isWithdrawn(view)) return true;
     if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
-    if (isRestartPending(view)) return !this.#isOverdrawn();
+    if (isRestartPending(view)) return this.#takeAgain(view);
     if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free + this.#reserved < 1) return false;
     this.#reserved -= 1;
+    return true;
+  }
+
+  /** For a pod that counts as disrupted already. Those that still serve must not wait for each other forever. */
+  #takeAgain(view: PodView): boolean {
+    const spare = this.free + this.#reserved + this.#beforeRestart.size;
+    if (this.#isOverdrawn() && !(this.#beforeRestart.has(view) && spare >= 1)) return false;
+    this.#beforeRestart.delete(view);
     return true;
   }
 
