@@ -42,6 +42,7 @@ const MAIN_PATHS = [
   'integration/upgrade/game-workloads',
   'integration/upgrade/handover',
   'integration/upgrade/kept-disks',
+  'integration/upgrade/players',
   'integration/upgrade/vms',
   'integration/vm-agent/node-faults',
   'integration/workers/failover',
