@@ -5,6 +5,7 @@ import { describeWith } from '../support/prerequisites.ts';
 import { useGames } from './games/fixture.ts';
 import { testDrain, testPlayerCounts } from './games/players.suite.ts';
 import { testRcon } from './games/rcon.suite.ts';
+import { testSecondFaults } from './games/second-faults.suite.ts';
 import { testStartAndStop } from './games/start-and-stop.suite.ts';
 import { testUnansweredHooks } from './games/unanswered.suite.ts';
 
@@ -15,5 +16,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'games that were not written for Holdfast'
   describe('the start and the stop', () => testStartAndStop(games));
   describe('counting players', () => testPlayerCounts(games));
   describe('the rcon provider', () => testRcon(games));
+  describe('a second fault', () => testSecondFaults(games));
   describe('a drain', () => testDrain(games));
 });

@@ -1,6 +1,8 @@
 import { beforeAll, test } from 'vitest';
 import { isClaimedForPlayers, isFree } from '../../../core/claims/claim.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { getReadinessGateState } from '../../../core/pods/predicates.ts';
+import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { installWebhooks, untilCalled } from '../admission/fixture.ts';
 import { Installation } from '../workers/installation.ts';
@@ -84,4 +86,15 @@ test.concurrent('a silent server is kept and reported, until spec.players is rem
   await cluster.kubectl('patch', 'gamedeployment/hung', '--type=merge', '-p', '{"spec":{"players":null}}');
   await cluster.waitFor('gamedeployment/hung', 'Ready');
   expect(await node.imagesOf('hung')).toEqual(['game:2']);
+});
+
+test.concurrent('the deletion of a Pending pod waits for its player', async ({ expect }) => {
+  await node.create('GameDeployment', 'harbor', { replicas: 0 }, [{ name: 'backup', image: 'backup:404' }]);
+  await cluster.kubectl('scale', 'gamedeployment/harbor', '--replicas=1');
+  const pod = await eventually('its game answers', async () =>
+    (await node.podsOf('harbor')).find((each) => playerStateOf(each) === 'empty'),
+  );
+  expect(pod.status?.phase).toBe('Pending');
+  await node.join(pod);
+  await expect(cluster.kubectl('delete', 'pod', pod.metadata.name)).rejects.toThrow('has 1 player');
 });
