@@ -30,8 +30,9 @@ export const lifecycleHookFields = {
   preInplaceUpdateStrategy: podHookSchema
     .optional()
     .describe(
-      'Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot ' +
-        'patches, or if no container restarts. Defaults to the hook of `preDeleteUpdateStrategy`.',
+      'Lifecycle hook that must succeed before a running pod is updated in place. It does not run if no container ' +
+        'restarts, or for a hot patch without `players`. Defaults to the hook of `preDeleteUpdateStrategy`. If that is ' +
+        'not set, this hook also runs before the controller deletes an outdated pod.',
     ),
   postInplaceUpdateStrategy: podHookSchema
     .optional()

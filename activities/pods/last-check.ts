@@ -1,7 +1,9 @@
 /** Asks a server for its players just before the write that would cut them off. */
 import { describeCutOff, needsQuery, passesLastCheck } from '../../core/game-stop/last-check.ts';
 import type { Count } from '../../core/game-stop/types.ts';
+import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
 import type { StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
@@ -39,14 +41,17 @@ export async function withLastCheck(
     return { item, outcome: { result: 'moved' } };
   }
   const written = await write();
-  if (item.permit === 'waived' && count !== 0 && isFirstStop(written, pod) && ports.recorder)
+  const hadPlayers = count === 'silent' ? playerStateOf(pod) !== 'starting' : count > 0;
+  if (item.permit === 'waived' && hadPlayers && hasStopped(written, pod) && ports.recorder)
     recordWarning(ports.recorder, workload, 'Stop', describeCutOff(item.pod, count));
   return written;
 }
 
-/** An update can take several writes. The one that uses up the pod's mark is the point of no return. */
-const isFirstStop = ({ item, outcome }: MoveOutcome, before: Pod): boolean =>
-  outcome.result === 'done' && item.act !== 'close-gate' && getMoveMark(before) !== undefined;
+const imagesOf = ({ spec }: Pod): string => String(runningContainers(spec).map(({ image }) => image));
+
+/** Some writes of an update only close the gate, or deliver configuration. */
+const hasStopped = ({ item, outcome }: MoveOutcome, before: Pod): boolean =>
+  outcome.result === 'done' && (item.act === 'delete' || imagesOf(outcome.pod ?? before) !== imagesOf(before));
 
 /** An older copy may show a game that has not started, which cannot be asked. */
 async function findCurrentPod(item: StoppingMove, { ports, namespace }: CheckContext): Promise<Pod | undefined> {

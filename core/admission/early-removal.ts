@@ -6,10 +6,10 @@ import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
 import { isOccupied } from '../game-stop/evidence.ts';
 import { describeCutOff } from '../game-stop/last-check.ts';
 import type { Stop } from '../game-stop/types.ts';
-import { isTerminal } from '../hooks/phases.ts';
 import { cannotStart, classifyContainers } from '../players/game.ts';
-import { hasGivenUp, isEndedWait } from '../players/wait.ts';
+import { hasGivenUp } from '../players/wait.ts';
 import { conditionOf, isReady } from '../pods/predicates.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 import { ALLOW_REMOVAL_ANNOTATION, isRemovalAllowed } from './protection.ts';
 import { isRemovalRun } from './removal-run.ts';
 
@@ -18,15 +18,16 @@ export interface RemovalWarning {
   message: string;
 }
 
+const RECENT_MS = 60_000;
+
 /** `stop` has the pod's last state before the removal, and `players` is the last count. */
 export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], players?: number): RemovalWarning[] {
   if (decideStop({ ...stop, isOverridden: false }).next === 'stop') return [];
   const passed = runs.filter(({ status }) => status?.phase === 'Successful');
-  // Holdfast's own deletion has reported a newer count.
-  const isReported = runs.some(
-    (run) => !isRemovalRun(run) && isTerminal(run.status?.phase) && (hasGivenUp(run) || isEndedWait(run)),
-  );
-  const isCutOff = isOccupied(stop) && (stop.isOverridden || (passed.every(hasGivenUp) && !isReported));
+  // Holdfast's own deletion has asked the server itself. An eviction's result may be newer than the label.
+  const isAccountedFor = (run: HookRun): boolean =>
+    !isRemovalRun(run) || (!hasGivenUp(run) && stop.nowMs < parseTimestampMs(run.status?.finishedAt) + RECENT_MS);
+  const isCutOff = isOccupied(stop) && (stop.isOverridden || !passed.some(isAccountedFor));
   return [
     ...(passed.length === 0 ? describeUnfinished(stop) : []),
     ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : []),

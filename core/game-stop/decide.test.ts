@@ -37,8 +37,11 @@ function describeHook(cause: StopCause): string {
   if (names.length === 0) return 'none';
   if (findStopHookType(aWorkload({ players: PLAYERS, ...both }), cause) === 'preinplace') names.reverse();
   const text = names.join(', or else ');
-  if (outcomeOf(both, { cause, pod: aGamePod(0, 'empty').build() }) !== 'hook') return `${text}, for a late player`;
-  return outcomeOf({ ...both, players: undefined }, { cause }) === 'hook' ? text : `${text}, with \`players\``;
+  if (outcomeOf(both, { cause, pod: aGamePod(0, 'empty').build() }) !== 'hook')
+    return `${text}; only if a player has joined since`;
+  return outcomeOf({ ...both, players: undefined }, { cause }) === 'hook'
+    ? text
+    : `${text}; only with \`spec.players\``;
 }
 
 it("the manual's table says what each cause waits for", () => {
@@ -71,6 +74,11 @@ it.each([
 it('a hook runs again if its wait could not start soon after it', () => {
   const run = { kind: 'hook', state: 'passed', hookRun: ONLY_RECORDS } as const;
   expect(outcomeOf(HOOKS['pre-delete'], { run, nowMs: NOW + 120_000 })).toBe('hook');
+});
+
+it('without a controller, a label does not keep a silent pod on a lost node', () => {
+  const facts = { cause: 'eviction', isNodeReady: false, count: 'silent' } as const;
+  expect([outcomeOf({}, facts), outcomeOf({}, { ...facts, isUnattended: true })]).toEqual(['players', 'notOccupied']);
 });
 
 it('a pod that lacks a container of spec.players.containers depends on all that it has', () => {

@@ -17,7 +17,7 @@ import {
   isStopped,
   listNeededRestarts,
   seemsCrashed,
-  seemsUnstarted,
+  seemsIncomplete,
 } from './evidence.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
 import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
@@ -69,9 +69,9 @@ function isWaived({ run }: Stop): boolean {
 function isSilenceExplained(stop: Stop): boolean {
   const { cause, isNodeReady } = stop;
   const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
-  // Such a server never answers again, so a count holds it only until it is labeled silent.
-  if (isLost || hasFinished(stop)) return !isOccupied(stop);
-  return !hasCountedPlayers(stop) && (seemsUnstarted(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
+  // Such a server never answers again, so a count holds it only until it is labeled silent, which needs a controller.
+  if (isLost || hasFinished(stop)) return stop.isUnattended === true || !isOccupied(stop);
+  return !hasCountedPlayers(stop) && (seemsIncomplete(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
 }
 
 /** Once one of its containers has restarted, a game may be silent until all of them have. */

@@ -46,12 +46,13 @@ export function hasCrashedEntirely({ pod }: Stop): boolean {
 }
 
 /** A sidecar that cannot start keeps its pod Pending, although the game runs. */
-export function seemsUnstarted({ pod, workload }: Stop): boolean {
-  if (hasStarted(pod)) return false;
-  if (!isActive(pod)) return true;
-  const hasAnswered = playerStateOf(pod) === 'empty';
-  return !hasAnswered && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]));
+export function seemsUnstarted(stop: Stop): boolean {
+  const { pod, workload } = stop;
+  return seemsIncomplete(stop) && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]));
 }
+
+/** The game in a Pending pod may be waiting for the container that does not start, or be queried through it. */
+export const seemsIncomplete = ({ pod }: Stop): boolean => !hasStarted(pod) && playerStateOf(pod) !== 'empty';
 
 /** A hook or a query that gets no answer confirms a guess at the game's container. */
 export function seemsCrashed(stop: Stop): boolean {

@@ -7,7 +7,7 @@ import { isTerminal } from '../hooks/phases.ts';
 import { getsNoAnswers } from '../hooks/unanswered.ts';
 import { hasFoundEmpty, hasGivenUp, wasOutlastedByPlayers } from '../players/wait.ts';
 import type { HookOutcome } from '../pods/marks.ts';
-import { hasStarted, isReady } from '../pods/predicates.ts';
+import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import {
   hasCountedPlayers,
@@ -16,6 +16,7 @@ import {
   isOccupied,
   restartsOnlyCrashed,
   seemsCrashed,
+  seemsIncomplete,
   seemsUnstarted,
 } from './evidence.ts';
 import type { Stop, StopCause, StopRun } from './types.ts';
@@ -42,7 +43,7 @@ export function findStopHookType(
 
 /** The hook of a game that cannot start still gets this long, because it may call another service. */
 const CRASHED_HOOK_MS = 30_000;
-/** If the wait starts later than this after the hook, nothing tells whether people have played in between. */
+/** If the wait takes longer than this to start, or to get an answer, people may have played in between. */
 const MAX_GAP_MS = 60_000;
 
 export const getBypassTimeMs = ({ metadata }: HookRun): number =>
@@ -82,20 +83,20 @@ function readProgress(stop: Stop): HookProgress {
 function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun }: StopRun): boolean {
   if (wasOutlastedByPlayers(hookRun)) return true;
   if (workload.spec.players === undefined || hasGivenUp(hookRun)) return false;
+  const finishedMs = parseTimestampMs(hookRun?.status?.finishedAt);
+  if (kind === 'wait' && parseTimestampMs(hookRun?.metadata.creationTimestamp) + MAX_GAP_MS < finishedMs) return true;
   if (kind === 'wait' || hasFoundEmpty(hookRun)) return count !== 0;
   // For an eviction, the administrator sets how long a result counts.
-  return cause !== 'eviction' && parseTimestampMs(hookRun?.status?.finishedAt) + MAX_GAP_MS < nowMs;
+  return cause !== 'eviction' && finishedMs + MAX_GAP_MS < nowMs;
 }
 
 /** The hook of a game that cannot start must not hold up a revert or a fix. */
 function mayBypass(stop: Stop): boolean {
-  const { pod, workload, cause, run, nowMs } = stop;
+  const { pod, cause, run, nowMs } = stop;
   if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   const isUnanswered = hookRun !== undefined && getsNoAnswers(hookRun);
-  // The game in a Pending pod may be waiting for the container that does not start.
-  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop))
-    return isUnanswered && !hasStarted(pod) && workload.spec.players === undefined;
+  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop)) return isUnanswered && seemsIncomplete(stop);
   // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
   if (isUnanswered || cause === 'scaleIn' || cause === 'eviction') return isUnanswered;
   if (hookRun === undefined) return stop.isHookBlocked === true;

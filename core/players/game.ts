@@ -34,7 +34,8 @@ export const findQueriedContainer = (pod: Pod, { spec: { players, template } }: 
   players && findDeclaredPort(pod.spec, players.port, template?.spec)?.container;
 
 export function classifyContainers(pod: Pod, workload: GameWorkload): GameContainers {
-  const all = findNamedContainers(pod, workload) ?? pod.spec.containers.map(({ name }) => name);
+  const named = findNamedContainers(pod, workload);
+  const all = named ?? pod.spec.containers.map(({ name }) => name);
   const among = (names: (string | undefined)[]): string[] => all.filter((name) => names.includes(name));
   const ports = listDeclaredPorts(pod.spec);
   const numbers = getHostPorts(pod);
@@ -43,12 +44,12 @@ export function classifyContainers(pod: Pod, workload: GameWorkload): GameContai
   // Any helper can serve HTTP.
   const identified = among(workload.spec.players?.protocol === 'HTTP' ? exposed : [...exposed, queried]);
   if (identified.length > 0)
-    return { all, possible: among([...identified, queried]), likely: identified, isIdentified: true };
+    return { all, possible: named ?? among([...identified, queried]), likely: identified, isIdentified: true };
   const main = defaultContainerOf(pod);
   const isAnnotated = pod.metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION] === main;
   const guessed = among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]);
   const likely = guessed.length > 0 ? guessed : all;
-  return { all, possible: isAnnotated ? among([...likely, queried]) : all, likely, isIdentified: false };
+  return { all, possible: isAnnotated && !named ? among([...likely, queried]) : all, likely, isIdentified: false };
 }
 
 /** The IDs of those of the containers that run. */

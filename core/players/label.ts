@@ -15,16 +15,19 @@ export interface QueryOutcome {
   hasStopped: boolean;
   /** The same by a guess at the game's container, which must not erase a player. */
   seemsStopped: boolean;
+  /** The last answer was 0, which the label `silent` does not show. */
+  wasEmpty: boolean;
   /** Since the first of the queries that have failed in a row. */
   unansweredMs: number;
 }
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, seemsStopped, unansweredMs }: QueryOutcome,
+  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
-  if (hasStopped || current === 'starting' || (seemsStopped && !mayBeOccupied(current))) return 'starting';
+  if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !mayBeOccupied(current))))
+    return 'starting';
   return unansweredMs >= SILENT_AFTER_MS ? 'silent' : current;
 }
 

@@ -47,7 +47,8 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   const wait = workload.spec.players && WAIT_HOOK;
   const before = isGuarded ? (getLifecycleHook(workload, getHookTypeForMark(mark)) ?? wait) : undefined;
   const hasNewConfig = move.act === 'patch-images' && 'slots' in moved.diff;
-  const after = isRestartInPlace(move, pod) || hasNewConfig ? getLifecycleHook(workload, 'postinplace') : undefined;
+  const hasHookAfter = isRestartInPlace(move, pod) || hasNewConfig || 'postUpdateMark' in move;
+  const after = hasHookAfter ? getLifecycleHook(workload, 'postinplace') : undefined;
   return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
 }
 

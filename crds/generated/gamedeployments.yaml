@@ -745,7 +745,7 @@ spec:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
                 preInplaceUpdateStrategy:
-                  description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot patches, or if no container restarts. Defaults to the hook of `preDeleteUpdateStrategy`.
+                  description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run if no container restarts, or for a hot patch without `players`. Defaults to the hook of `preDeleteUpdateStrategy`. If that is not set, this hook also runs before the controller deletes an outdated pod.
                   type: object
                   properties:
                     hook:

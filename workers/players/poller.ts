@@ -162,9 +162,17 @@ export class PlayerPoller {
     const seemsStopped = !listProcesses(pod, likely).some((id) => before?.includes(id) ?? true);
     const server = this.#track(pod, listProcesses(pod, possible));
     if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
+    // A last check may have counted a player since the last answer here.
+    if (current === 'occupied' && server.players === 0) server.players = undefined;
     const answer = await askPod(queryPlayers, pod, workload);
     const unansweredMs = recordAnswer(server, answer, nowMs());
-    const state = nextPlayerState(current, { ...answer, hasStopped: server.isRestarted, seemsStopped, unansweredMs });
+    const state = nextPlayerState(current, {
+      ...answer,
+      hasStopped: server.isRestarted,
+      seemsStopped,
+      wasEmpty: server.players === 0,
+      unansweredMs,
+    });
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };

@@ -1,6 +1,8 @@
 /** How pods with a loader are built, patched and planned. test/e2e runs the loader itself. */
 import { expect, it } from 'vitest';
+import { PLAYERS_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { PLAYERS } from '../../../test/support/fixtures/game-pods.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, NOW, planInput, revision } from '../../../test/support/fixtures/pods.ts';
 import { merge } from '../../../test/support/strategic-merge.ts';
@@ -175,4 +177,10 @@ it('recognizes a pod whose loader has another busybox image, script or probe', (
   const stored = withLoader(pod, CONFIG, { script: 'old', busyboxImage: 'busybox:1.37.0-musl' });
   const dryRun = withLoader(pod, CONFIG, { script: 'new', needsRestartProbe: true });
   expect([stored, pod].map((each) => matchesDryRunPod(workload, dryRun, each))).toEqual([true, false]);
+});
+
+it('a patch through the loader does not wait for players', () => {
+  const pod = merge(loaderPod(), { metadata: { labels: { [PLAYERS_LABEL]: 'occupied' } } }) as Pod;
+  const { moves } = plan({ spec: { ...spec, replicas: 1, players: PLAYERS }, pods: [pod] });
+  expect(moves).toMatchObject([{ act: 'patch-images', isHot: true, permit: 'none' }]);
 });

@@ -9,6 +9,7 @@ import { getLifecycleHook } from '../../hooks/lifecycle.ts';
 import { hasGivenUp, isEndedWait, lastCountOf, waitsForPlayers } from '../../players/wait.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { isWaitMark, type Mark } from '../../pods/marks.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import {
   buildHookFailureBlocker,
   buildMarkMove,
@@ -73,6 +74,14 @@ function readRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): StopRun {
   return { ...run, state: state === 'unmarked' ? 'retried' : 'open' };
 }
 
+/** An update that stalls for longer has other players by then, whom nobody has decided to cut off. */
+const WAIVER_MS = 300_000;
+
+function hasWaiver(pod: Pod, nowMs: number): boolean {
+  const patch = imagePatchOf(pod);
+  return patch?.mayCutOff === true && nowMs < parseTimestampMs(patch.updateTimestamp) + WAIVER_MS;
+}
+
 export function decidePodStop(snapshot: PlanSnapshot, view: PodView, request: StopRequest): StopDecision {
   const { workload, nowMs } = snapshot.input;
   const { pod, mark, isNodeReady, isReady } = view;
@@ -87,7 +96,7 @@ export function decidePodStop(snapshot: PlanSnapshot, view: PodView, request: St
     nowMs,
     restarts: needsRestarts ? listRestarts(snapshot, view, revision) : undefined,
     run: mark !== undefined && isMarkFor(snapshot, mark, request) ? readRun(snapshot, view, mark) : undefined,
-    isOverridden: cause === 'nextContainer' && imagePatchOf(pod)?.mayCutOff === true,
+    isOverridden: cause === 'nextContainer' && hasWaiver(pod, nowMs),
     isHookBlocked: !isReady && findConfigurationError(snapshot, view, purposeOf(snapshot, request)) !== undefined,
   });
 }
@@ -158,13 +167,13 @@ function followRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): PodDecisi
   const status = evaluateLifecycleHookRun(snapshot, view.name, run);
   if (status.state === 'waiting') return planPendingHook(snapshot, view, mark, status);
   if (status.state !== 'failed' || run === undefined) return {};
-  const failure = buildHookFailureBlocker(snapshot, view, mark, status);
-  return { blocker: { ...failure, reason: 'GateFailed', message: failure.message + describeSkip(view, run) } };
+  const failure = buildHookFailureBlocker(snapshot, view, mark, status, describeSkip(view, run));
+  return { blocker: { ...failure, reason: 'GateFailed' } };
 }
 
-function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string {
-  if (isEndedWait(run) || hasGivenUp(run)) return ` A skip cuts off ${describePlayers(lastCountOf(run))}.`;
-  return mayBeOccupied ? ' After a skip, the pod still waits for its players.' : '';
+function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string | undefined {
+  if (isEndedWait(run) || hasGivenUp(run)) return `a skip cuts off ${describePlayers(lastCountOf(run))}`;
+  return mayBeOccupied ? 'after a skip, the pod still waits for its players' : undefined;
 }
 
 export const getHookDeadlinesMs = ({ marked, hookRunsByPodUid }: PlanSnapshot): number[] =>

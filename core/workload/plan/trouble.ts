@@ -55,7 +55,11 @@ function checkSilence({ input, unavailable, setAside }: PlanSnapshot): PodTroubl
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
   return silent.map(({ pod, name, mayBeOccupied }) => {
     const dueAtMs = mayBeOccupied ? 0 : examinePod(pod).dueAtMs;
-    const message = `Pod ${name} does not answer the query of spec.players, so it may have players and is kept. If its game hangs, delete the pod`;
+    const mayHaveStopped = !isAnyRunning(pod, classifyContainers(pod, workload).likely);
+    const remedy = mayHaveStopped
+      ? 'If its game has stopped, name only the game in spec.players.containers'
+      : 'If its game hangs, delete the pod';
+    const message = `Pod ${name} does not answer the query of spec.players, so it may have players and is kept. ${remedy}`;
     return dueAtMs <= nowMs ? { trouble: { reason: 'ServerSilent', message } } : { recheckAtMs: dueAtMs };
   });
 }

@@ -128,10 +128,10 @@ it('a sidecar is updated under the players only if they do not depend on it', as
 
 it('skipping a failed hook leaves the wait, and ending that is a decision of its own', async () => {
   const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2', 'hookFailure');
-  expect(script.status).toContain('After a skip, the pod still waits for its players.');
+  expect(script.status).toContain('after a skip, the pod still waits for its players');
   await script.send('skippedAtMs');
   await script.send('abortedAtMs');
-  expect([script.cutOff, script.status]).toEqual([0, expect.stringContaining('A skip cuts off 2 players.')]);
+  expect([script.cutOff, script.status]).toEqual([0, expect.stringContaining('a skip cuts off 2 players')]);
   await script.send('skippedAtMs');
   expect([script.cutOff, revisionOf(script.pod)]).toEqual([2, 'r2']);
 });
@@ -186,4 +186,54 @@ it.each(UNFINISHED)('the wait between %s can be ended in each way', async (_, fe
   const limited = await joinMidUpdate({ ...features, preUpdate: 'deadline' }, target);
   for (const { cutOff, holdfast } of [skipped, uncounted, limited])
     expect([cutOff, holdfast.plan?.reached]).toEqual([1, true]);
+});
+
+it('a waiver does not outlast an update that stalls', async () => {
+  const script = await new Script({ policy: 'OrderedReady', sidecar: 'first' }).updateOccupied('r4', 'sidecarPull');
+  await script.send('abortedAtMs');
+  await script.send('skippedAtMs');
+  script.world.api.nowMs += 600_000;
+  script.world.faults.clear();
+  await script.run();
+  await script.expectToWaitAndFinish();
+});
+
+it('the hook saves again if an outage has kept the wait from counting', async () => {
+  const script = await new Script({ preDelete: 'timed' }).updateOccupied('r1');
+  script.holdfast.target = 'r2';
+  await script.run(() => script.saves === 1);
+  script.world.api.nowMs += 600_000;
+  script.setPlayers(0);
+  await script.run();
+  expect([script.saves, revisionOf(script.pod)]).toEqual([2, 'r2']);
+});
+
+it('a Pending pod that has never answered holds up no fix', async () => {
+  const script = new Script({ strategy: 'RollingUpdate', ports: 'exporter' });
+  script.world.faults.add('sidecarPull');
+  await script.run();
+  script.holdfast.target = 'r3';
+  await script.run();
+  expect(revisionOf(script.pod)).toBe('r3');
+});
+
+it('an empty game that hangs and then crashes beside its exporter holds up no fix', async () => {
+  const script = new Script({ strategy: 'RollingUpdate', ports: 'exporter' });
+  for (const fault of ['silence', 'gameCrash'] as const) {
+    await script.run();
+    script.world.faults.add(fault);
+  }
+  script.holdfast.target = 'r2';
+  await script.run();
+  expect(revisionOf(script.pod)).toBe('r2');
+});
+
+it('pods without a gate finish their restart for new configuration, although the budget has shrunk', async () => {
+  const script = new Script({ gate: 'disabled', config: 'restart', players: 'none' }, 2);
+  await script.run();
+  script.holdfast.target = 'r5';
+  await script.run(() => revisionOf(script.pod) === 'r5');
+  script.edit({ updateStrategy: { maxUnavailable: 1 } });
+  await script.run();
+  expect(script.holdfast.plan?.reached).toBe(true);
 });

@@ -1,5 +1,6 @@
 /** The invariants. They judge each write by what it does to the world, and share no rule with the decision under test. */
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { rolesOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
@@ -17,6 +18,8 @@ const isOverridden = ({ pod, cause }: Stop) =>
 /** From outside, a relay with the only host port looks like the game. */
 const looksDown = ({ draw }: World, pod: Pod) => draw.players !== 'named' && !isUp(pod, rolesOf(draw).exposed);
 
+const isUnheardOf = (pod: Pod) => pod.status?.phase === 'Pending' && (playerStateOf(pod) ?? 'starting') === 'starting';
+
 function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
   const { players, lastCheck, isWaived } = world.serverOf(pod);
@@ -24,10 +27,12 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   if (typeof lastCheck === 'number') return 'the last query found players';
   if (lastCheck === undefined && isUp(pod, rolesOf(world.draw).queried)) return 'the server was not queried';
   // Nothing tells this from a node that has died.
-  if (world.has('kubeletOutage')) return undefined;
+  const isCleanup = stop.cause === 'scaleIn' && world.draw.kind === 'fleet';
+  if (world.has('kubeletOutage') && (stop.cause === 'eviction' || isCleanup)) return undefined;
   if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
   // Only these explain a silence. They excuse whoever has joined since the last answer.
-  return isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) ? undefined : 'silence was taken for empty';
+  const isExplained = isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod);
+  return isExplained ? undefined : 'silence was taken for empty';
 }
 
 function checkClaim(world: World, stop: Stop): string | undefined {
@@ -57,7 +62,9 @@ function checkHook(world: World, stop: Stop): string | undefined {
   const isUnready = pod.status?.containerStatuses?.some(({ ready }) => !ready) || world.has('kubeletOutage');
   if (draw.kind === 'fleet' && cause === 'scaleIn' && isUnready) return undefined;
   // Without a host port or an answer, a first container that has never started may be the game.
-  if (pod.status?.phase === 'Pending' && draw.ports === 'internal' && draw.sidecar === 'first') return undefined;
+  if (isUnheardOf(pod) && draw.ports === 'internal' && draw.sidecar === 'first') return undefined;
+  // Only this hook can go unanswered beside a running game.
+  if (isUnheardOf(pod) && hooks.size > 0 && [draw.preDelete, draw.preUpdate].includes('deadline')) return undefined;
   const hasRun = [...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started');
   return hasRun ? undefined : `the ${hook} hook has not run`;
 }

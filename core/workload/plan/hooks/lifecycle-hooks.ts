@@ -209,8 +209,9 @@ export const buildHookFailureBlocker = (
   view: PodView,
   mark: Mark | undefined,
   status: FailedHook,
+  caution?: string,
 ): Omit<Blocker, 'reason'> => ({
-  message: `${describeHookFailure(view.name, mark?.hookRun ?? '', status)}; ${describeHookRemedies(snapshot, view.name)}.`,
+  message: `${describeHookFailure(view.name, mark?.hookRun ?? '', status)}; ${caution ? `${caution}; ` : ''}${describeHookRemedies(snapshot, view.name)}.`,
   pod: view.name,
   sinceMs: status.sinceMs,
 });
