@@ -67,9 +67,9 @@ export function seemsCrashed(stop: Stop): boolean {
 /** Whether the server has reported a player, and has not been silent for long. */
 export function isOccupied(stop: Stop): boolean {
   const { pod, workload, run, count } = stop;
-  if (workload.spec.players === undefined || isStopped(stop)) return false;
-  if (typeof count === 'number') return count > 0;
-  return playerStateOf(pod) === 'occupied' || (run?.state === 'open' && Boolean(lastCountOf(run.hookRun)));
+  const wasCounted = playerStateOf(pod) === 'occupied' || (run?.state === 'open' && Boolean(lastCountOf(run.hookRun)));
+  const hasPlayers = typeof count === 'number' ? count > 0 : wasCounted;
+  return hasPlayers && workload.spec.players !== undefined && !isStopped(stop);
 }
 
 /** Whether the last answer of this game's process may have had a player, however long ago that was. */
