@@ -21,7 +21,7 @@ import {
 /** The bad game server crashes when it starts. The bad shop passes its hook, and a person finds it wrong at the pause. */
 export const VERSIONS = { first: 1, good: 2, bad: 3, aborted: 4 } as const;
 
-type Build = (version: number, settings?: Settings) => object[] | Promise<object[]>;
+type Build = (version: number, settings?: Settings) => object[];
 
 export class Application {
   /** As `holdfast` names it. */
@@ -43,7 +43,7 @@ export class Application {
   async deploy(version: number, ...flags: string[]): Promise<void> {
     this.version = version;
     const args = ['upgrade', '--install', this.#name, chartOf(this.#cluster), ...flags];
-    await this.#cluster.developer.helm(args, { items: await this.#build(version, this.#settings) });
+    await this.#cluster.developer.helm(args, { items: this.#build(version, this.#settings) });
   }
 
   /** Later versions keep these settings. Only the fleet has any. */
@@ -67,15 +67,7 @@ export async function prepareApplications(cluster: Cluster): Promise<Application
   return {
     fleet: new Application(cluster, 'gamedeployment', FLEET, buildFleet),
     shards: new Application(cluster, 'release', RELEASE, buildShards),
-    ddnet: new Application(cluster, 'gamedeployment', DDNET, async (version) =>
-      buildDdnet(version, await hasPlayersField(cluster)),
-    ),
+    ddnet: new Application(cluster, 'gamedeployment', DDNET, buildDdnet),
     shop: new Application(cluster, 'deployment', SHOP, buildShop),
   };
-}
-
-/** Releases up to 0.5.0 refuse `spec.players`. */
-async function hasPlayersField({ admin }: Cluster): Promise<boolean> {
-  const { spec } = await admin.get('crd/gamedeployments.tkex.tencent.com');
-  return 'players' in spec.versions[0].schema.openAPIV3Schema.properties.spec.properties;
 }

@@ -55,9 +55,9 @@ function withSettings(original: GameDeployment, data: Settings): object[] {
   return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data }, workload];
 }
 
-export function buildDdnet(version: number, hasPlayersField: boolean): object[] {
+export function buildDdnet(version: number): object[] {
   const text = read('examples/ddnet/gamedeployment.yaml').replace(ddnetImage(1).name, ddnetImage(version).name);
-  return parse(hasPlayersField ? text : text.replace(/^ +players:.*\n/m, ''));
+  return parse(text);
 }
 
 export function buildShop(version: number): object[] {

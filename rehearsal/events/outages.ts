@@ -16,12 +16,7 @@ const BUCKET_AWAY_MS = 60_000;
 export const upgrade: RehearsalEvent = {
   name: 'upgrade',
   summary: `Holdfast is upgraded from ${LATEST_RELEASE.version}`,
-  async run(context) {
-    await installCheckout(context);
-    // This adds `spec.players` to servers that have players.
-    const { ddnet } = context.applications;
-    await ddnet.deploy(ddnet.version);
-  },
+  run: (context) => installCheckout(context),
 };
 
 export const optIn: RehearsalEvent = {
