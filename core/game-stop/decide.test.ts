@@ -81,6 +81,13 @@ it('without a controller, a label does not keep a silent pod on a lost node', ()
   expect([outcomeOf({}, facts), outcomeOf({}, { ...facts, isUnattended: true })]).toEqual(['players', 'notOccupied']);
 });
 
+it('a Pending pod keeps its hook when that has just sent its players away', () => {
+  const pod = aGamePod(0, 'occupied').phase('Pending').build();
+  pod.spec.containers.unshift({ name: 'unpulled' });
+  const spec = { ...HOOKS['pre-delete'], players: { ...PLAYERS, protocol: 'HTTP' } };
+  expect(outcomeOf(spec, { cause: 'eviction', pod, count: 0 })).toBe('hook');
+});
+
 it('a pod that lacks a container of spec.players.containers depends on all that it has', () => {
   const outcomes = ['game', 'renamed'].map((name) =>
     outcomeOf({ players: { ...PLAYERS, containers: [name] } }, { restarts: ['backup'] }),

@@ -51,8 +51,9 @@ export function seemsUnstarted(stop: Stop): boolean {
   return seemsIncomplete(stop) && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]));
 }
 
-/** The game in a Pending pod may be waiting for the container that does not start, or be queried through it. */
-export const seemsIncomplete = ({ pod }: Stop): boolean => !hasStarted(pod) && playerStateOf(pod) !== 'empty';
+/** A Pending pod's game that has never answered may be waiting for the container that does not start, or be queried through it. */
+export const seemsIncomplete = ({ pod, count }: Stop): boolean =>
+  !hasStarted(pod) && (playerStateOf(pod) ?? 'starting') === 'starting' && typeof count !== 'number';
 
 /** A hook or a query that gets no answer confirms a guess at the game's container. */
 export function seemsCrashed(stop: Stop): boolean {

@@ -94,6 +94,17 @@ describe('with spec.players', () => {
     expect(movesOf(afterGrace(WAITING), { hookRuns: [EMPTY], allowance, nowMs: NOW - 15_000 })).toEqual([]);
   });
 
+  it('a drained pod is owed its post-update hook when a mere wait replaces its hook', () => {
+    const hooks = {
+      preInplaceUpdateStrategy: preDeleteUpdateStrategy,
+      postInplaceUpdateStrategy: preDeleteUpdateStrategy,
+    };
+    const pod = aGamePod(0, 'empty', { ...UPDATE, kind: 'scale-in', gate: 'preinplace' }, 'r2').build();
+    expect(plan({ spec: { replicas: 0, players: PLAYERS, ...hooks }, pods: [pod] }).moves).toMatchObject([
+      { mark: { onlyWaits: true }, postUpdateMark: { kind: 'updated' } },
+    ]);
+  });
+
   it('a new hook takes the place of the wait', () => {
     const observed = { hookRuns: [aCountingRun(0, 'Running')], hookTemplates: { drain: ordered(COUNT) } };
     expect([{}, { preDeleteUpdateStrategy }].map((spec) => movesOf(waiting(), observed, spec))).toEqual([[], ['mark']]);

@@ -4,6 +4,7 @@ import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
+import { getReadinessGateState } from '../../../core/pods/predicates.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -37,6 +38,9 @@ export async function advanceRun(world: World, run: HookRun, pod: Pod, workload:
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
+    // An update in its grace period keeps its result if the run of a newer one is canceled.
+    const keepsResult = !workload.spec.players && getReadinessGateState(pod) === 'closed' && server.hooks.has(key);
+    if (keepsResult && server.hooks.get(key) !== 'started') continue;
     if (!metric.provider.players)
       server.hooks.set(key, metric.name === 'save' && result.phase === 'Successful' ? 'done' : 'started');
     // People have played since the save.

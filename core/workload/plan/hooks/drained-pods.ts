@@ -36,6 +36,7 @@ function needsNewMark(snapshot: PlanSnapshot, view: PodView, move: Move): boolea
     case 'mark':
       if (move.mark.kind === 'updated' || move.mark.attempt === view.mark?.attempt) return false;
       if (isMidUpdateMark(view, move.mark)) return false;
+      if (isDrained && move.mark.onlyWaits) return true;
       // Replacing a pending mark cancels its run, which would undo the new drain.
       return isHookPending || (isPreUpdateMark(snapshot, view.mark) && !isPreUpdateMark(snapshot, move.mark));
     default:
