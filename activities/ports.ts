@@ -105,6 +105,7 @@ export interface Ports {
   limiter: WriteLimiter;
   /** Without it, no server counts as empty. */
   queryPlayers?: QueryPlayers;
+  /** Without it, a move that cuts players off records no Warning. */
   recorder?: Pick<EventRecorder, 'record'>;
   /** Whether the admission policy for claims was missing at the last check. */
   isClaimPolicyMissing?: () => boolean;

@@ -104,7 +104,7 @@ export const describeClaimRefusal = (pod: Pod): string =>
 
 const refuse = (reason: string): RemovalDecision => ({ action: 'refuse', reason });
 
-export const guards = (run: HookRun, pod: Pod): boolean =>
+const guards = (run: HookRun, pod: Pod): boolean =>
   getLifecycleHookType(run) === 'predelete' && run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid;
 
 const describeNextStep = ({ resultValidMs }: RemovalInput): string =>

@@ -8,7 +8,7 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { conditionOf, isActive, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { claimExpiresAtMs, claimedAtMs, isClaimed } from './claim.ts';
+import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion } from './claim.ts';
 import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
 import { OFFER_ANNOTATION } from './spent.ts';
 
@@ -135,7 +135,7 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
     return { reason: 'completed' };
   if (after === undefined) return { reason: 'unknown' };
   if (!isSameClaim(before, after)) return { reason: 'released' };
-  if (context.workload.spec.scaleStrategy?.podsToDelete?.includes(before.metadata.name)) return { reason: 'canceled' };
+  if (isListedForDeletion(before, context.workload)) return { reason: 'canceled' };
   if (hasExpired(before, context)) return { reason: 'expired' };
   return { reason: 'disrupted', cause: describeDisruption(after, context.node) };
 }

@@ -23,7 +23,7 @@ import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
-import { claimedAtMs, isClaimed, isClaimedForPlayers, isOffered, isRetired } from './claim.ts';
+import { claimedAtMs, isClaimed, isClaimedForPlayers, isListedForDeletion, isOffered, isRetired } from './claim.ts';
 import { findGameContainers } from './exit.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
@@ -77,13 +77,13 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node)) return false;
-  const { minReadySeconds = 0, scaleStrategy } = workload.spec;
+  const { minReadySeconds = 0 } = workload.spec;
   if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || mayBeOccupied(playerStateOf(pod)))
     return false;
   const whySpent = findWhySpent(pod, {
     workload,
     abortedRevision: findAbortedRevision(workload),
-    isListed: scaleStrategy?.podsToDelete?.includes(pod.metadata.name) === true,
+    isListed: isListedForDeletion(pod, workload),
   });
   return whySpent === undefined;
 }

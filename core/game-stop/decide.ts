@@ -4,20 +4,20 @@
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
-import { hasFoundEmpty, hasGivenUp, isEndedWait } from '../players/wait.ts';
+import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import {
   hasCountedPlayers,
   hasCrashedEntirely,
-  hasFinished,
+  hasExitedCleanly,
   hasMatch,
   isOccupied,
+  isPendingAndUnanswered,
   isStopped,
-  listNeededRestarts,
+  listGameRestarts,
   seemsCrashed,
-  seemsIncomplete,
 } from './evidence.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
 import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
@@ -27,7 +27,7 @@ const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check
 export function decideStop(stop: Stop): StopDecision {
   const { workload, run } = stop;
   const countsPlayers = workload.spec.players !== undefined;
-  if (listNeededRestarts(stop)?.length === 0) return allow('none');
+  if (listGameRestarts(stop)?.length === 0) return allow('none');
   if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none');
   if (isHeldByClaim(stop)) return { next: 'claim' };
   const hook = judgeHook(stop);
@@ -42,7 +42,7 @@ export function decideStop(stop: Stop): StopDecision {
 export const asksBeforeStop = (workload: GameWorkload, cause: StopCause): boolean =>
   (workload.spec.players ?? findStopHookType(workload, cause)) !== undefined;
 
-/** Holdfast's own claim holds nothing here, because the check for players does. */
+/** Only a matchmaker's claim counts. The check for players covers a pod that Holdfast has claimed for them. */
 function isHeldByClaim(stop: Stop): boolean {
   const { pod, workload, cause, isNodeReady, nowMs } = stop;
   if (!hasMatch(stop)) return false;
@@ -63,15 +63,15 @@ function judgePlayers(stop: Stop): LastCheck | undefined {
 function isWaived({ run }: Stop): boolean {
   const { state, hookRun } = run ?? {};
   if (hookRun === undefined) return false;
-  return state === 'skipped' ? hasGivenUp(hookRun) || isEndedWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
+  return state === 'skipped' ? skipEndsWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
 }
 
 function isSilenceExplained(stop: Stop): boolean {
   const { cause, isNodeReady } = stop;
   const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
-  // Such a server never answers again, so a count holds it only until it is labeled silent, which needs a controller.
-  if (isLost || hasFinished(stop)) return stop.isUnattended === true || !isOccupied(stop);
-  return !hasCountedPlayers(stop) && (seemsIncomplete(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
+  // Such a server may never answer again, so only the label `occupied` keeps it. Without a controller, that label is stale.
+  if (isLost || hasExitedCleanly(stop)) return stop.isUnattended === true || !isOccupied(stop);
+  return !hasCountedPlayers(stop) && (isPendingAndUnanswered(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
 }
 
 /** Once one of its containers has restarted, a game may be silent until all of them have. */

@@ -1,28 +1,28 @@
-/** What a pod shows about its game. Only `isStopped` is certain, and `hasCountedPlayers` outranks the guesses. */
+/** What a pod shows about its game. A counted player outranks what only seems so, but not `isStopped`. */
 import { isClaimed, isClaimedForPlayers } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { cannotStart, classifyContainers, findNamedContainers, isAnyRunning } from '../players/game.ts';
 import { lastCountOf } from '../players/wait.ts';
-import { containerStatusOf } from '../pods/containers.ts';
+import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
 
-/** Undefined if all containers may stop. */
-export function listNeededRestarts({ pod, workload, restarts }: Stop): string[] | undefined {
+/** The restarts of containers that players depend on. Undefined if all containers may stop. */
+export function listGameRestarts({ pod, workload, restarts }: Stop): string[] | undefined {
   const named = findNamedContainers(pod, workload);
   return named === undefined ? restarts : restarts?.filter((name) => named.includes(name));
 }
 
-export const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listNeededRestarts(stop) ?? []);
+export const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listGameRestarts(stop) ?? []);
 
 export const hasExited = ({ pod, workload }: Pick<Stop, 'pod' | 'workload'>): boolean =>
   hasGameExited(pod) &&
   (findNamedContainers(pod, workload) === undefined || !isAnyRunning(pod, classifyContainers(pod, workload).likely));
 
 /** A container with a host port may be a proxy, but only a game exits on purpose. */
-export const hasFinished = (stop: Stop): boolean =>
+export const hasExitedCleanly = (stop: Stop): boolean =>
   hasExited(stop) &&
   classifyContainers(stop.pod, stop.workload).likely.every(
     (name) => containerStatusOf(stop.pod, name)?.state?.terminated?.exitCode === 0,
@@ -32,10 +32,16 @@ export const hasFinished = (stop: Stop): boolean =>
 export const hasMatch = (stop: Stop): boolean =>
   isClaimed(stop.pod) && !isClaimedForPlayers(stop.pod) && isActive(stop.pod) && !hasExited(stop);
 
+/** True for most pods of a plan, and much cheaper to find out than which container is the game. */
+const isAllRunning = ({ pod }: Stop): boolean =>
+  runningContainers(pod.spec).every(({ name }) => containerStatusOf(pod, name)?.state?.running !== undefined);
+
 /** Whether the stop would end no process that could have a player. */
 export function isStopped(stop: Stop): boolean {
+  if (!isActive(stop.pod)) return true;
+  if (isAllRunning(stop)) return false;
   const { all, possible } = classifyContainers(stop.pod, stop.workload);
-  return !isActive(stop.pod) || !isAnyRunning(stop.pod, hasMatch(stop) ? all : possible) || restartsOnlyCrashed(stop);
+  return !isAnyRunning(stop.pod, hasMatch(stop) ? all : possible) || restartsOnlyCrashed(stop);
 }
 
 /** A pod that is only between two images still holds its state. */
@@ -48,15 +54,18 @@ export function hasCrashedEntirely({ pod }: Stop): boolean {
 /** A sidecar that cannot start keeps its pod Pending, although the game runs. */
 export function seemsUnstarted(stop: Stop): boolean {
   const { pod, workload } = stop;
-  return seemsIncomplete(stop) && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]));
+  return (
+    isPendingAndUnanswered(stop) && !classifyContainers(pod, workload).likely.every((name) => isAnyRunning(pod, [name]))
+  );
 }
 
 /** A Pending pod's game that has never answered may be waiting for the container that does not start, or be queried through it. */
-export const seemsIncomplete = ({ pod, count }: Stop): boolean =>
+export const isPendingAndUnanswered = ({ pod, count }: Stop): boolean =>
   !hasStarted(pod) && (playerStateOf(pod) ?? 'starting') === 'starting' && typeof count !== 'number';
 
 /** A hook or a query that gets no answer confirms a guess at the game's container. */
 export function seemsCrashed(stop: Stop): boolean {
+  if (isAllRunning(stop)) return false;
   const { pod, workload, run: { hookRun } = {} } = stop;
   const { all, likely, isIdentified } = classifyContainers(pod, workload);
   const isUnanswered =

@@ -14,9 +14,9 @@ import {
   hasCrashedEntirely,
   hasExited,
   isOccupied,
+  isPendingAndUnanswered,
   restartsOnlyCrashed,
   seemsCrashed,
-  seemsIncomplete,
   seemsUnstarted,
 } from './evidence.ts';
 import type { Stop, StopCause, StopRun } from './types.ts';
@@ -96,7 +96,7 @@ function mayBypass(stop: Stop): boolean {
   if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   const isUnanswered = hookRun !== undefined && getsNoAnswers(hookRun);
-  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop)) return isUnanswered && seemsIncomplete(stop);
+  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop)) return isUnanswered && isPendingAndUnanswered(stop);
   // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
   if (isUnanswered || cause === 'scaleIn' || cause === 'eviction') return isUnanswered;
   if (hookRun === undefined) return stop.isHookBlocked === true;

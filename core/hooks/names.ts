@@ -11,7 +11,7 @@ export type LifecycleHookType = 'predelete' | 'preinplace' | 'postinplace';
 /** Names both the template and the metric of the wait for players. */
 export const WAIT_NAME = 'holdfast-players';
 
-/** Release 0.6.0 appended the wait's metric to the user's hook instead. */
+/** Looks only at the first metric, because release 0.6.0 appended one of that name to the user's hook. */
 export const isWaitRun = ({ spec }: HookRun): boolean => spec.metrics[0]?.name === WAIT_NAME;
 
 export interface CanaryRunName {

@@ -50,9 +50,11 @@ export function hasGivenUp(run: HookRun | undefined): boolean {
   return count?.phase === 'Successful' && count.name !== WAIT_NAME && !hasFoundEmpty(run);
 }
 
-/** Whether to skip this failed run is to cut the players off: it is the wait, or was aborted while it waited for them. */
-export const isEndedWait = (run: HookRun): boolean =>
-  isWaitRun(run) || (run.status?.phase === 'Terminated' && findCount(run)?.phase === 'Terminated');
+/** Whether skipping this failed run cuts the players off: it is the wait, or its own wait has given up or was aborted. */
+export function skipEndsWait(run: HookRun): boolean {
+  const wasAborted = run.status?.phase === 'Terminated' && findCount(run)?.phase === 'Terminated';
+  return isWaitRun(run) || hasGivenUp(run) || wasAborted;
+}
 
 /** Whether people went on playing during the wait, so that a save from before it is out of date. */
 export const wasOutlastedByPlayers = (run: HookRun | undefined): boolean =>

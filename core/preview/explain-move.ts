@@ -1,6 +1,7 @@
 /** Says what a move of the planner means for its pod, and why the planner chose it. */
 
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { isListedForDeletion } from '../claims/claim.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { WAIT_HOOK } from '../players/wait.ts';
@@ -8,6 +9,7 @@ import { hasLoader } from '../pods/hot-patch/loader-status.ts';
 import { isReload, type RevisionDiff } from '../pods/in-place/diff.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { ordinalOf } from '../pods/ordinals.ts';
+import { isStoppingMove } from '../workload/plan/disruption.ts';
 import { getHookTypeForMark } from '../workload/plan/hooks/pod-hooks.ts';
 import type { PodView } from '../workload/plan/pod-view.ts';
 import type { PlanSnapshot } from '../workload/plan/snapshot.ts';
@@ -52,7 +54,7 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
 }
 
-export const affectsPlayers = (move: Move): boolean => 'permit' in move && move.permit !== 'none';
+export const affectsPlayers = (move: Move): boolean => isStoppingMove(move) && move.permit !== 'none';
 
 /** The move goes on with a reload or a hot patch that has begun before the plan. */
 const continuesInService = (move: Move, pod: Pod): boolean =>
@@ -132,7 +134,7 @@ function explainDeletion(reason: string, moved: MovedPod): PodChange {
     const ordinal = ordinalOf(workload.metadata.name, view.name) ?? -1;
     if (workload.spec.reserveOrders?.includes(ordinal))
       return { action: 'scaleIn', reason: 'spec.reserveOrders has its ordinal' };
-  } else if (workload.spec.scaleStrategy?.podsToDelete?.includes(view.name)) return { action: 'scaleIn', reason };
+  } else if (isListedForDeletion(view.pod, workload)) return { action: 'scaleIn', reason };
   if (isSpent) return { action: 'recreate', reason };
   if (isScalingIn) return { action: 'scaleIn', reason: isFull ? FULL_REASON : SCALE_IN_REASON };
   const isReplaced = !isGameStatefulSet(workload) && view.revision !== snapshot.target && isRecreated(snapshot, diff);

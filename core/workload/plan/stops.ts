@@ -5,8 +5,7 @@ import { decideStop } from '../../game-stop/decide.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
 import type { StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
-import { getLifecycleHook } from '../../hooks/lifecycle.ts';
-import { hasGivenUp, isEndedWait, lastCountOf, waitsForPlayers } from '../../players/wait.ts';
+import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { isWaitMark, type Mark } from '../../pods/marks.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -21,7 +20,7 @@ import {
   type PodDecision,
   planPendingHook,
 } from './hooks/lifecycle-hooks.ts';
-import { getHookTypeForMark } from './hooks/pod-hooks.ts';
+import { getHookForMark } from './hooks/pod-hooks.ts';
 import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
 import { listRestarts } from './restarted-containers.ts';
@@ -130,8 +129,9 @@ export function planStop(snapshot: PlanSnapshot, view: PodView, plan: StopPlan):
   if (!decision.needsRun && view.mark !== undefined) return followRun(snapshot, view, view.mark);
   const purpose = purposeOf(snapshot, plan);
   if (decision.next === 'players') {
-    const { afterHook } = decision;
-    Object.assign(purpose, { untilEmpty: true }, afterHook ? { afterHook } : { onlyWaits: true });
+    purpose.untilEmpty = true;
+    if (decision.afterHook === undefined) purpose.onlyWaits = true;
+    else purpose.afterHook = decision.afterHook;
   } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
   const blocker = findConfigurationError(snapshot, view, purpose);
   if (blocker !== undefined) return { blocker };
@@ -145,7 +145,7 @@ export const takeSlot = ({ budget }: PlanSnapshot, view: PodView): boolean =>
 /** A hook that waits for players sets its own terms. */
 function isFollowedByWait({ input: { workload, hookTemplates } }: PlanSnapshot, purpose: MarkPurpose): boolean {
   if (workload.spec.players === undefined) return false;
-  const template = hookTemplates[getLifecycleHook(workload, getHookTypeForMark(purpose))?.templateName ?? ''];
+  const template = hookTemplates[getHookForMark(workload, purpose)?.templateName ?? ''];
   return !template?.spec.metrics.some(waitsForPlayers);
 }
 
@@ -172,7 +172,7 @@ function followRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): PodDecisi
 }
 
 function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string | undefined {
-  if (isEndedWait(run) || hasGivenUp(run)) return `a skip cuts off ${describePlayers(lastCountOf(run))}`;
+  if (skipEndsWait(run)) return `a skip cuts off ${describePlayers(lastCountOf(run))}`;
   return mayBeOccupied ? 'after a skip, the pod still waits for its players' : undefined;
 }
 

@@ -33,7 +33,7 @@ export function listFinalPolls({ spec: { metrics, policy } }: HookTemplate): Met
   return polls.map(({ initialDelay: _, ...metric }) => metric);
 }
 
-function adaptTemplate({ isRecheck }: Mark, { template }: HookRunSources): HookTemplate {
+function adaptTemplate({ isRecheck }: Mark, template: HookTemplate): HookTemplate {
   const metrics = isRecheck ? listFinalPolls(template) : [];
   return metrics.length === 0 ? template : { ...template, spec: { ...template.spec, metrics } };
 }
@@ -48,7 +48,7 @@ export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSource
   const step = getHookForMark(workload, mark);
   if (step === undefined) return undefined;
   const built = buildHookRun({
-    template: adaptTemplate(mark, sources),
+    template: adaptTemplate(mark, sources.template),
     step,
     owner: workload,
     purpose: {
