@@ -31,7 +31,7 @@ const playersShape = z.object({
     .optional()
     .describe(
       'The containers that players depend on. An update that restarts only others waits neither for players nor for a ' +
-        'hook. Defaults to all containers, because a sidecar can be a proxy.',
+        'pre-update or pre-delete hook. Defaults to all containers, because a sidecar can be a proxy.',
     ),
 });
 

@@ -394,7 +394,7 @@ spec:
                       type: string
                       maxLength: 256
                     containers:
-                      description: The containers that players depend on. An update that restarts only others waits neither for players nor for a hook. Defaults to all containers, because a sidecar can be a proxy.
+                      description: The containers that players depend on. An update that restarts only others waits neither for players nor for a pre-update or pre-delete hook. Defaults to all containers, because a sidecar can be a proxy.
                       minItems: 1
                       maxItems: 16
                       type: array
