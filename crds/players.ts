@@ -33,6 +33,21 @@ const playersShape = z.object({
       'The containers that players depend on. An update that restarts only others waits neither for players nor for a ' +
         'pre-update or pre-delete hook. Defaults to all containers, because a sidecar can be a proxy.',
     ),
+  maxWaitSeconds: z
+    .int32()
+    .min(1)
+    .optional()
+    .describe(
+      'The longest that an update, a scale-in or a drain waits for the players of one server. Then your hook runs again, ' +
+        "and the players are cut off. It does not end a matchmaker's claim. By default there is no limit.",
+    ),
+  leaveServices: z
+    .boolean()
+    .optional()
+    .describe(
+      'Makes a pod unready while it waits for its players, within `maxUnavailable`, so that Services send new players ' +
+        'elsewhere. Defaults to false, because some load balancers end the connections of an unready pod.',
+    ),
 });
 
 export type PlayersSpec = z.infer<typeof playersShape>;

@@ -360,6 +360,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
+                    maxWaitSeconds:
+                      description: The longest that an update, a scale-in or a drain waits for the players of one server. Then your hook runs again, and the players are cut off. It does not end a matchmaker's claim. By default there is no limit.
+                      type: integer
+                      minimum: 1
+                      maximum: 2147483647
+                      format: int32
+                    leaveServices:
+                      description: Makes a pod unready while it waits for its players, within `maxUnavailable`, so that Services send new players elsewhere. Defaults to false, because some load balancers end the connections of an unready pod.
+                      type: boolean
                 config:
                   description: ConfigMaps whose content belongs to the revision. An edit of one starts a rollout, and each pod gets a copy of its revision's content. Adding or removing an entry needs new pods.
                   maxItems: 16
