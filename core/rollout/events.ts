@@ -13,7 +13,7 @@ import { abortAtDeadline } from './exit-steps.ts';
 import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './hook-step.ts';
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
 import { addNote, noteNewPods, notePodChanges } from './notes.ts';
-import { resetClock } from './progress-deadline.ts';
+import { forgetRecoveredFailures, resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
 import type { RolloutResult } from './types.ts';
@@ -129,10 +129,12 @@ export function applyBlocked(
     resendIfSequenceUnknown(draft, blocked, nowMs);
     if (blocked.number !== draft.number) return;
     notePodChanges(draft, blocked.pods);
-    const { reason, message } = blocked;
-    const sinceMs = draft.blocked?.reason === reason ? draft.blocked.sinceMs : nowMs;
+    const { reason, message, runsClock } = blocked;
+    if (runsClock) forgetRecoveredFailures(draft, nowMs);
+    const { blocked: before } = draft;
+    const sinceMs = before?.reason === reason && before.runsClock === runsClock ? before.sinceMs : nowMs;
     if (reason === '') delete draft.blocked;
-    else draft.blocked = { reason, message: message.slice(0, 500), sinceMs };
+    else draft.blocked = { reason, message: message.slice(0, 500), sinceMs, ...(runsClock && { runsClock }) };
   });
 }
 

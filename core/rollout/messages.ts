@@ -43,6 +43,8 @@ export interface Blocked {
   observedGeneration: number;
   reason: string;
   message: string;
+  /** An updated pod is not available, so the progress deadline runs whatever the reason. */
+  runsClock?: true;
   pods?: PodChange[];
 }
 

@@ -47,10 +47,23 @@ export function changeLimit(state: RolloutState, seconds: number | null, nowMs: 
   if (clock.limitMs === undefined || spentMs(state, nowMs) < clock.limitMs) delete clock.exceededAtMs;
 }
 
-function isStoppedByUserOrHook(state: RolloutState): boolean {
-  const { userPausedSinceMs, blocked: { reason = '' } = {} } = state;
+function isStoppedByBlocker({ blocked }: RolloutState): boolean {
+  if (blocked === undefined || blocked.runsClock) return false;
   // `NotImplemented` is only in the histories of earlier releases.
-  return userPausedSinceMs !== undefined || factsOf(reason).stopsClock || reason === 'NotImplemented';
+  return factsOf(blocked.reason).stopsClock || blocked.reason === 'NotImplemented';
+}
+
+const isStoppedByUserOrHook = (state: RolloutState): boolean =>
+  state.userPausedSinceMs !== undefined || isStoppedByBlocker(state);
+
+/**
+ * A wait for players can take days, in which evictions and map changes would add up to the deadline. So it starts again
+ * if the updated pods have been available for that long. Call before `blocked` changes.
+ */
+export function forgetRecoveredFailures(state: RolloutState, nowMs: number): void {
+  const { blocked, clock } = state;
+  if (blocked === undefined || clock.limitMs === undefined || clock.exceededAtMs !== undefined) return;
+  if (isStoppedByBlocker(state) && nowMs - blocked.sinceMs >= clock.limitMs) resetClock(state);
 }
 
 /** Restarts the deadline at a new step or on progress. Counting starts after `delayMs`. */

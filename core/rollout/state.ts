@@ -145,7 +145,7 @@ export interface RolloutState {
   reached?: { partition: IntOrString; atMs?: number };
   /** The canary stopped serving during the current step's hook or pause, so the step has to start again. */
   isInterrupted?: true;
-  blocked?: { reason: string; message: string; sinceMs: number };
+  blocked?: { reason: string; message: string; sinceMs: number; runsClock?: true };
   /** Set while signals to the workload workflow fail. */
   delivery?: { failures: number; retryAtMs: number };
 

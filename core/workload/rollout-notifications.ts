@@ -3,7 +3,8 @@
  * allowed.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Counts, Revise } from '../rollout/messages.ts';
+import { factsOf } from '../reasons.ts';
+import type { Blocked, Counts, Revise } from '../rollout/messages.ts';
 import type { Allowance, Safeguards, Step } from '../rollout/types.ts';
 import type { Blocker, Move } from './plan/types.ts';
 import { getBlockerKey, isActionableBlocker } from './plan/wave.ts';
@@ -50,7 +51,7 @@ export interface Reached {
 export interface RolloutSignals {
   reached?: Reached;
   /** Empty strings clear the blocker. */
-  blocked?: { reason: string; message: string };
+  blocked?: Pick<Blocked, 'reason' | 'message' | 'runsClock'>;
 }
 
 const allowanceText = ({ rollout }: WorkloadState): string => JSON.stringify(rollout?.allowance ?? null);
@@ -123,11 +124,12 @@ export function collectRolloutSignals(
     TRANSIENT_REASONS.has(first.reason) &&
     blockedForMs(first, state, observation) < passesWithinMs;
   const { reason, message } = first === undefined || isBrief ? { reason: '', message: '' } : first;
-  const isBlockerChanged = reason !== sent.blocked;
-  sent.blocked = reason;
+  const runsClock = observation.blockers.find((blocker) => blocker.runsClock)?.runsClock;
+  const isBlockerChanged = reason !== sent.blocked || (factsOf(reason).stopsClock && runsClock !== sent.runsClock);
+  Object.assign(sent, { blocked: reason, runsClock });
   return {
     ...(isNewlyReached && !basis.isPaused ? { reached: reachedSignal(observation, heldBy) } : {}),
-    ...(isBlockerChanged ? { blocked: { reason, message } } : {}),
+    ...(isBlockerChanged ? { blocked: { reason, message, ...(runsClock && { runsClock }) } } : {}),
   };
 }
 

@@ -83,6 +83,7 @@ export interface WorkloadState {
     partition: IntOrString;
     blockers: string;
     blocked: string;
+    runsClock?: true;
     spec: string;
     report: string;
     shown: string;

@@ -7,10 +7,12 @@ import {
   describeInitContainerFailure,
   readyConditionOf,
 } from '../../pods/predicates.ts';
+import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
+import { listUnreadyUpdates } from './unready-updates.ts';
 
 function describeCompletionWait({ stage, pod }: PodView): string | undefined {
   if (
@@ -53,18 +55,21 @@ function describeUnavailability(view: PodView): string {
 const unreadySinceMs = ({ pod }: PodView): number =>
   parseTimestampMs(readyConditionOf(pod)?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 
-/** Reports the pod that has been unavailable the longest. */
-export function getUnavailableBlockers({ unavailable }: PlanSnapshot): Blocker[] {
+/** Reports the pod that has been unavailable the longest. Updated pods come first. */
+export function getUnavailableBlockers(snapshot: PlanSnapshot): Blocker[] {
+  const { unavailable } = snapshot;
+  const updates = listUnreadyUpdates(snapshot);
   let first: { view: PodView; sinceMs: number } | undefined;
-  for (const view of unavailable) {
+  for (const view of updates.length > 0 ? updates : unavailable) {
     const sinceMs = unreadySinceMs(view);
     if (first === undefined || sinceMs < first.sinceMs) first = { view, sinceMs };
   }
   if (first === undefined) return [];
   const { view, sinceMs } = first;
-  const others = unavailable.length === 1 ? '' : ` (and ${unavailable.length - 1} more)`;
+  const more = unavailable.length - Number(unavailable.includes(view));
+  const others = more === 0 ? '' : ` (and ${more} more)`;
   const message = `Pod ${view.name} is not available: ${describeUnavailability(view).replace(/\.+$/, '')}${others}.`;
-  return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs }];
+  return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs, ...(updates.length > 0 && { runsClock: true }) }];
 }
 
 /** Reports the old pods that the user still has to delete under the OnDelete strategy. */
@@ -90,10 +95,17 @@ export function getRejectedWriteBlockers({ input }: PlanSnapshot): Blocker[] {
   }));
 }
 
+/** The status and the rollout show the first blocker, so a routine wait must not hide an updated pod that fails. */
+function putUpdateBeforeWaits(blockers: Blocker[]): Blocker[] {
+  const update = blockers.findIndex(({ runsClock }) => runsClock);
+  const wait = blockers.findIndex(({ reason }) => factsOf(reason).stopsClock && factsOf(reason).isRoutine);
+  return wait < 0 || update < wait ? blockers : blockers.toSpliced(update, 1).toSpliced(wait, 0, blockers[update]!);
+}
+
 /** Keeps the first blocker of each reason and appends how many more there are. Notices come last. */
 export function summarizeBlockers(blockers: Blocker[]): Blocker[] {
   const byReason = new Map<string, { first: Blocker; count: number }>();
-  for (const blocker of blockers) {
+  for (const blocker of putUpdateBeforeWaits(blockers)) {
     const known = byReason.get(blocker.reason);
     if (known === undefined) byReason.set(blocker.reason, { first: blocker, count: 1 });
     else known.count += 1;

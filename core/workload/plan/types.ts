@@ -245,6 +245,8 @@ export interface Blocker {
   deletedAtMs?: number;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
+  /** An updated pod is not available, so the progress deadline runs even if another blocker would stop it. */
+  runsClock?: true;
 }
 
 export interface Plan {

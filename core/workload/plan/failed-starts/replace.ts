@@ -8,6 +8,7 @@ import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, Move } from '../types.ts';
+import { isBeingRolledOut } from '../unready-updates.ts';
 import { type FailedStart, findFailedStarts, hasServed } from './find.ts';
 import { findStreak, getNextRoundMs, getSuccessMs, recordRound } from './history.ts';
 import type { StartFailures } from './types.ts';
@@ -66,7 +67,7 @@ function chooseRound(due: FailedStart[], rounds: number): FailedStart[] {
 }
 
 /** The other blockers describe the pods that still run. */
-function describeWait(waiting: FailedStart[], untilMs: number): Blocker[] {
+function describeWait(snapshot: PlanSnapshot, waiting: FailedStart[], untilMs: number): Blocker[] {
   const ended = waiting.filter(({ state }) => state === 'ended');
   const last = ended.at(-1);
   if (last === undefined) return [];
@@ -75,7 +76,8 @@ function describeWait(waiting: FailedStart[], untilMs: number): Blocker[] {
   const others = ended.length === 1 ? '' : ` (and ${ended.length - 1} more)`;
   const wait = `No pod of ${revision} has started since the last attempt, so the next one is at ${formatRfc3339(untilMs)}`;
   const message = `Pod ${name} has failed${where}${others}. ${wait}. ${last.trouble.message}.`;
-  return [{ reason: 'PodsNotReady', message, pod: name, hasTime: true }];
+  const blocker: Blocker = { reason: 'PodsNotReady', message, pod: name, hasTime: true };
+  return [isBeingRolledOut(snapshot, revision) ? { ...blocker, runsClock: true } : blocker];
 }
 
 /** A success ends a streak without any change of the pod. */
@@ -115,7 +117,7 @@ export function planReplacements(
       pods.every(({ state }) => state === 'unschedulable'),
     );
     if (untilMs <= input.nowMs) round.push(...chooseRound(pods, streak?.rounds ?? 0));
-    else blockers.push(...describeWait(pods, untilMs));
+    else blockers.push(...describeWait(snapshot, pods, untilMs));
     deadlinesMs.push(untilMs);
   }
   const moves = [...failed.filter((each) => !isRepeat(each)), ...round].map(buildDelete);

@@ -1,0 +1,26 @@
+/** Finds the updated pods that the progress deadline is about, whatever other pods wait for. */
+import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
+import { describeContainerFailure } from '../../pods/predicates.ts';
+import { isMidUpdateMark, type PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+
+/** A pod may be out of service for its own hook or its own players. That is a wait too, unless the pod also fails. */
+function isUnreadyWithoutExcuse(view: PodView): boolean {
+  const { pod, mark, postUpdateMark, stage } = view;
+  // The hook before a deletion may stop the game.
+  if (mark !== undefined && !isMidUpdateMark(view, mark)) return false;
+  const isWaiting = mark !== undefined || (postUpdateMark !== undefined && stage.stage === 'none');
+  return !isWaiting || isUnanswered(playerStateOf(pod)) || describeContainerFailure(pod) !== undefined;
+}
+
+/** Whether an open rollout is bringing pods to this revision. */
+export const isBeingRolledOut = ({ input, isFrozen, prewarm, target }: PlanSnapshot, revision: string): boolean =>
+  revision === target && input.allowance !== null && !isFrozen && !prewarm.isHolding;
+
+export function listUnreadyUpdates(snapshot: PlanSnapshot): PodView[] {
+  // A fleet's other pods also stop when their match is over.
+  const silent = snapshot.setAside.filter(({ pod }) => playerStateOf(pod) === 'silent');
+  return [...snapshot.unavailable, ...silent].filter(
+    (view) => isBeingRolledOut(snapshot, view.revision) && isUnreadyWithoutExcuse(view),
+  );
+}
