@@ -52,6 +52,10 @@ const specShape = z.object({
     .describe(
       'Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.',
     ),
+  withdraw: z
+    .boolean()
+    .optional()
+    .describe('For `admit`: takes the admission back, so that the rollout waits for another one.'),
   pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
@@ -144,6 +148,10 @@ const specSchema = withRules(specShape, [
     fieldPath: '.verb',
     isValid: ({ verb, target, revision }) =>
       !MEMBER_VERBS.some((each) => each === verb) || (target.kind !== 'Release' && revision !== undefined),
+  },
+  {
+    ...onlyForVerbs('withdraw', ['admit']),
+    message: 'The field withdraw applies only to the verb admit.',
   },
   ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
   onlyForVerbs('node', ['migrate', 'recover']),

@@ -77,6 +77,14 @@ const releaseStatusSchema = z.object({
   gate: releaseGateSchema.describe(
     'The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.',
   ),
+  waitsForPlayers: z
+    .boolean()
+    .optional()
+    .describe('True if all pods that are next to be updated have players, and no update of a pod is under way.'),
+  withdrawn: z
+    .boolean()
+    .optional()
+    .describe('True if the rollout is `Waiting` again, because the Release gave its turn to another member.'),
   deletionTime: timestamp.optional().describe('Time at which the Release was found to be deleted.'),
 });
 

@@ -56,6 +56,7 @@ const workloadRoute = (kind: RolloutKind, retryPulls: RetryPulls): CommandRoute 
   toInput: (command) => ({
     ...toCommandInput(command),
     pod: command.spec.pod,
+    withdraw: command.spec.withdraw || undefined,
     // The controller checks `spec.revision`. With that field alone, `resume` passes a failed hook, as it did in 0.3.0.
     revision: command.spec.unlessFailed ? command.spec.revision : undefined,
   }),

@@ -93,6 +93,7 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('stage', stage),
     ...textField('waitingFor', waitingFor),
     ...(unlessFailed ? { unlessFailed: true as const } : {}),
+    ...(value.withdraw === true ? { withdraw: true as const } : {}),
     ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_NAME_LENGTH) }),
   };
   return step === undefined ? input : { ...input, step: Number(step) };

@@ -30,8 +30,15 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
 
 function findReleaseGate({ release }: GameWorkloadStatus): Pick<ResumePoint, 'release'> {
   if (release === undefined) return {};
-  const { name, gate, deletionTime } = release;
-  return { release: { name, gate, ...(deletionTime && { deletedAtMs: Date.parse(deletionTime) }) } };
+  const { name, gate, withdrawn, deletionTime } = release;
+  return {
+    release: {
+      name,
+      gate,
+      ...(withdrawn && { isWithdrawn: true }),
+      ...(deletionTime && { deletedAtMs: Date.parse(deletionTime) }),
+    },
+  };
 }
 
 /** BCS operators may list several reasons. The rollout's own reason is more informative than `PausedByUser`. */

@@ -1,4 +1,4 @@
-/** Admits the members of a stage, in name order, inside its windows and up to `maxConcurrent`. */
+/** Admits the members of a stage, empty ones first and then by name, inside its windows and up to `maxConcurrent`. */
 import type { Slot } from '../../crds/release/status.ts';
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
@@ -14,6 +14,7 @@ import {
   type Wait,
 } from './draft.ts';
 import { listResumable, resumeMembers } from './member-steps.ts';
+import { finishWithdrawal, sortEmptyFirst, toSlot, withdrawAdmissions } from './occupied-members.ts';
 import { isRecorded } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -42,7 +43,9 @@ export function freeSlots(draft: Draft): void {
     if (member.generation < generation || member.state === 'Pending' || member.state === 'Updating') return true;
     return member.state === 'Waiting' && member.revision === revision;
   };
-  draft.status.admitted = draft.status.admitted?.filter(isTaken);
+  draft.status.admitted = draft.status.admitted
+    ?.filter(isTaken)
+    .flatMap((slot) => finishWithdrawal(slot, draft.membersById.get(slot.member)));
 }
 
 /** Includes members that a user has let go ahead. */
@@ -75,8 +78,9 @@ const isStarting = (draft: Draft, member: Member): boolean =>
 function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating: Set<Member>, free: number): Member[] {
   if (free <= 0) return [];
   const candidates = new Set(waiting);
-  return stage.members
-    .filter((member) => !updating.has(member) && (candidates.has(member) || isStarting(draft, member)))
+  const isNext = (member: Member): boolean =>
+    !updating.has(member) && (candidates.has(member) || isStarting(draft, member));
+  return sortEmptyFirst(stage.members.filter(isNext))
     .slice(0, free)
     .filter((member) => candidates.has(member));
 }
@@ -85,17 +89,12 @@ export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], no
   const updating = new Set(listUpdating(draft, stage));
   const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
   const next = chooseNext(draft, stage, waiting, updating, limit - updating.size);
-  const slots = next.map(({ id, cluster, uid, generation, revision }) => ({
-    member: id,
-    cluster,
-    uid,
-    generation,
-    revision,
-  }));
-  draft.status.admitted = [...(draft.status.admitted ?? []), ...slots];
+  draft.status.admitted = [...(draft.status.admitted ?? []), ...next.map(toSlot)];
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);
-  for (const member of [...waiting.filter((each) => updating.has(each)), ...next])
+  const leaving = new Set(draft.status.admitted.flatMap(({ member, withdrawing }) => (withdrawing ? member : [])));
+  for (const member of [...waiting.filter((each) => updating.has(each) && !leaving.has(each.id)), ...next])
     draft.orders.push(admissionOf(member, notAfterMs));
+  withdrawAdmissions(draft, stage.members, waiting, updating.size <= limit);
 }
 
 function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait {
@@ -116,11 +115,19 @@ export function waitForUpdates(draft: Draft, stage: StageDraft): Wait | undefine
   const isResuming = resumeMembers(draft, stage).length > 0;
   if (!isResuming && updating.every(({ state, cause }) => state === 'Updating' && cause !== undefined))
     return waitForPausedMembers(draft, stage, updating);
+  const occupied = stage.members.filter(({ waitsForPlayers }) => waitsForPlayers);
+  const players = `for the players of ${listMembers(occupied)}`;
+  if (updating.every(({ waitsForPlayers }) => waitsForPlayers))
+    return {
+      reason: 'WaitingForPlayers',
+      message: withOtherVersions(draft, stage, `Stage ${stage.spec.name} waits ${players}`),
+    };
   // Those that need a user come first, so that they are named.
-  const named = updating.toSorted(
-    (left, right) => Number(right.cause !== undefined) - Number(left.cause !== undefined),
-  );
-  const message = withOtherVersions(draft, stage, `Stage ${stage.spec.name} is updating ${listMembers(named)}`);
+  const named = updating
+    .filter(({ waitsForPlayers }) => !waitsForPlayers)
+    .toSorted((left, right) => Number(right.cause !== undefined) - Number(left.cause !== undefined));
+  const rest = occupied.length === 0 ? '' : `, and waits ${players}`;
+  const message = withOtherVersions(draft, stage, `Stage ${stage.spec.name} is updating ${listMembers(named)}${rest}`);
   // Without a controller in its cluster, a member keeps its slot for good.
   const skips = updating.every(({ state }) => state === 'Pending') ? updating.map(({ id }) => id) : undefined;
   return { reason: 'UpdatingMembers', message, skips };

@@ -58,8 +58,8 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
     return { rejection: text, mayChange: before.wait.isUndecided };
   }
   // The first plan only tells what the release waits for. The slots that it has filled were never stored.
-  const stored = new Set(input.release.status?.admitted?.map(({ member }) => member));
-  draft.status.admitted = draft.status.admitted?.filter(({ member }) => stored.has(member));
+  const kept = new Set(draft.status.admitted?.map(({ member }) => member));
+  draft.status.admitted = input.release.status?.admitted?.filter(({ member }) => kept.has(member));
   addLogEntry(draft, { reason: command.verb, message: reason ? `${done} (${reason})` : done, by, commandUid });
   const commanded = { ...draft.status, revisions: listRecords(draft) };
   const after = planDraft(createDraft({ ...input, release: { ...input.release, status: commanded } }));

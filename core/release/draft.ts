@@ -47,6 +47,8 @@ export interface Order {
   member: Member;
   verb: CommandSpec['verb'];
   notAfterMs?: number;
+  /** For `admit`: takes the admission back. */
+  withdraw?: true;
   /** No stage waits for it. */
   isLate?: boolean;
 }

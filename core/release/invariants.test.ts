@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../test/chaos/seeded.ts';
 import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
@@ -34,4 +35,78 @@ test.each(Array.from({ length: 30 }, (_, seed) => seed))('seed %i keeps the orde
     expect(earlier.filter(({ state, version }) => state !== 'Current' || version !== '2')).toEqual([]);
   }
   expect([release.status.phase, release.named('Current')]).toEqual(['Completed', NAMES]);
+});
+
+const SHARDS = [1, 2, 3, 4, 5].map((index) => `a-${index}`);
+
+/** Shards of two servers, with a canary step for the first. Players come and go, also while Commands and caches are late. */
+class Shards {
+  readonly release: ReleaseScenario;
+  readonly shards = SHARDS.map((id) => ({ id, updated: 0, isRestarting: false, isOccupied: false }));
+  readonly #isBad: boolean;
+
+  constructor(maxConcurrent: number, isBad: boolean) {
+    this.release = new ReleaseScenario([stageOf('a', { maxConcurrent })], SHARDS);
+    this.release.deliversAtOnce = false;
+    this.#isBad = isBad;
+  }
+
+  /** A restart that has begun also ends without admission. A bad version never passes the step. */
+  work(shard: Shards['shards'][number]): void {
+    const isAdmitted = this.release.named('Updating').includes(shard.id);
+    if (shard.isRestarting) shard.isRestarting = false;
+    else if (isAdmitted && shard.updated === 2) this.release.set(shard.id, { state: 'Updated', gate: 'Updated' });
+    else if (isAdmitted && !shard.isOccupied && !(this.#isBad && shard.updated === 1))
+      Object.assign(shard, { updated: shard.updated + 1, isRestarting: true });
+  }
+
+  report(): void {
+    for (const { id, updated, isRestarting, isOccupied } of this.shards) {
+      const step = updated === 0 || this.#isBad ? 0 : undefined;
+      this.release.set(id, {
+        step,
+        hasUpdatedPods: updated > 0,
+        waitsForPlayers: isOccupied && !isRestarting && updated < 2,
+      });
+    }
+  }
+}
+
+test.each(Array.from({ length: 40 }, (_, seed) => seed))('seed %i lets no player hold up another member', (seed) => {
+  const random = seededRandom(seed);
+  const pick = <T>(list: T[]) => list[Math.floor(random() * list.length)]!;
+  const [limit, isBad] = [1 + (seed % 2), seed % 4 === 3 || seed % 8 === 2];
+  const world = new Shards(limit, isBad);
+  const { release, shards } = world;
+  const caches = [release.members];
+  const run = (turns: number, ...others: (() => unknown)[]) => {
+    const moves = [
+      () => release.deliver(),
+      () => release.sync(pick(caches.slice(-6))),
+      () => world.work(pick(shards)),
+      ...others,
+    ];
+    for (let turn = 0; turn < turns; turn += 1) {
+      pick(moves)();
+      world.report();
+      release.nowMs += 1_000;
+      caches.push(release.members);
+      const admitted = release.named('Updating');
+      const busy = shards.filter(({ id, isRestarting }) => isRestarting || admitted.includes(id));
+      assert(busy.length <= limit, `${busy.map(({ id }) => id).join()} update at once`);
+      assert(!isBad || shards.filter(({ updated }) => updated > 0).length <= limit, 'a bad version has spread');
+    }
+  };
+  run(150, () => Object.assign(pick(shards), { isOccupied: random() < 0.7 }));
+  if (isBad) return;
+  const popular = shards.slice(0, limit);
+  for (const shard of shards) shard.isOccupied = popular.includes(shard);
+  const runUntil = (isDone: () => boolean) => {
+    for (let round = 0; round < 200 && !isDone(); round += 1) run(10);
+    expect(isDone(), release.message).toBe(true);
+  };
+  runUntil(() => shards.every(({ updated, isOccupied }) => updated === 2 || isOccupied));
+  if (popular.some(({ updated }) => updated < 2)) runUntil(() => release.position === 'a WaitingForPlayers');
+  for (const shard of shards) shard.isOccupied = false;
+  runUntil(() => release.status.phase === 'Completed');
 });

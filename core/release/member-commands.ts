@@ -34,8 +34,9 @@ const stepOf = ({ member, verb }: Order): number | undefined => (verb === 'resum
 
 function findSent(order: Order): Command | undefined {
   const { lastCommand } = order.member;
-  const { verb, revision, step } = lastCommand?.spec ?? {};
-  const isSame = verb === order.verb && revision === revisionOf(order) && step === stepOf(order);
+  const { verb, revision, step, withdraw } = lastCommand?.spec ?? {};
+  const isSame =
+    verb === order.verb && revision === revisionOf(order) && step === stepOf(order) && withdraw === order.withdraw;
   // The order of a retry ends with its Command, so an earlier one belongs to another retry.
   return isSame && order.verb !== 'retry' ? lastCommand : undefined;
 }
@@ -55,9 +56,16 @@ function planBatch(orders: Order[], sender: Sender): MemberCommand[] {
 }
 
 function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberCommand {
-  const { member, verb, notAfterMs = Number.POSITIVE_INFINITY } = order;
+  const { member, verb, withdraw, notAfterMs = Number.POSITIVE_INFINITY } = order;
   const revision = revisionOf(order);
-  const identity = [release, member.uid, verb, revision, member.lastCommand?.metadata.uid].join();
+  const identity = [
+    release,
+    member.uid,
+    verb,
+    revision,
+    member.lastCommand?.metadata.uid,
+    ...(withdraw ? ['withdraw'] : []),
+  ].join();
   const guards = verb === 'resume' ? { step: stepOf(order), unlessFailed: true } : {};
   const prefix = member.name.slice(0, 200).replace(/[.-]+$/, '');
   const notAfter = formatRfc3339(Math.min(nowMs + NOT_AFTER_MS, notAfterMs));
@@ -66,7 +74,15 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
     cluster: member.cluster,
     name: `${prefix}-${verb}-${shortHash(identity)}`,
     release,
-    spec: { target: { kind: member.kind, name: member.name }, verb, revision, ...guards, reason, notAfter },
+    spec: {
+      target: { kind: member.kind, name: member.name },
+      verb,
+      revision,
+      ...guards,
+      ...(withdraw && { withdraw }),
+      reason,
+      notAfter,
+    },
   };
 }
 

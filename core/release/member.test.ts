@@ -15,3 +15,19 @@ test.each([
   const object = { ...aWorkload({ fleet: { maxPods: 9 } }), status };
   expect(toMember('local', { object, replicaSets: [] })).toMatchObject(expected);
 });
+
+test.each([
+  ['PausedByRelease', { state: 'Waiting', gate: 'Admitted', waitsForPlayers: true, hasUpdatedPods: true, sequence: 7 }],
+  ['PausedByUser', { state: 'Paused', waitsForPlayers: false }],
+])('a withdrawn member that is %s', (reason, expected) => {
+  const status: GameDeployment['status'] = {
+    ...{ observedGeneration: 1, currentRevision: 'r1', updateRevision: 'r2', updatedReplicas: 1 },
+    conditions: [
+      { type: 'Ready', status: 'False', reason, observedGeneration: 1 },
+      { type: 'Paused', status: 'True', reason, observedGeneration: 1 },
+    ],
+    release: { name: 'shards', gate: 'Waiting', withdrawn: true, waitsForPlayers: true },
+    sequences: { rollout: 7 },
+  };
+  expect(toMember('local', { object: { ...aWorkload({}), status }, replicaSets: [] })).toMatchObject(expected);
+});

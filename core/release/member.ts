@@ -67,7 +67,7 @@ interface Rollout {
 function judgeGameMember(workload: GameWorkload): Judgment {
   const { spec, status = {} } = workload;
   const { release, updateRevision, currentRevision, currentStepIndex = 0 } = status;
-  return judgeRollout(workload, {
+  const judgment = judgeRollout(workload, {
     outcome: judgeGameWorkload(workload),
     // Only the pods show a return whose rollout has not reported yet.
     isOpen: hasOpenRollout(status) || (spec.replicas !== 0 && (status.updatedReplicas ?? 0) < (status.replicas ?? 0)),
@@ -77,6 +77,14 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     names: [updateRevision, currentRevision],
     step: currentStepIndex < toSteps(spec).length ? currentStepIndex : undefined,
   });
+  if (judgment.gate === undefined) return judgment;
+  return {
+    ...judgment,
+    ...(release?.withdrawn && { gate: 'Admitted' }),
+    waitsForPlayers: release?.waitsForPlayers === true && judgment.cause === undefined,
+    hasUpdatedPods: status.updatedReplicas !== 0,
+    sequence: status.sequences?.rollout,
+  };
 }
 
 function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgment {

@@ -3,6 +3,8 @@ import type { ReleasePhase } from '../../crds/release/status.ts';
 
 export const PHASE_BY_REASON = {
   UpdatingMembers: 'Progressing',
+  /** Every member that is updating has nothing to do until players leave. */
+  WaitingForPlayers: 'Progressing',
   RunningHook: 'Progressing',
   ConfirmingMembers: 'Progressing',
   Connecting: 'Progressing',

@@ -63,7 +63,7 @@ export interface Member extends Judgment {
 
 export interface Judgment {
   state: MemberState;
-  /** Absent without an open rollout. */
+  /** Absent without an open rollout. It stays `Admitted` while a member that has begun is `Waiting` again. */
   gate?: ReleaseGate;
   /** What an admission is bound to. */
   revision?: string;
@@ -85,6 +85,12 @@ export interface Judgment {
   trouble?: string;
   /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
   deadline?: { atMs: number; cause: string };
+  /** It has nothing to do until players leave, whether or not it is admitted. */
+  waitsForPlayers?: boolean;
+  /** Some of its pods have its template. Set only for a game workload, as is `sequence`. */
+  hasUpdatedPods?: boolean;
+  /** Grows with each decision of its rollout, and so orders its statuses. */
+  sequence?: number;
   /** It needs pods, and none is available. */
   isDown?: boolean;
 }

@@ -26,13 +26,14 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
   if (state.release?.isReturning) return { revision: state.fromRevision, partition: 0, paused: isPaused(state) };
+  const isWaiting = isAwaitingAdmission(state);
   // In a return, a partition would make a scale-in keep the pods of the abandoned revision.
-  if (isAwaitingAdmission(state))
+  if (isWaiting && !state.release?.isWithdrawn)
     return { revision: state.toRevision, partition: isMemberReturn(state) ? 0 : ALL_OLD, paused: true };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
   const traffic = isUnlimited ? undefined : effectiveTraffic(state.steps, state.stepIndex);
-  return { revision: state.toRevision, partition, paused: isPaused(state), ...(traffic && { traffic }) };
+  return { revision: state.toRevision, partition, paused: isWaiting || isPaused(state), ...(traffic && { traffic }) };
 }
 
 /** A weight stays in effect for the following steps, and `canaryReplicas` until the next weight. */

@@ -126,6 +126,8 @@ export interface Counts {
   fleet?: FleetStatus;
   /** The fleet is healthy, and any unavailable pods are only starting in place of claimed ones. */
   isRefilling?: true;
+  /** For a member of a Release: all pods that are next have players, and no update of a pod is under way. */
+  waitsForPlayers?: true;
   /** Active pods per revision name. */
   perRevision: Record<string, number>;
 }

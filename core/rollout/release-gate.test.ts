@@ -174,3 +174,45 @@ describe('a run that replaces a terminated one', () => {
     expect([gateOf(rollout.reach(0)), rollout.result]).toEqual(['Updated', undefined]);
   });
 });
+
+describe('a withdrawn admission', () => {
+  const withdraw = (rollout: RolloutScenario) => rollout.sendFromRelease('admit', { withdraw: true });
+
+  test('pauses the rollout at its step, also in a replaced run, until it is admitted again', () => {
+    const rollout = admitted([{ partition: 3 }, { partition: 1 }], { progressDeadlineSeconds: 5 }).reach(3);
+    const { movesSinceMs } = rollout.state;
+    withdraw(rollout);
+    for (const { state } of [rollout.advanceTime(3600), replace(rollout)]) {
+      expect(state.allowance).toEqual({ revision: 'lobby-new', partition: 1, paused: true });
+      expect(state.view).toMatchObject({ stepIndex: 1, release: { gate: 'Waiting', isWithdrawn: true } });
+    }
+    rollout.sendFromRelease('admit');
+    expect(rollout.state).toMatchObject({ allowance: { partition: 1, paused: false }, movesSinceMs });
+    expect([rollout.state.view.release, rollout.state.view.blocked]).toEqual([
+      { name: 'shards', gate: 'Admitted' },
+      undefined,
+    ]);
+  });
+
+  test('changes nothing before the admission', () => {
+    const rollout = waiting();
+    withdraw(rollout);
+    expect(rollout.state.allowance).toEqual(HELD);
+  });
+
+  test('is rejected in a pause, after the last pod, and after a skip', () => {
+    const skipped = waiting();
+    skipped.send('skip');
+    for (const rollout of [admitted([{ partition: 1, pause: {} }]).reach(1), updated(), skipped])
+      expect(withdraw(rollout)).toMatch(/^rejected/);
+  });
+
+  test('does not hold up an abort, and a retry begins anew', () => {
+    const rollout = admitted();
+    withdraw(rollout);
+    rollout.send('abort');
+    expect(rollout.state.allowance).toEqual(RETURN);
+    rollout.send('retry');
+    expect(rollout.reach(0).state.allowance).toEqual(HELD);
+  });
+});

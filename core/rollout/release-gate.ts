@@ -45,11 +45,12 @@ export function openGate(state: RolloutState, start: RolloutStart, nowMs: number
   const name = state.safeguards?.release;
   if (name === undefined) return;
   const first = needsAdmission(start) ? 'Waiting' : 'Passed';
-  const { gate = first, deletedAtMs, isReturning = start.followsAbort } = start.resumeAt?.release ?? {};
+  const { gate = first, deletedAtMs, isWithdrawn, isReturning = start.followsAbort } = start.resumeAt?.release ?? {};
   state.release = {
     name,
     gate: gate === 'Updated' ? 'Admitted' : gate,
     sinceMs: nowMs,
+    ...(isWithdrawn && { isWithdrawn }),
     ...(deletedAtMs === undefined ? {} : { deletedAtMs }),
   };
   if (isReturning && isAwaitingAdmission(state)) state.release.isReturning = true;
@@ -81,16 +82,24 @@ export function moveGate(
   nowMs: number,
 ): void {
   if (state.release === undefined) return;
-  if (isAwaitingAdmission(state)) state.movesSinceMs = nowMs;
+  if (isAwaitingAdmission(state) && !state.release.isWithdrawn) state.movesSinceMs = nowMs;
   closeEntry(state, ADMISSION_ENTRY, outcome, nowMs, by);
   closeEntry(state, CONFIRMATION_ENTRY, outcome, nowMs, by);
   state.release = { name: state.release.name, gate, sinceMs: nowMs };
 }
 
+/** The rollout keeps its step, and its pods keep their waits for players. */
+export function withdrawAdmission(state: RolloutState, nowMs: number): void {
+  if (state.release?.gate !== 'Admitted') return;
+  addNote(state, 'the Release withdrew the admission, because the rollout only waits for players');
+  Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isWithdrawn: true });
+}
+
 /** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. Until then, the abort goes on. */
 export function closeGateForRetry(state: RolloutState, nowMs: number): void {
-  if (state.release !== undefined && state.release.gate !== 'Passed')
-    Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isReturning: true });
+  if (state.release === undefined || state.release.gate === 'Passed') return;
+  Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isReturning: true });
+  delete state.release.isWithdrawn;
 }
 
 /** Unlike the first wait, this one does not pause the allowance, because new pods must get the new revision. */
@@ -110,14 +119,26 @@ export function logGateWait(state: RolloutState, nowMs: number): void {
 
 export function releaseViewOf(state: RolloutState): ReleaseView | undefined {
   if (state.release === undefined) return undefined;
-  const { name, deletedAtMs, isReturning } = state.release;
+  const { name, deletedAtMs, isReturning, isWithdrawn } = state.release;
   const gate: ReleaseGate = isAwaitingConfirmation(state) ? 'Updated' : state.release.gate;
-  return { name, gate, ...(isReturning && { isReturning }), ...(deletedAtMs === undefined ? {} : { deletedAtMs }) };
+  return {
+    name,
+    gate,
+    ...(isReturning && { isReturning }),
+    ...(isWithdrawn && { isWithdrawn }),
+    ...(deletedAtMs === undefined ? {} : { deletedAtMs }),
+  };
 }
 
-export const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): GameWorkloadStatus['release'] => ({
+export const toReleaseStatus = ({
   name,
   gate,
+  deletedAtMs,
+  isWithdrawn,
+}: ReleaseView): NonNullable<GameWorkloadStatus['release']> => ({
+  name,
+  gate,
+  ...(isWithdrawn && { withdrawn: true }),
   ...(deletedAtMs === undefined ? {} : { deletionTime: formatRfc3339(deletedAtMs) }),
 });
 

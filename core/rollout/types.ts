@@ -39,6 +39,8 @@ export interface ReleaseView {
   gate: ReleaseGate;
   /** While `Waiting`: the pods of an aborted predecessor are still returning to the stable revision. */
   isReturning?: true;
+  /** While `Waiting`: the rollout has begun, and the Release has taken its admission back. */
+  isWithdrawn?: true;
   /** When the Release reported its own deletion. */
   deletedAtMs?: number;
 }
@@ -81,6 +83,8 @@ export interface CommandInput {
   waitingFor?: string;
   /** Rejects the command if it could pass a failure that its sender has not seen. */
   unlessFailed?: true;
+  /** For `admit`: takes the admission back. */
+  withdraw?: true;
   /** From a rollout to its workload. */
   isForwarded?: true;
 }

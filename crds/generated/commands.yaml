@@ -110,6 +110,10 @@ spec:
                   message: The verbs admit, confirm and abandon are for workloads, and need a revision.
                   reason: FieldValueInvalid
                   fieldPath: .verb
+                - rule: '!has(self.withdraw) || self.verb in ["admit"]'
+                  message: The field withdraw applies only to the verb admit.
+                  reason: FieldValueInvalid
+                  fieldPath: .withdraw
                 - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
@@ -214,6 +218,9 @@ spec:
                   maxLength: 253
                 unlessFailed:
                   description: Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.
+                  type: boolean
+                withdraw:
+                  description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean
                 pod:
                   description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.

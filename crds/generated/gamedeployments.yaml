@@ -902,6 +902,12 @@ spec:
                         - Updated
                         - Passed
                       description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    waitsForPlayers:
+                      description: True if all pods that are next to be updated have players, and no update of a pod is under way.
+                      type: boolean
+                    withdrawn:
+                      description: True if the rollout is `Waiting` again, because the Release gave its turn to another member.
+                      type: boolean
                     deletionTime:
                       description: Time at which the Release was found to be deleted.
                       type: string

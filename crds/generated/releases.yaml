@@ -759,6 +759,13 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                      sequence:
+                        description: Its `status.sequences.rollout` when it was admitted, or asked to wait again.
+                        type: integer
+                        format: int64
+                      withdrawing:
+                        description: True while it is asked to wait again, because it only waits for players.
+                        type: boolean
                 outages:
                   description: Updated members that have lost all their pods, and have not been up for a minute since.
                   maxItems: 1000

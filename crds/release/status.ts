@@ -106,6 +106,11 @@ const slotSchema = z.object({
   uid: word.describe('Its UID.'),
   generation: z.int().min(0).describe('Its `metadata.generation` when it was admitted.'),
   revision: objectName.optional().describe('The revision that was admitted.'),
+  sequence: z.int().optional().describe('Its `status.sequences.rollout` when it was admitted, or asked to wait again.'),
+  withdrawing: z
+    .boolean()
+    .optional()
+    .describe('True while it is asked to wait again, because it only waits for players.'),
 });
 
 const retrySchema = z.object({

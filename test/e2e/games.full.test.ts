@@ -8,6 +8,7 @@ import { testRcon } from './games/rcon.suite.ts';
 import { testSecondFaults } from './games/second-faults.suite.ts';
 import { testStartAndStop } from './games/start-and-stop.suite.ts';
 import { testUnansweredHooks } from './games/unanswered.suite.ts';
+import { testWaits } from './games/waits.suite.ts';
 
 describeWith(REAL_NODE_PREREQUISITES, 'games that were not written for Holdfast', () => {
   const games = useGames();
@@ -17,5 +18,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'games that were not written for Holdfast'
   describe('counting players', () => testPlayerCounts(games));
   describe('the rcon provider', () => testRcon(games));
   describe('a second fault', () => testSecondFaults(games));
+  describe('beside a wait for players', () => testWaits(games));
   describe('a drain', () => testDrain(games));
 });

@@ -111,8 +111,8 @@ function isMemberAtRest(workload: GameWorkload, { blockers, inTransition, counts
     !inTransition &&
     status.release?.name === releaseOf(workload) &&
     isDeepStrictEqual(
-      [replicas, readyReplicas, availableReplicas, fleet],
-      [counts.replicas, counts.ready, counts.available, counts.fleet],
+      [replicas, readyReplicas, availableReplicas, fleet, status.release?.waitsForPlayers],
+      [counts.replicas, counts.ready, counts.available, counts.fleet, counts.waitsForPlayers],
     )
   );
 }

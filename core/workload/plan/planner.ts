@@ -37,6 +37,7 @@ import {
 } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
 import { countPodsInFlight } from './pace.ts';
+import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import { getSampleEndMs, markIfRoutine } from './sample.ts';
@@ -59,6 +60,8 @@ interface Decision extends PartialPlan {
   replacements?: Replacements;
   /** The pods that are chosen for deletion. Absent unless all planning stages ran. */
   toDelete?: PodView[];
+  /** The UIDs of the pods that are chosen for an update. */
+  toUpdate?: ReadonlySet<string>;
 }
 
 const EMPTY_DECISION: Decision = {
@@ -109,7 +112,10 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const plan: Plan = {
     moves: addAvoidedNodes(snapshot, addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves))),
     retired: decision.retired,
-    counts: countPods(snapshot),
+    counts: {
+      ...countPods(snapshot),
+      ...(onlyWaitsForPlayers(snapshot, decision.toUpdate) && { waitsForPlayers: true }),
+    },
     podCount: countTotal(input, 'any', snapshot.views),
     podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
     resolved: getResolvedLimits(snapshot),
@@ -246,6 +252,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacements,
     toDelete: toDelete.chosen,
+    toUpdate: update.chosen,
   };
 }
 

@@ -130,12 +130,13 @@ function rolloutFields(input: StatusInput): RolloutFields {
   const steps = stepsOf(planInput.workload.spec);
   if (isOpenView(view)) {
     const { pause, hookRun, stepIndex, stepsHash, stepCount } = view;
+    const { waitsForPlayers } = input.plan.counts;
     const backgroundHookRun = view.backgroundHook?.hookRun;
     return {
       ...(stepCount === 0 ? {} : { currentStepIndex: stepIndex, currentStepHash: stepsHash }),
       pauseConditions:
         pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }],
-      release: view.release && toReleaseStatus(view.release),
+      release: view.release && { ...toReleaseStatus(view.release), ...(waitsForPlayers && { waitsForPlayers }) },
       canary: {
         ...canary,
         ...(hookRun && { currentStepHookRun: hookRun }),

@@ -904,6 +904,12 @@ spec:
                         - Updated
                         - Passed
                       description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    waitsForPlayers:
+                      description: True if all pods that are next to be updated have players, and no update of a pod is under way.
+                      type: boolean
+                    withdrawn:
+                      description: True if the rollout is `Waiting` again, because the Release gave its turn to another member.
+                      type: boolean
                     deletionTime:
                       description: Time at which the Release was found to be deleted.
                       type: string
@@ -2361,6 +2367,12 @@ spec:
                         - Updated
                         - Passed
                       description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    waitsForPlayers:
+                      description: True if all pods that are next to be updated have players, and no update of a pod is under way.
+                      type: boolean
+                    withdrawn:
+                      description: True if the rollout is `Waiting` again, because the Release gave its turn to another member.
+                      type: boolean
                     deletionTime:
                       description: Time at which the Release was found to be deleted.
                       type: string
@@ -9995,6 +10007,10 @@ spec:
                   message: The verbs admit, confirm and abandon are for workloads, and need a revision.
                   reason: FieldValueInvalid
                   fieldPath: .verb
+                - rule: '!has(self.withdraw) || self.verb in ["admit"]'
+                  message: The field withdraw applies only to the verb admit.
+                  reason: FieldValueInvalid
+                  fieldPath: .withdraw
                 - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
@@ -10099,6 +10115,9 @@ spec:
                   maxLength: 253
                 unlessFailed:
                   description: Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.
+                  type: boolean
+                withdraw:
+                  description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean
                 pod:
                   description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.
@@ -10963,6 +10982,13 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                      sequence:
+                        description: Its `status.sequences.rollout` when it was admitted, or asked to wait again.
+                        type: integer
+                        format: int64
+                      withdrawing:
+                        description: True while it is asked to wait again, because it only waits for players.
+                        type: boolean
                 outages:
                   description: Updated members that have lost all their pods, and have not been up for a minute since.
                   maxItems: 1000

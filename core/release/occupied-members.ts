@@ -1,0 +1,56 @@
+/**
+ * Passes the slot of a member that only waits for players to one that can update. The first could go on at any moment,
+ * so it keeps the slot until its own status shows that it waits for admission again.
+ */
+import type { Slot } from '../../crds/release/status.ts';
+import type { Draft } from './draft.ts';
+import type { Member } from './types.ts';
+
+/** As within a workload. One that has begun leads its group, so that few have begun at a time. */
+export function sortEmptyFirst(members: Member[]): Member[] {
+  const rank = ({ waitsForPlayers, gate }: Member): number =>
+    2 * Number(waitsForPlayers === true) + Number(gate !== 'Admitted');
+  return members.toSorted((left, right) => rank(left) - rank(right));
+}
+
+/** A cache can still show the member as it was before the last decision about its slot. */
+const isNewer = ({ sequence = 0 }: Member, slot: Slot): boolean => sequence > (slot.sequence ?? 0);
+
+/** Ends a withdrawal that has taken effect. A member whose players have left in the meantime keeps its slot. */
+export function finishWithdrawal(slot: Slot, member: Member | undefined): Slot[] {
+  if (!slot.withdrawing || member?.state !== 'Waiting' || !isNewer(member, slot)) return [slot];
+  return member.waitsForPlayers ? [] : [{ ...slot, sequence: member.sequence, withdrawing: undefined }];
+}
+
+/** Pods that have yet to pass the member's canary steps keep its slot, or a bad version would reach one more member. */
+const canWait = ({ state, gate, waitsForPlayers, hasUpdatedPods, step }: Member): boolean =>
+  state === 'Updating' && gate === 'Admitted' && waitsForPlayers === true && (!hasUpdatedPods || step === undefined);
+
+export const toSlot = ({ id, cluster, uid, generation, revision, sequence }: Member): Slot => ({
+  member: id,
+  cluster,
+  uid,
+  generation,
+  revision,
+  sequence,
+});
+
+/**
+ * Withdraws one admission for each of `waiting` that could update, but has no slot. A member that has recovered from a
+ * failure updates without a slot, and gets one for this only `isWithinLimit`.
+ */
+export function withdrawAdmissions(draft: Draft, members: Member[], waiting: Member[], isWithinLimit: boolean): void {
+  const slots = new Map(draft.status.admitted?.map((slot) => [slot.member, slot]));
+  const needed = waiting.filter(({ id, waitsForPlayers }) => !waitsForPlayers && !slots.has(id)).length;
+  const isAsked = ({ id }: Member): boolean => slots.get(id)?.withdrawing === true;
+  const mayBeAsked = (member: Member): boolean => {
+    const slot = slots.get(member.id);
+    return slot === undefined ? isWithinLimit : !slot.withdrawing && isNewer(member, slot);
+  };
+  const holders = members.filter(canWait);
+  for (const member of [...holders.filter(isAsked), ...holders.filter(mayBeAsked)].slice(0, needed)) {
+    if (!isAsked(member)) slots.set(member.id, { ...toSlot(member), withdrawing: true });
+    draft.orders.push({ member, verb: 'admit', withdraw: true, isLate: true });
+  }
+  draft.status.admitted = [...slots.values()];
+}
