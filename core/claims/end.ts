@@ -6,7 +6,7 @@ import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes
 import { isTerminal as hasResult } from '../hooks/phases.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
-import { conditionOf, isActive, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
+import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion } from './claim.ts';
 import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
@@ -43,11 +43,9 @@ type Exit = NonNullable<ContainerState['terminated']> & { container: string };
 
 export const claimIdOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
 
-/** The kubelet reports the last container's exit before the pod's final phase. */
-const hasStopped = (pod: Pod): boolean => isTerminal(pod) || hasGameExited(pod);
-
-/** Whether the pod's match can still be going on. */
-export const hasOpenClaim = (pod: Pod): boolean => isClaimed(pod) && isActive(pod) && !hasStopped(pod);
+/** Whether the pod's match can still be going on. The kubelet reports the last container's exit before the pod's final phase. */
+export const hasOpenClaim = (pod: Pod, workload: GameDeployment | undefined): boolean =>
+  isClaimed(pod) && isActive(pod) && !hasGameExited(pod, workload);
 
 export const isSameClaim = (before: Pod, after: Pod): boolean =>
   isClaimed(before) && isClaimed(after) && claimIdOf(before) === claimIdOf(after);
@@ -131,7 +129,9 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
   const exits = [...listRestarts(before), ...before.spec.containers.flatMap((each) => currentExitOf(before, each))];
   const cause = describeCrash(exits);
   if (cause !== undefined) return { reason: 'failed', cause };
-  if (findGameContainers(before).every(({ name }) => exits.some(({ container }) => container === name)))
+  if (
+    findGameContainers(before, context.workload).every(({ name }) => exits.some(({ container }) => container === name))
+  )
     return { reason: 'completed' };
   if (after === undefined) return { reason: 'unknown' };
   if (!isSameClaim(before, after)) return { reason: 'released' };

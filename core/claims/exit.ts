@@ -1,8 +1,8 @@
 /** Finds the containers that have exited for good while another container keeps their pod Running. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
-import { getHostPorts } from '../pods/host-ports.ts';
-import { fieldsOf } from '../util/plain-json.ts';
+import { findNamedContainers, listExposedContainers } from '../pods/game-containers.ts';
 
 function hasExited(pod: Pod, container: Container): boolean {
   const exit = containerStatusOf(pod, container.name)?.state?.terminated;
@@ -16,17 +16,20 @@ function hasExited(pod: Pod, container: Container): boolean {
 export const findExitedContainers = (pod: Pod): Container[] =>
   pod.spec.containers.filter((container) => hasExited(pod, container));
 
-/** The containers with a host port. Without host ports, nothing tells the game from its helpers, so all count. */
-export function findGameContainers(pod: Pod): Container[] {
-  const numbers = getHostPorts(pod);
-  const games = pod.spec.containers.filter(
-    ({ ports }) => Array.isArray(ports) && ports.some((port) => Object.hasOwn(numbers, String(fieldsOf(port).name))),
-  );
-  return games.length > 0 ? games : pod.spec.containers;
+/**
+ * The containers with a host port, among those of `spec.players.containers`. Without one, all of those count: a wrong guess
+ * would end a match, so this guesses less than `classifyContainers`.
+ */
+export function findGameContainers(pod: Pod, workload: GameWorkload | undefined): Container[] {
+  const narrow = (containers: Container[], names: string[] = []): Container[] => {
+    const found = containers.filter(({ name }) => names.includes(name));
+    return found.length > 0 ? found : containers;
+  };
+  return narrow(narrow(pod.spec.containers, findNamedContainers(pod, workload)), listExposedContainers(pod));
 }
 
 /** Whether no player can reach the pod any more. */
-export function hasGameExited(pod: Pod): boolean {
+export function hasGameExited(pod: Pod, workload: GameWorkload | undefined): boolean {
   const exited = findExitedContainers(pod);
-  return exited.length > 0 && findGameContainers(pod).every((container) => exited.includes(container));
+  return exited.length > 0 && findGameContainers(pod, workload).every((container) => exited.includes(container));
 }

@@ -49,7 +49,7 @@ interface Changes {
 const WITHDRAWAL = { labels: { [STATE_LABEL]: null }, annotations: { [OFFER_ANNOTATION]: null } } as const;
 
 /** Errs on the side of the match, for the reasons in docs/adr/0044. */
-function hasRestartedSinceClaim(pod: Pod): boolean {
+function hasRestartedSinceClaim({ pod, workload }: OfferInput): boolean {
   const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
   if (atOffer === undefined || !isActive(pod)) return false;
   // The kubelet's timestamps are whole seconds, so an exit in the second of the claim may have preceded it.
@@ -61,7 +61,7 @@ function hasRestartedSinceClaim(pod: Pod): boolean {
   });
   // A container with a host port may be a proxy, whose crash the match survives. Only a game exits on purpose.
   const hasFinished = (game: Container): boolean => restarted.includes(game) && exitOf(game)?.exitCode === 0;
-  return restarted.length === pod.spec.containers.length || findGameContainers(pod).every(hasFinished);
+  return restarted.length === pod.spec.containers.length || findGameContainers(pod, workload).every(hasFinished);
 }
 
 /** A failed resize keeps its record, but the pod serves as it did before. */
@@ -108,9 +108,7 @@ function planClaimForPlayers(input: OfferInput): Changes | undefined {
 }
 
 const hasClaimEnded = (input: OfferInput): boolean =>
-  isClaimedForPlayers(input.pod)
-    ? isActive(input.pod) && !needsClaimForPlayers(input)
-    : hasRestartedSinceClaim(input.pod);
+  isClaimedForPlayers(input.pod) ? isActive(input.pod) && !needsClaimForPlayers(input) : hasRestartedSinceClaim(input);
 
 function planState(input: OfferInput): Changes | undefined {
   const { pod, node } = input;

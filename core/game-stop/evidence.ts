@@ -2,9 +2,10 @@
 import { isClaimed, isClaimedForPlayers } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
-import { cannotStart, classifyContainers, findNamedContainers, isAnyRunning } from '../players/game.ts';
+import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.ts';
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
+import { findNamedContainers } from '../pods/game-containers.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
@@ -18,7 +19,7 @@ export function listGameRestarts({ pod, workload, restarts }: Stop): string[] | 
 export const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listGameRestarts(stop) ?? []);
 
 export const hasExited = ({ pod, workload }: Pick<Stop, 'pod' | 'workload'>): boolean =>
-  hasGameExited(pod) &&
+  hasGameExited(pod, workload) &&
   (findNamedContainers(pod, workload) === undefined || !isAnyRunning(pod, classifyContainers(pod, workload).likely));
 
 /** A container with a host port may be a proxy, but only a game exits on purpose. */

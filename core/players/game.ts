@@ -2,14 +2,9 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findExitedContainers } from '../claims/exit.ts';
-import {
-  containerStatusOf,
-  DEFAULT_CONTAINER_ANNOTATION,
-  defaultContainerOf,
-  findContainer,
-} from '../pods/containers.ts';
+import { containerStatusOf, DEFAULT_CONTAINER_ANNOTATION, defaultContainerOf } from '../pods/containers.ts';
 import { findDeclaredPort, listDeclaredPorts } from '../pods/declared-ports.ts';
-import { getHostPorts } from '../pods/host-ports.ts';
+import { findNamedContainers, listExposedContainers } from '../pods/game-containers.ts';
 import { keepsFailingToStart } from '../pods/predicates.ts';
 
 /** Container names. No list is empty. */
@@ -24,12 +19,6 @@ export interface GameContainers {
   isIdentified: boolean;
 }
 
-/** Undefined if players depend on all containers. That includes a pod from before one of them was renamed. */
-export function findNamedContainers(pod: Pod, { spec }: GameWorkload): string[] | undefined {
-  const names = spec.players?.containers;
-  return names?.every((name) => findContainer(pod.spec, name) !== undefined) ? names : undefined;
-}
-
 export const findQueriedContainer = (pod: Pod, { spec: { players, template } }: GameWorkload): string | undefined =>
   players && findDeclaredPort(pod.spec, players.port, template?.spec)?.container;
 
@@ -38,8 +27,7 @@ export function classifyContainers(pod: Pod, workload: GameWorkload): GameContai
   const all = named ?? pod.spec.containers.map(({ name }) => name);
   const among = (names: (string | undefined)[]): string[] => all.filter((name) => names.includes(name));
   const ports = listDeclaredPorts(pod.spec);
-  const numbers = getHostPorts(pod);
-  const exposed = ports.filter(({ name = '' }) => Object.hasOwn(numbers, name)).map(({ container }) => container);
+  const exposed = listExposedContainers(pod);
   const queried = findQueriedContainer(pod, workload);
   // Any helper can serve HTTP.
   const identified = among(workload.spec.players?.protocol === 'HTTP' ? exposed : [...exposed, queried]);

@@ -57,7 +57,7 @@ class OpenClaims {
       if (claim !== undefined) this.#end(claim, isTerminating(pod) ? pod : undefined);
       return;
     }
-    if (claim !== undefined && !(isSameClaim(claim.pod, pod) && hasOpenClaim(pod))) this.#end(claim, pod);
+    if (claim !== undefined && !(isSameClaim(claim.pod, pod) && this.#isOpen(pod))) this.#end(claim, pod);
     if (isClaimed(pod) && !isClaimedForPlayers(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
       const workload = findFleet(this.#ports.stores, pod);
       if (workload !== undefined) this.#counters.countClaim(workload);
@@ -66,11 +66,15 @@ class OpenClaims {
   }
 
   track(pod: Pod): void {
-    if (!hasOpenClaim(pod) || isClaimedForPlayers(pod)) return;
+    if (!this.#isOpen(pod) || isClaimedForPlayers(pod)) return;
     const wasReported = this.#byUid.get(pod.metadata.uid)?.hasCrashed === true;
     const crash = wasReported ? undefined : findCrash(pod);
     this.#byUid.set(pod.metadata.uid, { pod, hasCrashed: wasReported || crash !== undefined });
     if (crash !== undefined) this.#warn(pod, crash);
+  }
+
+  #isOpen(pod: Pod): boolean {
+    return isClaimed(pod) && hasOpenClaim(pod, findFleet(this.#ports.stores, pod));
   }
 
   #end({ pod, hasCrashed }: OpenClaim, after: Pod | undefined): void {

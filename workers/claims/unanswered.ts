@@ -26,10 +26,11 @@ export function reportUnansweredClaims(ports: ScanPorts): () => void {
 }
 
 function listExpired({ stores, nowMs }: ScanPorts): Pod[] {
-  return stores.gameDeployments.list().flatMap(({ metadata, spec }) => {
+  return stores.gameDeployments.list().flatMap((workload) => {
+    const { metadata, spec } = workload;
     if (spec?.fleet?.claimSeconds === undefined) return [];
     const pods = stores.pods.byIndex(CONTROLLER_INDEX, metadata.uid ?? '');
-    return pods.filter((pod) => hasOpenClaim(pod) && claimExpiresAtMs(pod, spec.fleet) <= nowMs());
+    return pods.filter((pod) => hasOpenClaim(pod, workload) && claimExpiresAtMs(pod, spec.fleet) <= nowMs());
   });
 }
 

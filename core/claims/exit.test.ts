@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { PLAYERS } from '../../test/support/fixtures/game-pods.ts';
+import { aWorkload } from '../../test/support/fixtures/pods.ts';
+import { HOST_PORTS_ANNOTATION } from '../pods/host-ports.ts';
+import { hasGameExited } from './exit.ts';
+
+const NAMES = ['game', 'proxy', 'logs'];
+
+function aPodWithExited(exited: string, exposed: string | undefined): Pod {
+  const containers = NAMES.map((name) => ({ name, ports: [{ name, containerPort: 7000 }] }));
+  const containerStatuses = NAMES.map((name) => ({
+    name,
+    state: name === exited ? { terminated: { exitCode: 0 } } : { running: {} },
+  }));
+  const annotations = exposed && { [HOST_PORTS_ANNOTATION]: JSON.stringify({ [exposed]: 7000 }) };
+  const spec = { restartPolicy: 'Never', containers };
+  return { metadata: { name: 'lobby-0', annotations }, spec, status: { containerStatuses } } as unknown as Pod;
+}
+
+test.each<[exposed: string | undefined, named: string[] | undefined, game: string[]]>([
+  ['proxy', undefined, ['proxy']],
+  [undefined, undefined, []],
+  ['proxy', ['game'], ['game']],
+  [undefined, ['game'], ['game']],
+  ['game', ['game', 'proxy'], ['game']],
+  [undefined, ['game', 'proxy'], []],
+  ['proxy', ['renamed'], ['proxy']],
+])(
+  'with a host port on %s and spec.players.containers %j, the exit of %j ends the game',
+  (exposed, containers, game) => {
+    const workload = aWorkload({ players: { ...PLAYERS, containers } });
+    expect(NAMES.filter((name) => hasGameExited(aPodWithExited(name, exposed), workload))).toEqual(game);
+  },
+);
