@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../test/chaos/seeded.ts';
 import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
+import { seeds } from '../../test/support/tier.ts';
 
 const LIMITS: Record<string, number> = { a: 1, b: 2, c: 3 };
 const NAMES = Object.keys(LIMITS).flatMap((ring) => [1, 2, 3, 4].map((index) => `${ring}-${index}`));
@@ -37,7 +38,7 @@ test.each(Array.from({ length: 30 }, (_, seed) => seed))('seed %i keeps the orde
   expect([release.status.phase, release.named('Current')]).toEqual(['Completed', NAMES]);
 });
 
-const SHARDS = [1, 2, 3, 4, 5].map((index) => `a-${index}`);
+const SHARDS = [1, 2, 3].map((index) => `a-${index}`);
 
 /** Shards of two servers, with a canary step for the first. Players come and go, also while Commands and caches are late. */
 class Shards {
@@ -72,7 +73,7 @@ class Shards {
   }
 }
 
-test.each(Array.from({ length: 40 }, (_, seed) => seed))('seed %i lets no player hold up another member', (seed) => {
+test.each(seeds(1_200))('seed %i lets no player hold up another member', (seed) => {
   const random = seededRandom(seed);
   const pick = <T>(list: T[]) => list[Math.floor(random() * list.length)]!;
   const [limit, isBad] = [1 + (seed % 2), seed % 4 === 3 || seed % 8 === 2];
@@ -97,7 +98,9 @@ test.each(Array.from({ length: 40 }, (_, seed) => seed))('seed %i lets no player
       assert(!isBad || shards.filter(({ updated }) => updated > 0).length <= limit, 'a bad version has spread');
     }
   };
-  run(150, () => Object.assign(pick(shards), { isOccupied: random() < 0.7 }));
+  const shuffle = () => Object.assign(pick(shards), { isOccupied: random() < 0.7 });
+  for (const shard of shards) shard.isOccupied = true;
+  run(200, shuffle, shuffle, () => release.sync());
   if (isBad) return;
   const popular = shards.slice(0, limit);
   for (const shard of shards) shard.isOccupied = popular.includes(shard);

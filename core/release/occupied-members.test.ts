@@ -43,6 +43,22 @@ test('a member whose player leaves during the withdrawal keeps its slot', () => 
   expect([release.sent, release.named('Updating')]).toEqual([['withdraw a-1', 'admit a-1'], ['a-1']]);
 });
 
+test('a member that gets its canary during the withdrawal keeps its slot', () => {
+  const release = admitted();
+  release.deliversAtOnce = false;
+  release.set('a-1', { ...OCCUPIED, step: 0 }).settle();
+  release.set('a-1', { hasUpdatedPods: true }).deliver().settle();
+  expect(release.sent).toEqual(['withdraw a-1', 'admit a-1']);
+});
+
+test('a cache that still shows the wait before the admission frees no slot', () => {
+  const release = isles().set(['a-1', 'a-2', 'a-3'], OCCUPIED);
+  const [stale] = release.members;
+  release.settle().deliversAtOnce = false;
+  release.set('a-2', EMPTY).settle().sync(release.members.with(0, stale!));
+  expect(release.sent).toEqual(['admit a-1', 'withdraw a-1']);
+});
+
 test('a withdrawal that is rejected frees no slot, and blocks nothing', () => {
   const release = admitted();
   release.deliversAtOnce = false;

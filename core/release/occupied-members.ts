@@ -16,15 +16,15 @@ export function sortEmptyFirst(members: Member[]): Member[] {
 /** A cache can still show the member as it was before the last decision about its slot. */
 const isNewer = ({ sequence = 0 }: Member, slot: Slot): boolean => sequence > (slot.sequence ?? 0);
 
-/** Ends a withdrawal that has taken effect. A member whose players have left in the meantime keeps its slot. */
+/** Pods that have yet to pass the member's canary steps keep its slot, or a bad version would reach one more member. */
+const needsNoSlot = ({ waitsForPlayers, hasUpdatedPods, step }: Member): boolean =>
+  waitsForPlayers === true && (!hasUpdatedPods || step === undefined);
+
+/** Ends a withdrawal that has taken effect. Players may have left in the meantime, so the member is judged again. */
 export function finishWithdrawal(slot: Slot, member: Member | undefined): Slot[] {
   if (!slot.withdrawing || member?.state !== 'Waiting' || !isNewer(member, slot)) return [slot];
-  return member.waitsForPlayers ? [] : [{ ...slot, sequence: member.sequence, withdrawing: undefined }];
+  return needsNoSlot(member) ? [] : [{ ...slot, sequence: member.sequence, withdrawing: undefined }];
 }
-
-/** Pods that have yet to pass the member's canary steps keep its slot, or a bad version would reach one more member. */
-const canWait = ({ state, gate, waitsForPlayers, hasUpdatedPods, step }: Member): boolean =>
-  state === 'Updating' && gate === 'Admitted' && waitsForPlayers === true && (!hasUpdatedPods || step === undefined);
 
 export const toSlot = ({ id, cluster, uid, generation, revision, sequence }: Member): Slot => ({
   member: id,
@@ -47,7 +47,7 @@ export function withdrawAdmissions(draft: Draft, members: Member[], waiting: Mem
     const slot = slots.get(member.id);
     return slot === undefined ? isWithinLimit : !slot.withdrawing && isNewer(member, slot);
   };
-  const holders = members.filter(canWait);
+  const holders = members.filter((each) => each.state === 'Updating' && each.gate === 'Admitted' && needsNoSlot(each));
   for (const member of [...holders.filter(isAsked), ...holders.filter(mayBeAsked)].slice(0, needed)) {
     if (!isAsked(member)) slots.set(member.id, { ...toSlot(member), withdrawing: true });
     draft.orders.push({ member, verb: 'admit', withdraw: true, isLate: true });
