@@ -22,8 +22,9 @@ const HEADER = '\xff\xff\xff\xff';
 const INFO_REQUEST = `${HEADER}TSource Engine Query\0`;
 const CHALLENGE = '\x4b\0\xd5\x22';
 
-export const encodeA2sInfo = (players: number, bots: number, name = 'Test'): string =>
-  `${HEADER}I\x11${name}\0dust\0test\0Test\0\xe0\x01${String.fromCharCode(players, 255, bots)}dl\0\x001.0\0\0`;
+/** `extra` begins with the flags of the optional fields. */
+export const encodeA2sInfo = (players: number, bots: number, name = 'Test', folder = 'tf', extra = '\0'): string =>
+  `${HEADER}I\x11${name}\0dust\0${folder}\0Test\0\xe0\x01${String.fromCharCode(players, 255, bots)}dl\0\x001.0\0${extra}`;
 
 function answer(server: A2sServer, request: string): string | undefined {
   const { players, bots, countsBots, list } = server;

@@ -34,6 +34,8 @@ describe.each<[string, RemoteConsole, Reply]>([
   ['Minecraft', source, sourceReply('Minecraft')],
   ['Palworld', source, sourceReply('Palworld')],
   ['ARK', source, sourceReply('ARK')],
+  ['Rust', source, sourceReply('Rust')],
+  ['Conan Exiles', source, sourceReply('Conan')],
   ['Quake 3', quake3, quakeReply],
   ['Teeworlds', teeworlds, teeworldsReply],
 ])('%s', (_name, remote, reply) => {

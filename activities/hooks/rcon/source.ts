@@ -23,7 +23,8 @@ export const source: RemoteConsole = {
   async run(wire, password, command) {
     const reader = new PacketReader(wire);
     wire.send(encode(ID.login, TYPE.login, password));
-    await reader.find(({ type }) => type === TYPE.loginResult);
+    const verdict = await reader.find(({ id, type }) => type === TYPE.loginResult || id === ID.refused);
+    if (verdict.id === ID.refused) throw new PasswordRefused();
     wire.send(encode(ID.command, TYPE.command, command));
     const first = await reader.find(isOutput);
     // A server answers in order, so its answer to this marks the end. Minecraft hangs up if it arrives with the command.
@@ -39,9 +40,13 @@ export const source: RemoteConsole = {
   },
 };
 
-/** ARK sends `Keep Alive` unasked. */
-const isOutput = ({ id, type, body }: Packet): boolean =>
-  type === TYPE.output && (id === ID.command || (id === ID.none && body.toString() !== 'Keep Alive'));
+function isOutput({ id, type, body }: Packet): boolean {
+  // Conan Exiles answers a command as it does a login, and can repeat the ID of the login.
+  if (type === TYPE.loginResult) return id === ID.command || (id !== ID.refused && body.length > 0);
+  // Rust's legacy console answers with the ID -1. ARK sends `Keep Alive` unasked.
+  const isAnswer = id === ID.command || id === ID.refused || (id === ID.none && body.toString() !== 'Keep Alive');
+  return type === TYPE.output && isAnswer;
+}
 
 function encode(id: number, type: number, text: string): Buffer {
   const packet = Buffer.concat([Buffer.alloc(HEADER_BYTES), Buffer.from(`${text}\0\0`)]);
@@ -60,7 +65,6 @@ class PacketReader {
   async find(accept: (packet: Packet) => boolean): Promise<Packet> {
     for (;;) {
       const packet = await this.next();
-      if (packet.id === ID.refused) throw new PasswordRefused();
       if (accept(packet)) return packet;
     }
   }

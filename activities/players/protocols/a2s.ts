@@ -1,11 +1,11 @@
 /** Valve's server queries, which Source games and most games on Steam answer. */
-import { bytes, CONNECTIONLESS, hasAt, malformed, skipStrings } from '../../hooks/sockets/bytes.ts';
+import { bytes, CONNECTIONLESS, hasAt, malformed } from '../../hooks/sockets/bytes.ts';
 import type { Wire } from '../../hooks/sockets/link.ts';
-import { ask, type Protocol, tryAsking, UDP } from './protocol.ts';
+import { type A2sInfo, isInfo, parseInfo } from './a2s-info.ts';
+import { ask, type Protocol, parseCount, tryAsking, UDP } from './protocol.ts';
 
 const INFO_REQUEST = bytes(`${CONNECTIONLESS}TSource Engine Query\0`);
 const LIST_REQUEST = bytes(`${CONNECTIONLESS}U`);
-const INFO = `${CONNECTIONLESS}I`;
 const LIST = `${CONNECTIONLESS}D`;
 const SPLIT = '\xfe\xff\xff\xff';
 /** The header of a split reply has one of these lengths, depending on the engine. */
@@ -15,28 +15,34 @@ const MAX_CHALLENGES = 4;
 
 const isChallenge = (packet: Buffer): boolean => packet.length === 9 && hasAt(packet, 0, `${CONNECTIONLESS}A`);
 
+/** Valve's games that are known to include their bots in the count of players. */
+const FOLDERS_THAT_COUNT_BOTS = ['cstrike', 'czero', 'dod', 'hl2mp', 'tf', 'valve'];
+
 export const a2s: Protocol = {
   ...UDP,
   async count(wire) {
-    const { players, bots } = await readInfo(wire);
+    const { players, bots, folder, keywords, hasSourceTv } = await readInfo(wire);
+    // The byte overflows on Rust's large servers.
+    const tagged = folder === 'rust' ? parseCount(keywords.find((word) => /^cp\d/.test(word))?.slice(2)) : undefined;
+    if (tagged !== undefined) return Math.max(tagged, players);
     // Most servers include their bots in `players`, but not all do. Equal numbers could be either.
     if (players === 0 || players < bots) return players;
     if (players > bots) return players - bots;
+    // Counter-Strike and Left 4 Dead say that no person is there. Elsewhere, this is a word that the operator chose.
+    if (/^(?:csgo|left4dead2?)$/.test(folder) && keywords.includes('empty')) return 0;
+    // A recorder is a bot that is in neither the count nor the list, so one person would look like it.
+    const mayRecord = hasSourceTv || keywords.includes('replays');
+    if (mayRecord || !FOLDERS_THAT_COUNT_BOTS.includes(folder)) return players;
     const listed = await countListed(wire);
     return listed !== undefined && listed >= bots ? listed - bots : players;
   },
 };
 
-async function readInfo(wire: Wire): Promise<{ players: number; bots: number }> {
-  const accept = (packet: Buffer): boolean => isChallenge(packet) || hasAt(packet, 0, INFO);
-  const info = await withChallenge(INFO_REQUEST, INFO_REQUEST, (request) => ask(wire, [request], accept));
-  if (info === undefined) throw malformed('A2S');
-  // The protocol's version, four names and the game's ID come first.
-  const offset = skipStrings(info, INFO.length + 1, 4) + 2;
-  // The letter of the server's type shows that no NUL in a name has shifted the fields.
-  if (offset + 7 > info.length || !/[dlp]/i.test(info.toString('latin1', offset + 3, offset + 4)))
-    throw malformed('A2S');
-  return { players: info.readUInt8(offset), bots: info.readUInt8(offset + 2) };
+async function readInfo(wire: Wire): Promise<A2sInfo> {
+  const accept = (packet: Buffer): boolean => isChallenge(packet) || isInfo(packet);
+  const reply = await withChallenge(INFO_REQUEST, INFO_REQUEST, (request) => ask(wire, [request], accept));
+  if (reply === undefined) throw malformed('A2S');
+  return parseInfo(reply);
 }
 
 /** The length of the A2S_PLAYER list. Undefined if the server withholds it. */

@@ -26,7 +26,8 @@ async function get(wire: Wire, what: 'status' | 'info'): Promise<string> {
 /** After the settings, each client has a line with its score, its ping and its name. */
 function parsePings(status: string): number[] {
   if (!status.endsWith('\n')) throw malformed('Quake3');
-  const clients = status.split('\n').slice(1, -1);
+  // Modern Warfare 2 ends the list with an empty line.
+  const clients = status.split('\n').slice(1).filter(Boolean);
   const pings = clients.map((line) => Number(/^-?\d+ (-?\d+) /.exec(line)?.[1]));
   if (pings.some(Number.isNaN)) throw malformed('Quake3');
   return pings;
