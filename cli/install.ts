@@ -24,6 +24,7 @@ import { NATIVE_CONTROLLER_USERS } from '../manifests/deployment-policies.ts';
 import { deploymentObjects } from '../manifests/deployments.ts';
 import { HOST_PORT_POLICY, hostPortPolicyObjects } from '../manifests/host-port-policy.ts';
 import { NOTIFIER_POLICY, notifierPolicyObjects } from '../manifests/notifier-policy.ts';
+import { PLAYERS_POLICY, playersPolicyObjects } from '../manifests/players-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { LEASE_READER, leaseReaderBinding, releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
@@ -140,6 +141,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...commandPolicyObjects(),
     ...releasePolicyObjects(),
     ...notifierPolicyObjects(),
+    ...playersPolicyObjects(),
     ...hostPortPolicyObjects(),
     ...claimObjects(),
     ...rbacObjects(),
@@ -192,6 +194,7 @@ export async function applyAll(client: KubernetesClient, objects: readonly Kuber
 function describeSkippedPolicy(name: string): string | undefined {
   if (name === COMMAND_POLICY) return 'before Kubernetes 1.30, commands need access to Temporal';
   if (name === NOTIFIER_POLICY) return 'before Kubernetes 1.30, a Notifier can name any Secret';
+  if (name === PLAYERS_POLICY) return 'before Kubernetes 1.30, spec.players can name any Secret';
   if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';
   if (name === CLAIM_POLICY) return 'before Kubernetes 1.30, claims are not checked';
   const isForReleases = releasePolicyObjects().some(({ metadata }) => metadata.name === name);

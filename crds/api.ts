@@ -115,6 +115,8 @@ export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 export const DOUBTS_ANNOTATION = 'holdfast.dev/doubts';
 /** The players of each workload. `core/outcome/player-totals.ts` has the format. */
 export const PLAYER_TOTALS_ANNOTATION = 'holdfast.dev/player-totals';
+/** The players of each occupied server, in the same file's format. */
+export const SERVER_PLAYERS_ANNOTATION = 'holdfast.dev/server-players';
 /** The hash of the pod template of the last holder, if the chart runs it. */
 export const LEADER_POD_REVISION_ANNOTATION = 'holdfast.dev/leader-pod-revision';
 
@@ -143,3 +145,6 @@ export const MAX_UNREADABLE = 1024;
 
 /** The number of periods in the history of a VM's disks. */
 export const MAX_LINEAGE = 16;
+
+/** In `spec.players.headers`. An admission policy has one check for each. */
+export const MAX_PLAYER_HEADERS = 4;

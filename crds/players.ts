@@ -1,21 +1,56 @@
 /** `spec.players`, which both workload kinds have. */
 import { z } from 'zod';
+import { MAX_PLAYER_HEADERS } from './api.ts';
+import { declaredPort, HEADER_RULE, headerShape, secretKeySchema, tlsSchema } from './provider.ts';
 import { withRules } from './rule.ts';
 
-/** The name or the `containerPort` of a port that a container declares. */
-export const declaredPort = z.union([z.int32().min(1).max(65_535), z.string().min(1).max(15)]);
+const oneLine = (maxLength: number) =>
+  z
+    .string()
+    .max(maxLength)
+    .regex(/^[ -~]*$/);
+
+const header = withRules(
+  headerShape.extend({
+    key: z
+      .string()
+      .max(256)
+      .regex(/^[A-Za-z0-9_-]+$/)
+      .describe('Name of the header.'),
+    value: oneLine(1024).optional().describe('Value of the header, in ASCII.'),
+  }),
+  [HEADER_RULE],
+);
+
+const tls = withRules(
+  tlsSchema.extend({
+    ca: z.string().min(1).max(65_536).optional().describe('PEM-encoded CA certificates to trust.'),
+    insecureSkipVerify: z
+      .boolean()
+      .optional()
+      .describe('Accepts any certificate, such as one that the game has signed itself.'),
+  }),
+  [
+    {
+      cel: 'has(self.ca) || has(self.caSecret) || (has(self.insecureSkipVerify) && self.insecureSkipVerify)',
+      message: "Set ca, caSecret or insecureSkipVerify, because no public CA vouches for a pod's address.",
+      reason: 'FieldValueRequired',
+      isValid: ({ ca, caSecret, insecureSkipVerify }) => (ca ?? caSecret) !== undefined || insecureSkipVerify === true,
+    },
+  ],
+);
 
 const playersShape = z.object({
   protocol: z
-    .enum(['A2S', 'Minecraft', 'Quake3', 'Teeworlds', 'HTTP'])
-    .describe('The query that the game answers. `Minecraft` and `HTTP` use TCP, and the others UDP.'),
+    .enum(['A2S', 'Minecraft', 'Bedrock', 'Quake3', 'Teeworlds', 'RCON', 'HTTP'])
+    .describe('The query that the game answers. `Minecraft`, `RCON` and `HTTP` use TCP, and the others UDP.'),
   port: declaredPort.describe('Name or number of a port that a container of the template declares.'),
   path: z
     .string()
     .max(1024)
     .regex(/^\/[!-~]*$/)
     .optional()
-    .describe('For `HTTP`: the path of the GET request. Defaults to `/players`.'),
+    .describe('For `HTTP`: the path of the request. Defaults to `/players`.'),
   jsonPath: z
     .string()
     .max(256)
@@ -23,6 +58,30 @@ const playersShape = z.object({
     .describe(
       'For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or ' +
         'an object with the field `players` or `count`.',
+    ),
+  headers: z
+    .array(header)
+    .max(MAX_PLAYER_HEADERS)
+    .optional()
+    .describe('For `HTTP`: request headers. Each needs exactly one of `value` and `valueFrom`.'),
+  body: z
+    .string()
+    .max(4096)
+    .optional()
+    .describe(
+      'For `HTTP`: makes the request a POST with this body, whose `Content-Type` defaults to `application/json`.',
+    ),
+  tls: tls.optional().describe("For `HTTP`: uses HTTPS. The certificate's issuer is verified, and its names are not."),
+  command: oneLine(256)
+    .min(1)
+    .optional()
+    .describe(
+      'For `RCON`: the console command that lists or counts the players, such as `ListPlayers`. One line of ASCII.',
+    ),
+  passwordSecretRef: secretKeySchema
+    .optional()
+    .describe(
+      "For `RCON`: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried.",
     ),
   containers: z
     .array(z.string().min(1).max(63))
@@ -58,6 +117,19 @@ export const players = withRules(playersShape, [
     message: 'path and jsonPath need the protocol HTTP.',
     reason: 'FieldValueInvalid',
     isValid: ({ protocol, path, jsonPath }) => protocol === 'HTTP' || (path ?? jsonPath) === undefined,
+  },
+  {
+    cel: "self.protocol == 'HTTP' || !(has(self.headers) || has(self.body) || has(self.tls))",
+    message: 'headers, body and tls need the protocol HTTP.',
+    reason: 'FieldValueInvalid',
+    isValid: ({ protocol, headers, body, tls }) => protocol === 'HTTP' || (headers ?? body ?? tls) === undefined,
+  },
+  {
+    cel: "[has(self.command), has(self.passwordSecretRef)].all(isSet, isSet == (self.protocol == 'RCON'))",
+    message: 'The protocol RCON needs command and passwordSecretRef, and no other protocol takes them.',
+    reason: 'FieldValueInvalid',
+    isValid: ({ protocol, command, passwordSecretRef }) =>
+      [command, passwordSecretRef].every((field) => (field !== undefined) === (protocol === 'RCON')),
   },
 ])
   .optional()

@@ -1,20 +1,21 @@
 /** Schemas of the metric providers. See docs/reference/hook-providers.md. */
 import { z } from 'zod';
 import { labelMap } from './label.ts';
-import { declaredPort } from './players.ts';
 import { podTemplateSchema } from './pod-template.ts';
 import { count, objectName } from './primitives.ts';
-import { withRules } from './rule.ts';
+import { type Rule, withRules } from './rule.ts';
 
 const text = z.string().max(65_536);
 
-/** One key of a Secret in the namespace of the HookRun. */
-const secretKeySchema = z.object({
-  name: objectName.describe("Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds."),
+/** The name or the `containerPort` of a port that a container declares. */
+export const declaredPort = z.union([z.int32().min(1).max(65_535), z.string().min(1).max(15)]);
+
+export const secretKeySchema = z.object({
+  name: objectName.describe('Name of a Secret in the same namespace. Its values are cached for 10 seconds.'),
   key: z.string().min(1).max(253).describe("Key in the Secret's data."),
 });
 
-const tlsSchema = z.object({
+export const tlsSchema = z.object({
   ca: text.optional().describe("PEM-encoded CA certificates to trust instead of the system's."),
   caSecret: secretKeySchema
     .optional()
@@ -27,7 +28,7 @@ const tlsSchema = z.object({
     .describe("If true, the server's certificate is not verified. Use only for testing. Defaults to false."),
 });
 
-const headerShape = z.object({
+export const headerShape = z.object({
   key: z.string().min(1).max(256).describe('Name of the header.'),
   value: text.optional().describe('Value of the header. May contain `{{ args.NAME }}`.'),
   valueFrom: z
@@ -36,14 +37,14 @@ const headerShape = z.object({
     .describe('Reads the value of the header from a Secret.'),
 });
 
-const headerSchema = withRules(headerShape, [
-  {
-    cel: 'has(self.value) != has(self.valueFrom)',
-    message: 'A header needs either a value or valueFrom.',
-    reason: 'FieldValueInvalid',
-    isValid: ({ value, valueFrom }) => (value === undefined) !== (valueFrom === undefined),
-  },
-]);
+export const HEADER_RULE: Rule<WebHeader> = {
+  cel: 'has(self.value) != has(self.valueFrom)',
+  message: 'A header needs either a value or valueFrom.',
+  reason: 'FieldValueInvalid',
+  isValid: ({ value, valueFrom }) => (value === undefined) !== (valueFrom === undefined),
+};
+
+const headerSchema = withRules(headerShape, [HEADER_RULE]);
 
 const expectedStatus = withRules(z.int32().min(100).max(599), [
   {
@@ -212,7 +213,9 @@ const rconProviderSchema = z.object({
     .optional()
     .describe('Defaults to `Source`, which Minecraft speaks too. `Teeworlds` is the console on `ec_port`.'),
   port: declaredPort.describe('Name or number of a port that a container of the pod declares.'),
-  passwordSecretRef: secretKeySchema.describe("Secret key that holds the console's password."),
+  passwordSecretRef: secretKeySchema.describe(
+    "Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried.",
+  ),
   command: z
     .string()
     .min(1)

@@ -15,6 +15,7 @@ import { DEPLOYMENT_RULES } from '../manifests/deployments.ts';
 import { hostPortPolicyObjects } from '../manifests/host-port-policy.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
 import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
+import { playersPolicyObjects } from '../manifests/players-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { leaseReaderBinding, releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
@@ -100,6 +101,7 @@ const FILES: Record<string, string> = {
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
   'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
+  'chart/generated/players-policy.yaml': yamlFile('manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/host-port-policy.yaml': yamlFile('manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/claim-policy.yaml': yamlFile('manifests/claim-policy.ts', claimObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('manifests/user-roles.ts', [releaseMemberRole()]),

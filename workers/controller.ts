@@ -135,7 +135,7 @@ function createPorts(
     ...parts,
     recorder,
     busyboxImage,
-    queryPlayers: openPlayerQuerier(hooks, readTemporalOptions(config).address, shutdown),
+    queryPlayers: openPlayerQuerier(client, hooks, readTemporalOptions(config).address, shutdown),
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
     newSeed: randomUUID,

@@ -5,6 +5,7 @@ import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { AddressPolicy, type AddressRules } from './http/addresses.ts';
 import { HookAgents } from './http/agents.ts';
 import type { Endpoint } from './http/endpoints.ts';
+import { Logins } from './logins.ts';
 import { SecretReader } from './secrets.ts';
 
 interface HookAccessPolicy {
@@ -27,6 +28,7 @@ export function createHookResources(client: KubernetesClient, access: HookAccess
   return {
     agents,
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
+    logins: new Logins(Date.now),
     secrets: new SecretReader(client, Date.now),
   };
 }

@@ -9,6 +9,7 @@ import type { SecretKey } from '../../crds/provider.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ResourceType, secrets } from '../../kubernetes/resource-types.ts';
+import { type Login, previousKeyOf, type SecretField } from './logins.ts';
 import { ProviderError, type SecretValues } from './providers/types.ts';
 
 interface SecretObject extends KubernetesObject {
@@ -23,13 +24,23 @@ const MASK = '***';
 /** Shorter values (`80`, `on`) match unrelated text. A value that a provider sends is masked at any length. */
 const MIN_MASKED_LENGTH = 4;
 
+/** The current values, and those from before a rotation. @throws ProviderError if a Secret cannot be read. */
+export const readLogins = (secrets: SecretValues, fields: readonly SecretField[]): Promise<Login[]> =>
+  Promise.all([
+    Promise.all(fields.map(({ field, ref }) => secrets.read(field, ref))),
+    Promise.all(fields.map(({ field, ref }) => secrets.readPrevious(field, ref))),
+  ]);
+
 /** The process-wide Secret cache. */
 export class SecretReader {
   readonly #client: Pick<KubernetesClient, 'get'>;
   readonly #nowMs: () => number;
+  readonly #cachesFailures: boolean;
   readonly #cache = new Map<string, { untilMs: number; secret: Promise<SecretObject> }>();
 
-  constructor(client: Pick<KubernetesClient, 'get'>, nowMs: () => number) {
+  /** `cachesFailures` is for a caller that would otherwise ask for a missing Secret once for each pod. */
+  constructor(client: Pick<KubernetesClient, 'get'>, nowMs: () => number, { cachesFailures = false } = {}) {
+    this.#cachesFailures = cachesFailures;
     this.#client = client;
     this.#nowMs = nowMs;
   }
@@ -48,8 +59,10 @@ export class SecretReader {
     this.#cache.delete(key);
     if (this.#cache.size >= MAX_CACHE_SIZE) this.#cache.clear();
     this.#cache.set(key, { untilMs: nowMs + CACHE_TTL_MS, secret });
-    // Do not cache failures: a missing Secret may be created soon.
-    secret.catch(() => this.#cache.delete(key));
+    // A missing Secret may be created soon. A request that failed by chance is always repeated.
+    secret.catch((error: unknown) => {
+      if (!this.#cachesFailures || !isApiError(error, 'notFound', 'forbidden')) this.#cache.delete(key);
+    });
     return secret;
   }
 }
@@ -77,6 +90,11 @@ class MeasurementSecrets implements SecretValues {
     if (value === '') throw new ProviderError(field, `key ${key} of Secret ${this.#namespace}/${name} is empty`);
     this.mask(value);
     return value;
+  }
+
+  async readPrevious(field: string, ref: SecretKey): Promise<string> {
+    const { data } = await this.#read(ref.name).catch((): Pick<SecretObject, 'data'> => ({}));
+    return await this.read(field, data?.[previousKeyOf(ref)] ? { ...ref, key: previousKeyOf(ref) } : ref);
   }
 
   async maskAll(name: string): Promise<void> {

@@ -54,3 +54,14 @@ test('rcon-client logs in to the RCON server, and reads its output', async () =>
   await client.end();
   await expect(Rcon.connect({ host, port, password: 'wrong' })).rejects.toThrow('Authentication failed');
 });
+
+test('counts the players of the Bedrock listener of JSPrismarine', async () => {
+  // The package's index would listen on every interface.
+  const Listener = require('@jsprismarine/raknet/listener');
+  const listener = await new Listener().listen(host, 0);
+  onTestFinished(() => void listener.socket.close());
+  const count = () => query({ protocol: 'Bedrock', host, port: listener.socket.address().port });
+  expect(await count()).toEqual({ players: 0 });
+  listener.name.setOnlinePlayerCount(3);
+  expect(await count()).toEqual({ players: 3 });
+});

@@ -85,21 +85,24 @@ test('ends the queries in flight when it is closed', async () => {
   expect(await answer).toEqual({ problem: 'the request was canceled' });
 });
 
-test.each(['A2S', 'Minecraft', 'Quake3', 'Teeworlds', 'HTTP'] as const)('%s is behind the guard', async (protocol) => {
-  const received = vi.fn(() => []);
-  const isTcp = protocol === 'Minecraft' || protocol === 'HTTP';
-  const port = await (isTcp ? listenForTest(createTcpServer(received)) : listenUdpForTest(received));
-  const byAddress = setUp(new ConnectionGuard(new AddressPolicy({ deny: ['127.0.0.0/8'], allow: [] }), []));
-  const byEndpoint = setUp(new ConnectionGuard(new AddressPolicy(), [{ host: '*', port }]));
-  expect(await byAddress.ask(port, { protocol })).toEqual({ problem: expect.stringContaining('--hook-deny,') });
-  expect(await byEndpoint.ask(port, { protocol })).toEqual({
-    problem: expect.stringContaining('--hook-deny-endpoints'),
-  });
-  expect(await setUp().ask(port, { protocol, host: 'localhost' })).toEqual({
-    problem: 'the host is not an IP address',
-  });
-  expect(received).not.toHaveBeenCalled();
-});
+test.each(['A2S', 'Minecraft', 'Bedrock', 'Quake3', 'Teeworlds', 'HTTP'] as const)(
+  '%s is behind the guard',
+  async (protocol) => {
+    const received = vi.fn(() => []);
+    const isTcp = protocol === 'Minecraft' || protocol === 'HTTP';
+    const port = await (isTcp ? listenForTest(createTcpServer(received)) : listenUdpForTest(received));
+    const byAddress = setUp(new ConnectionGuard(new AddressPolicy({ deny: ['127.0.0.0/8'], allow: [] }), []));
+    const byEndpoint = setUp(new ConnectionGuard(new AddressPolicy(), [{ host: '*', port }]));
+    expect(await byAddress.ask(port, { protocol })).toEqual({ problem: expect.stringContaining('--hook-deny,') });
+    expect(await byEndpoint.ask(port, { protocol })).toEqual({
+      problem: expect.stringContaining('--hook-deny-endpoints'),
+    });
+    expect(await setUp().ask(port, { protocol, host: 'localhost' })).toEqual({
+      problem: 'the host is not an IP address',
+    });
+    expect(received).not.toHaveBeenCalled();
+  },
+);
 
 test('bounds the replies over UDP', async () => {
   const port = await listenUdpForTest(() => Array(3).fill('x'.repeat(30_000)));

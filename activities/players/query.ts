@@ -2,19 +2,24 @@
 import type { ConnectionGuard } from '../hooks/http/guard.ts';
 import { describeTransportError } from '../hooks/http/transport-errors.ts';
 import { type Conversation, converse } from '../hooks/sockets/converse.ts';
+import { providerOf, type QueryAccess, QueryAuthorizer } from './authorized-query.ts';
 import { a2s } from './protocols/a2s.ts';
+import { bedrock } from './protocols/bedrock.ts';
 import { http } from './protocols/http.ts';
 import { minecraft } from './protocols/minecraft.ts';
 import type { Protocol } from './protocols/protocol.ts';
 import { quake3 } from './protocols/quake3.ts';
+import { rcon } from './protocols/rcon.ts';
 import { teeworlds } from './protocols/teeworlds.ts';
-import type { PlayerQuery, QueryPlayers } from './types.ts';
+import type { PlayerQuery, QueryPlayers, ResolvedQuery } from './types.ts';
 
 const PROTOCOLS: Record<PlayerQuery['protocol'], Protocol> = {
   A2S: a2s,
   Minecraft: minecraft,
+  Bedrock: bedrock,
   Quake3: quake3,
   Teeworlds: teeworlds,
+  RCON: rcon,
   HTTP: http,
 };
 
@@ -26,24 +31,32 @@ export interface PlayerQuerier {
   close(): void;
 }
 
-export function createPlayerQuerier(guard: ConnectionGuard): PlayerQuerier {
+/** Without `access`, only the queries that need no hook provider work. */
+export function createPlayerQuerier(guard: ConnectionGuard, access?: QueryAccess): PlayerQuerier {
+  const authorizer = access && new QueryAuthorizer(access);
   const inFlight = new Set<Conversation<number>>();
+  const send = async (query: ResolvedQuery): Promise<number> => {
+    const protocol = PROTOCOLS[query.protocol];
+    const { transport, maxBytes } = protocol;
+    const target = { host: query.host, port: query.port, tls: query.trust, transport, maxBytes, timeoutMs: TIMEOUT_MS };
+    const conversation = converse(guard, target, async (wire) => {
+      await query.confirm?.();
+      return await protocol.count(wire, query);
+    });
+    inFlight.add(conversation);
+    return await conversation.result.finally(() => inFlight.delete(conversation));
+  };
   return {
     async query(query) {
       // The CRD can be newer than this replica.
       if (!Object.hasOwn(PROTOCOLS, query.protocol))
         return { problem: 'this version does not know spec.players.protocol' };
-      const protocol = PROTOCOLS[query.protocol];
-      const { transport, maxBytes } = protocol;
-      const target = { host: query.host, port: query.port, transport, maxBytes, timeoutMs: TIMEOUT_MS };
-      const conversation = converse(guard, target, (wire) => protocol.count(wire, query));
-      inFlight.add(conversation);
+      const provider = providerOf(query);
       try {
-        return { players: await conversation.result };
+        if (provider === undefined) return { players: await send(query) };
+        return (await authorizer?.ask(query, provider, send)) ?? { problem: 'this process cannot read Secrets' };
       } catch (error) {
         return { problem: describeTransportError(error) };
-      } finally {
-        inFlight.delete(conversation);
       }
     },
     close() {

@@ -1,13 +1,31 @@
+import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayersSpec } from '../../crds/players.ts';
+import type { TlsTrust } from '../hooks/http/agents.ts';
 
-export interface PlayerQuery extends Omit<PlayersSpec, 'port' | 'containers'> {
+export interface GameAddress {
   /** An IP address. */
   host: string;
   port: number;
+  /** Of the container that declares the port. */
+  containerID?: string;
 }
 
-/** `problem` completes "the server does not answer: ", and never repeats text of a reply. */
-export type PlayerAnswer = { players: number } | { problem: string };
+export interface PlayerQuery extends Omit<PlayersSpec, 'port' | 'containers'>, GameAddress {
+  /** Needed for a query that reads Secrets. */
+  pod?: Pick<Pod['metadata'], 'namespace' | 'name' | 'uid'>;
+}
 
-/** Counts the people on a server. Ends within 2 s, and never rejects. */
+/** A query whose Secrets have been read. */
+export interface ResolvedQuery extends PlayerQuery {
+  /** The password, or the values of the headers that have `valueFrom`, in their order. */
+  secretValues?: readonly string[];
+  trust?: TlsTrust;
+  /** Called once the connection is open, before anything is sent. @throws ExchangeError */
+  confirm?(): Promise<void>;
+}
+
+/** `problem` completes "the server does not answer: ", and never repeats text of a reply. `warning` completes "Pod <name> ". */
+export type PlayerAnswer = { players: number; warning?: string } | { problem: string };
+
+/** Counts the people on a server. Each connection ends within 2 s, and so does the read of its Secrets. Never rejects. */
 export type QueryPlayers = (query: PlayerQuery) => Promise<PlayerAnswer>;

@@ -325,16 +325,24 @@ spec:
                     - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
                       message: path and jsonPath need the protocol HTTP.
                       reason: FieldValueInvalid
+                    - rule: self.protocol == 'HTTP' || !(has(self.headers) || has(self.body) || has(self.tls))
+                      message: headers, body and tls need the protocol HTTP.
+                      reason: FieldValueInvalid
+                    - rule: "[has(self.command), has(self.passwordSecretRef)].all(isSet, isSet == (self.protocol == 'RCON'))"
+                      message: The protocol RCON needs command and passwordSecretRef, and no other protocol takes them.
+                      reason: FieldValueInvalid
                   properties:
                     protocol:
                       type: string
                       enum:
                         - A2S
                         - Minecraft
+                        - Bedrock
                         - Quake3
                         - Teeworlds
+                        - RCON
                         - HTTP
-                      description: The query that the game answers. `Minecraft` and `HTTP` use TCP, and the others UDP.
+                      description: The query that the game answers. `Minecraft`, `RCON` and `HTTP` use TCP, and the others UDP.
                     port:
                       description: Name or number of a port that a container of the template declares.
                       minimum: 1
@@ -343,7 +351,7 @@ spec:
                       maxLength: 15
                       x-kubernetes-int-or-string: true
                     path:
-                      description: "For `HTTP`: the path of the GET request. Defaults to `/players`."
+                      description: "For `HTTP`: the path of the request. Defaults to `/players`."
                       type: string
                       maxLength: 1024
                       pattern: ^\/[!-~]*$
@@ -351,6 +359,112 @@ spec:
                       description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
                       type: string
                       maxLength: 256
+                    headers:
+                      description: "For `HTTP`: request headers. Each needs exactly one of `value` and `valueFrom`."
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                        x-kubernetes-validations:
+                          - rule: has(self.value) != has(self.valueFrom)
+                            message: A header needs either a value or valueFrom.
+                            reason: FieldValueInvalid
+                        properties:
+                          key:
+                            type: string
+                            maxLength: 256
+                            pattern: ^[A-Za-z0-9_-]+$
+                            description: Name of the header.
+                          value:
+                            description: Value of the header, in ASCII.
+                            type: string
+                            maxLength: 1024
+                            pattern: ^[ -~]*$
+                          valueFrom:
+                            description: Reads the value of the header from a Secret.
+                            type: object
+                            required:
+                              - secretKeyRef
+                            properties:
+                              secretKeyRef:
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                description: Secret key that holds the value.
+                                properties:
+                                  name:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                  key:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    description: Key in the Secret's data.
+                    body:
+                      description: "For `HTTP`: makes the request a POST with this body, whose `Content-Type` defaults to `application/json`."
+                      type: string
+                      maxLength: 4096
+                    tls:
+                      description: "For `HTTP`: uses HTTPS. The certificate's issuer is verified, and its names are not."
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: has(self.ca) || has(self.caSecret) || (has(self.insecureSkipVerify) && self.insecureSkipVerify)
+                          message: Set ca, caSecret or insecureSkipVerify, because no public CA vouches for a pod's address.
+                          reason: FieldValueRequired
+                      properties:
+                        ca:
+                          description: PEM-encoded CA certificates to trust.
+                          type: string
+                          minLength: 1
+                          maxLength: 65536
+                        caSecret:
+                          description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
+                          type: object
+                          required:
+                            - name
+                            - key
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                            key:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: Key in the Secret's data.
+                        insecureSkipVerify:
+                          description: Accepts any certificate, such as one that the game has signed itself.
+                          type: boolean
+                    command:
+                      description: "For `RCON`: the console command that lists or counts the players, such as `ListPlayers`. One line of ASCII."
+                      type: string
+                      minLength: 1
+                      maxLength: 256
+                      pattern: ^[ -~]*$
+                    passwordSecretRef:
+                      description: "For `RCON`: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried."
+                      type: object
+                      required:
+                        - name
+                        - key
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                        key:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Key in the Secret's data.
                     containers:
                       description: The containers that players depend on. An update that restarts only others waits neither for players nor for a pre-update or pre-delete hook. Defaults to all containers, because a sidecar can be a proxy.
                       minItems: 1

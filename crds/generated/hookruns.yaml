@@ -267,7 +267,7 @@ spec:
                                               type: string
                                               minLength: 1
                                               maxLength: 253
-                                              description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                              description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                             key:
                                               type: string
                                               minLength: 1
@@ -320,7 +320,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -384,7 +384,7 @@ spec:
                                               type: string
                                               minLength: 1
                                               maxLength: 253
-                                              description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                              description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                             key:
                                               type: string
                                               minLength: 1
@@ -407,7 +407,7 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 253
-                                    description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                    description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                   key:
                                     type: string
                                     minLength: 1
@@ -431,7 +431,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -448,7 +448,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -473,7 +473,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -679,13 +679,13 @@ spec:
                                 required:
                                   - name
                                   - key
-                                description: Secret key that holds the console's password.
+                                description: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried.
                                 properties:
                                   name:
                                     type: string
                                     minLength: 1
                                     maxLength: 253
-                                    description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                    description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                   key:
                                     type: string
                                     minLength: 1

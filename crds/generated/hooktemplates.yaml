@@ -247,7 +247,7 @@ spec:
                                               type: string
                                               minLength: 1
                                               maxLength: 253
-                                              description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                              description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                             key:
                                               type: string
                                               minLength: 1
@@ -300,7 +300,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -364,7 +364,7 @@ spec:
                                               type: string
                                               minLength: 1
                                               maxLength: 253
-                                              description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                              description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                             key:
                                               type: string
                                               minLength: 1
@@ -387,7 +387,7 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 253
-                                    description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                    description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                   key:
                                     type: string
                                     minLength: 1
@@ -411,7 +411,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -428,7 +428,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -453,7 +453,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 253
-                                        description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                       key:
                                         type: string
                                         minLength: 1
@@ -659,13 +659,13 @@ spec:
                                 required:
                                   - name
                                   - key
-                                description: Secret key that holds the console's password.
+                                description: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried.
                                 properties:
                                   name:
                                     type: string
                                     minLength: 1
                                     maxLength: 253
-                                    description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                    description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
                                   key:
                                     type: string
                                     minLength: 1

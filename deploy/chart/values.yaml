@@ -84,7 +84,7 @@ hooks:
   dialect: Holdfast
 # Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
 hookKinds: []
-# Lets the controller read Secrets in all namespaces, because a HookTemplate, Notifier or Release may name one. VMs need it too.
+# Lets the controller read Secrets in all namespaces, because a HookTemplate, Notifier, Release or spec.players may name one. VMs need it too.
 hookSecrets: true
 execHooks:
   # Lets hooks run commands in pods. The controller gets pods/exec in all namespaces.

@@ -3,6 +3,7 @@ import { describe } from 'vitest';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useGames } from './games/fixture.ts';
+import { testPasswords } from './games/passwords.suite.ts';
 import { testDrain, testPlayerCounts } from './games/players.suite.ts';
 import { testRcon } from './games/rcon.suite.ts';
 import { testSecondFaults } from './games/second-faults.suite.ts';
@@ -19,5 +20,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'games that were not written for Holdfast'
   describe('the rcon provider', () => testRcon(games));
   describe('a second fault', () => testSecondFaults(games));
   describe('beside a wait for players', () => testWaits(games));
+  describe('passwords', () => testPasswords(games));
   describe('a drain', () => testDrain(games));
 });

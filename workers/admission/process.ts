@@ -25,7 +25,7 @@ export async function startAdmissionProcess(
   });
   shutdown.add(() => client.close());
   const registry = new Registry();
-  const queryPlayers = openPlayerQuerier(config.hooks, process.env.TEMPORAL_ADDRESS ?? 'localhost', shutdown);
+  const queryPlayers = openPlayerQuerier(client, config.hooks, process.env.TEMPORAL_ADDRESS ?? 'localhost', shutdown);
   const ports = {
     client,
     log,

@@ -63,7 +63,7 @@ const HOOK_PROVIDERS = setting(
     (item) => SELECTABLE_PROVIDERS.find((name) => name === item),
     `is not one of ${SELECTABLE_PROVIDERS.join(', ')} (exec is enabled by --exec-hooks)`,
   ),
-  'comma-separated providers that hooks may use, besides exec and players',
+  'comma-separated providers that hooks may use, besides exec and players; spec.players needs rcon for RCON, and web for headers, body or tls',
 );
 const JOB_SERVICE_ACCOUNTS = setting(
   '--hook-job-service-accounts',
@@ -81,12 +81,12 @@ const HOOK_DIALECT = setting(
 );
 
 /** The admission server has these too, because it asks game servers for their players. */
-export const GUARD_SETTINGS: readonly Setting[] = [HOOK_DENY, HOOK_ALLOW, HOOK_DENY_ENDPOINTS];
+export const GUARD_SETTINGS: readonly Setting[] = [HOOK_DENY, HOOK_ALLOW, HOOK_DENY_ENDPOINTS, HOOK_PROVIDERS];
 
 export const HOOK_SETTINGS: readonly Setting[] = [
   ...GUARD_SETTINGS,
   HOOK_KINDS,
-  ...[HOOK_PROVIDERS, JOB_SERVICE_ACCOUNTS, EXEC_HOOKS, HOOK_DIALECT],
+  ...[JOB_SERVICE_ACCOUNTS, EXEC_HOOKS, HOOK_DIALECT],
 ];
 
 export function readHookConfig(read: <T>(definition: Setting) => T): HookConfig {

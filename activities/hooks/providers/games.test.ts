@@ -43,12 +43,18 @@ function buildPod(ports: Record<string, number>): Pod {
 async function setUp(output: (command: string) => string | undefined = () => 'Saved the game', rules?: AddressRules) {
   const game = await startA2sServer();
   onTestFinished(() => game.close());
-  const { port, commands } = await startRconServer('Minecraft', output);
+  const { port, commands, logins } = await startRconServer('Minecraft', output);
   const pod = buildPod({ query: game.port, rcon: port });
   const workload = { metadata: { uid: 'w' }, spec: { players: { protocol: 'A2S', port: 'query' }, template: {} } };
   const api = Object.assign(new FakeHookApi(), { pod });
   const fixture = new ProviderFixture(rules);
-  fixture.secrets.rcon = { password: RCON_PASSWORD, wrong: 'wrong', lines: 'one\nstop' };
+  fixture.secrets.rcon = {
+    password: RCON_PASSWORD,
+    wrong: 'wrong',
+    lines: 'one\nstop',
+    rotated: 'new',
+    'rotated.previous': RCON_PASSWORD,
+  };
   const context = fixture.context({ PodName: 'lobby-0' }, { run: { ...RUN, podUid: 'p1' } });
   const ports = {
     ...context.ports,
@@ -72,7 +78,7 @@ async function setUp(output: (command: string) => string | undefined = () => 'Sa
       await pause(result.againInMs, undefined);
     }
   };
-  return { game, commands, pod, workload, api, ports, measure, run };
+  return { game, commands, logins, pod, workload, api, ports, measure, run };
 }
 
 describe.each<[string, MetricProvider]>([
@@ -117,13 +123,28 @@ test('--hook-providers can disable rcon, but not players', async () => {
 });
 
 test.each([
-  ['wrong', 'the server refuses the password (Source at 127.0.0.1:'],
+  [
+    'wrong',
+    'the server refuses the password. After a rotation, add the old value to Secret rcon under the key wrong.previous',
+  ],
   ['lines', 'the password has a character that the protocol Source cannot send'],
 ])('rcon names the field of a bad password: %s', async (key, message) => {
   const { measure, commands } = await setUp();
   const rcon = { ...RCON, passwordSecretRef: { name: 'rcon', key } };
   expect(await measure({ rcon })).toContain(`provider.rcon.passwordSecretRef: ${message}`);
   expect(commands).toEqual([]);
+});
+
+test('rcon reaches a game from before a rotation, runs each command once, and masks the old password', async () => {
+  const { run, api, commands, logins } = await setUp(() => `rcon_password is ${RCON_PASSWORD}`);
+  const rcon = { ...RCON, passwordSecretRef: { name: 'rcon', key: 'rotated' } };
+  const metrics = ['announce', 'save'].map((name) => ({ name, provider: { rcon } }));
+  expect((await run({ policy: 'Ordered', metrics })).phase).toBe('Successful');
+  expect([commands, logins]).toEqual([
+    ['list', 'list'],
+    ['new', RCON_PASSWORD, RCON_PASSWORD],
+  ]);
+  expect(JSON.stringify(api.writes)).not.toContain('hunter2');
 });
 
 test('rcon masks a password that the server repeats', async () => {

@@ -8,7 +8,7 @@ export async function resolveHeaders(
   field: string,
   headers: readonly WebHeader[],
   render: Renderer,
-  secrets: SecretValues,
+  secrets: Pick<SecretValues, 'read'>,
 ): Promise<string[]> {
   const pairs = headers.map(async ({ key, value = '', valueFrom }, index) => {
     if (valueFrom === undefined) return [key, asBytes(render(value))];
@@ -18,4 +18,4 @@ export async function resolveHeaders(
 }
 
 /** undici sends one byte per character. Re-encoding makes the server receive UTF-8, as from the BCS operators. */
-const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+export const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');

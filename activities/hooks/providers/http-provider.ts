@@ -8,7 +8,7 @@ import { type ProviderContext, ProviderError } from './types.ts';
 
 const MAX_TYPE_LENGTH = 60;
 
-interface RequestOptions {
+export interface RequestOptions {
   /** The field path that transport errors are attributed to. */
   urlField: string;
   tlsField: string;

@@ -5,10 +5,12 @@ import { untilAborted } from '../../../kubernetes/deadline.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { locateGame } from '../../players/ask-pod.ts';
 import { describeTransportError } from '../http/transport-errors.ts';
+import { adviseRotation, type Login } from '../logins.ts';
 import { PasswordRefused, type RemoteConsole } from '../rcon/console.ts';
 import { quake3 } from '../rcon/quake3.ts';
 import { source } from '../rcon/source.ts';
 import { teeworlds } from '../rcon/teeworlds.ts';
+import { readLogins } from '../secrets.ts';
 import { converse, formatAddress } from '../sockets/converse.ts';
 import { findOwner, readTarget, resolveTarget } from './target.ts';
 import { type MeasureProvider, ProviderError } from './types.ts';
@@ -29,8 +31,9 @@ export const measureRcon: MeasureProvider<RconProvider> = async (rcon, context) 
   const { ports, secrets, signal, args } = context;
   const { protocol = 'Source' } = rcon;
   const remote = CONSOLES[protocol];
-  const password = await secrets.read(PASSWORD_FIELD, rcon.passwordSecretRef);
-  if (remote.forbiddenInPassword.test(password)) {
+  const field = { field: PASSWORD_FIELD, ref: rcon.passwordSecretRef };
+  const offered = await readLogins(secrets, [field]);
+  if (offered.flat().some((password) => remote.forbiddenInPassword.test(password))) {
     throw new ProviderError(PASSWORD_FIELD, `the password has a character that the protocol ${protocol} cannot send`);
   }
   // Not from the cache: a stale address could give the password to another pod.
@@ -40,13 +43,19 @@ export const measureRcon: MeasureProvider<RconProvider> = async (rcon, context) 
   const command = templateRenderer(args)(rcon.command);
   const timeoutMs = (rcon.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS) * 1000;
   const target = { ...address, transport: remote.transport, maxBytes: MAX_OUTPUT_BYTES, timeoutMs };
-  const conversation = converse(ports.agents.guard, target, (wire) => remote.run(wire, password, command));
+  const send = ([password = '']: Login): Promise<string> => {
+    // It may be one that the Secret no longer has.
+    secrets.mask(password);
+    const conversation = converse(ports.agents.guard, target, (wire) => remote.run(wire, password, command));
+    return untilAborted(conversation.result, signal).finally(() => conversation.cancel());
+  };
   try {
-    return { value: (await untilAborted(conversation.result, signal)).trim() };
+    const server = ports.logins.of({ ...address, podUid: pod.metadata.uid }, [field]);
+    return { value: (await server.tryEach(offered, send)).trim() };
   } catch (error) {
-    conversation.cancel();
     signal.throwIfAborted();
-    const field = error instanceof PasswordRefused ? PASSWORD_FIELD : FIELD;
-    throw new ProviderError(field, `${describeTransportError(error)} (${protocol} at ${formatAddress(address)})`);
+    if (error instanceof PasswordRefused)
+      throw new ProviderError(PASSWORD_FIELD, `${error.message}. ${adviseRotation(field)}`);
+    throw new ProviderError(FIELD, `${describeTransportError(error)} (${protocol} at ${formatAddress(address)})`);
   }
 };

@@ -6,9 +6,10 @@ import type { Dialect } from '../../../crds/metric.ts';
 import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
-import type { PlayerQuerier } from '../../players/query.ts';
+import type { QueryPlayers } from '../../players/types.ts';
 import type { Logger, Stores } from '../../ports.ts';
 import type { HookAgents } from '../http/agents.ts';
+import type { Logins } from '../logins.ts';
 
 /**
  * - `value`: evaluated by the conditions. `displayValue` replaces it in the status; `note` extends the message.
@@ -54,6 +55,8 @@ export interface MeasuredRun {
 export interface SecretValues {
   /** @throws ProviderError that names `field` and the Secret, but never its content. */
   read(field: string, key: SecretKey): Promise<string>;
+  /** Like `read`, but prefers the value from before a rotation, if the Secret has one. */
+  readPrevious(field: string, key: SecretKey): Promise<string>;
   /** Registers all values of a Secret for redaction. Skips a Secret that cannot be read. */
   maskAll(secretName: string): Promise<void>;
   /** Registers a derived value for redaction, such as encoded Basic credentials. */
@@ -68,7 +71,8 @@ export interface ProviderPorts {
   nowMs: () => number;
   log: Pick<Logger, 'warn'>;
   agents: HookAgents;
-  players: Pick<PlayerQuerier, 'query'>;
+  logins: Logins;
+  players: { query: QueryPlayers };
   /** Without them, no pod has a workload. */
   stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'>;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;

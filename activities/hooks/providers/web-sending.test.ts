@@ -27,6 +27,7 @@ beforeAll(async () => {
     const { pathname } = new URL(request.url ?? '', 'http://localhost');
     if (pathname === '/echo')
       response.setHeader('content-type', `${'x'.repeat(50)}${request.headers['x-token']}`).end('no');
+    else if (pathname === '/old') response.writeHead(request.headers['x-token'] === 'old' ? 200 : 401).end('1');
     else if (pathname === '/moved') response.writeHead(307, { location: '/' }).end();
     else
       response.writeHead(Number(pathname.slice(1)) || 200).end(pathname === '/text' ? 'gone fishing' : '{"ok":true}');
@@ -120,4 +121,17 @@ describe('statuses', () => {
     const problem = await catchProviderError(measure({ expectedStatuses: [202] }));
     expect(problem).toBe(`HTTP status 200 (provider.web.url: GET ${origin}/)`);
   });
+});
+
+it('a header from before a rotation is sent after a refusal, and the failure says where to keep it', async () => {
+  const headers = [{ key: 'X-Token', valueFrom: { secretKeyRef: { name: 'rotated', key: 'token' } } }];
+  const post = () =>
+    catchProviderError(measureWeb({ url: `${origin}/old`, method: 'POST', headers }, fixture.context()));
+  fixture.secrets.rotated = { token: 'new' };
+  expect(await post()).toContain(
+    'HTTP status 401. After a rotation, add the old value to Secret rotated under the key token.previous',
+  );
+  fixture.secrets.rotated['token.previous'] = 'old';
+  expect(await post()).toBe('no problem: {"value":"1"}');
+  expect(received.map((request) => request.headers['x-token'])).toEqual(['new', 'new', 'old']);
 });

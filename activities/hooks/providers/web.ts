@@ -7,25 +7,33 @@ import { templateRenderer } from '../../../core/hooks/template.ts';
 import type { Dialect } from '../../../crds/metric.ts';
 import type { WebProvider } from '../../../crds/provider.ts';
 import type { HookHttpRequest, HookHttpResponse } from '../http/exchange.ts';
+import { adviseRotation } from '../logins.ts';
 import { resolveHeaders } from './headers.ts';
-import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
+import { buildRequestError, parseHttpUrl, type RequestOptions, sendProviderRequest } from './http-provider.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const URL_FIELD = 'provider.web.url';
+const HEADERS_FIELD = 'provider.web.headers';
+const REFUSALS: readonly number[] = [401, 403];
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD']);
 
 /** @throws ProviderError if the request fails. */
 export const measureWeb: MeasureProvider<WebProvider> = async (web, context) => {
   const request = await buildRequest(web, context);
   const { tls, timeoutSeconds } = web;
-  const options = { urlField: URL_FIELD, tlsField: 'provider.web.tls', tls };
+  const options = {
+    urlField: URL_FIELD,
+    tlsField: 'provider.web.tls',
+    tls,
+    fallback: await planFallback(web, request, context),
+  };
   const response = await sendProviderRequest(
     request,
     { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
   );
-  if (!isExpected(web, response.status)) throw buildRequestError(URL_FIELD, request, `HTTP status ${response.status}`);
+  if (!isExpected(web, response.status)) throw buildRequestError(URL_FIELD, request, describeStatus(web, response));
   if (!wantsBody(web)) return { value: String(response.status) };
   return readValue(web, request, response, context.dialect);
 };
@@ -37,11 +45,28 @@ async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext
   return {
     method,
     url,
-    headers: await resolveHeaders('provider.web.headers', headers, render, secrets),
+    headers: await resolveHeaders(HEADERS_FIELD, headers, render, secrets),
     isSafe: SAFE_METHODS.has(method),
     ...(body !== undefined && { body: render(body) }),
     wantsBody: (status) => wantsBody(web) && isExpected(web, status),
   };
+}
+
+/** A game that was started before a rotation refuses the new value of a header. */
+async function planFallback(
+  web: WebProvider,
+  request: HookHttpRequest,
+  { args, secrets }: ProviderContext,
+): Promise<RequestOptions['fallback']> {
+  const previous = { read: secrets.readPrevious.bind(secrets) };
+  const headers = await resolveHeaders(HEADERS_FIELD, web.headers ?? [], templateRenderer(args), previous);
+  if (headers.every((text, index) => text === request.headers[index])) return undefined;
+  return { statuses: new Set(REFUSALS.filter((status) => !isExpected(web, status))), request: { ...request, headers } };
+}
+
+function describeStatus({ headers }: WebProvider, { status }: HookHttpResponse): string {
+  const ref = headers?.find(({ valueFrom }) => valueFrom)?.valueFrom?.secretKeyRef;
+  return `HTTP status ${status}${ref && REFUSALS.includes(status) ? `. ${adviseRotation({ ref })}` : ''}`;
 }
 
 /** Always returns a string, which BCS conditions expect (`asInt(result)`). Defaults to the whole body. */

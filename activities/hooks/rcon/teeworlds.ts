@@ -21,7 +21,10 @@ export const teeworlds: RemoteConsole = {
     }
     wire.send(Buffer.from(`${password}\n`));
     const verdict = await nextLine();
-    if (verdict.startsWith('Wrong password')) throw new PasswordRefused();
+    if (verdict.startsWith('Wrong password')) {
+      await hangUp(wire);
+      throw new PasswordRefused();
+    }
     if (!verdict.startsWith('Authentication successful')) throw malformed('Teeworlds');
     // Random, because the log includes what players say.
     const end = randomUUID();
@@ -30,12 +33,16 @@ export const teeworlds: RemoteConsole = {
     for (let line = await nextLine(); !line.includes(end); line = await nextLine()) {
       if (!OWN_LINE.test(line)) output.push(line);
     }
-    // The server admits one client for each address, so the next command has to find this one gone.
-    wire.stream?.end();
-    while (await wire.poll(HANG_UP_MS));
+    await hangUp(wire);
     return output.join('\n');
   },
 };
+
+/** The server admits one client for each address, so the next login has to find this one gone. */
+async function hangUp(wire: Wire): Promise<void> {
+  wire.stream?.end();
+  while (await wire.poll(HANG_UP_MS));
+}
 
 /** The server pads its line ends with NULs. */
 async function* readLines(wire: Wire): AsyncGenerator<string, never> {

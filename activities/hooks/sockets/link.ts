@@ -1,6 +1,8 @@
 /** One conversation with a game, over UDP or TCP. The game faces the internet, so all that it sends is bounded. */
 import { createSocket, type SocketOptions } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { TlsTrust } from '../http/agents.ts';
 import { ExchangeError } from '../http/exchange.ts';
 
 export interface LinkTarget {
@@ -8,6 +10,8 @@ export interface LinkTarget {
   host: string;
   port: number;
   transport: 'udp' | 'tcp';
+  /** Encrypts a TCP link. */
+  tls?: TlsTrust;
   /** For all replies together. */
   maxBytes: number;
 }
@@ -15,6 +19,13 @@ export interface LinkTarget {
 /** Bounds the work for a flood of tiny packets, which `maxBytes` would not. */
 const MAX_CHUNKS = 2048;
 const skipLookup: SocketOptions['lookup'] = (address, _options, callback) => callback(null, address, 0);
+
+function connectTcp({ host, port, tls }: LinkTarget): Socket {
+  if (tls === undefined) return connect({ host, port, noDelay: true });
+  // A certificate is issued before its pod has an address, so only the issuer can be checked.
+  const trust = { ca: tls.ca, rejectUnauthorized: !tls.insecure, checkServerIdentity: () => undefined };
+  return connectTls({ host, port, ...trust }).setNoDelay();
+}
 
 export class Link {
   readonly #inbox: Buffer[] = [];
@@ -29,14 +40,16 @@ export class Link {
   readonly stream: Socket | undefined;
 
   /** `onError` must close the link. */
-  constructor({ host, port, transport, maxBytes }: LinkTarget, onOpen: () => void, onError: (error: Error) => void) {
+  constructor(target: LinkTarget, onOpen: () => void, onError: (error: Error) => void) {
+    const { host, port, transport, tls, maxBytes } = target;
     this.#maxBytes = maxBytes;
     const onData = (data: Buffer): void => this.#receive(data, onError);
     if (transport === 'tcp') {
-      const stream = connect({ host, port, noDelay: true }).on('data', onData).on('error', onError);
+      const stream = connectTcp(target).on('data', onData).on('error', onError);
+      const opened = tls ? 'secureConnect' : 'connect';
       // A reset only ends the replies: a game may exit right after its answer.
-      stream.once('connect', () => stream.off('error', onError).on('error', () => this.close()));
-      this.stream = stream.once('connect', onOpen).on('close', () => this.close());
+      stream.once(opened, () => stream.off('error', onError).on('error', () => this.close()));
+      this.stream = stream.once(opened, onOpen).on('close', () => this.close());
       this.send = (data) => stream.write(data);
       this.#close = () => stream.destroy();
       return;

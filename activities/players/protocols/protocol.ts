@@ -1,11 +1,11 @@
 /** What the query protocols share. */
 import { ExchangeError } from '../../hooks/http/exchange.ts';
 import type { LinkTarget, Wire } from '../../hooks/sockets/link.ts';
-import type { PlayerQuery } from '../types.ts';
+import type { ResolvedQuery } from '../types.ts';
 
 export interface Protocol extends Pick<LinkTarget, 'transport' | 'maxBytes'> {
   /** Counts people. @throws ExchangeError, whose message repeats nothing of the reply. */
-  count(wire: Wire, query: PlayerQuery): Promise<number>;
+  count(wire: Wire, query: ResolvedQuery): Promise<number>;
 }
 
 export const UDP = { transport: 'udp', maxBytes: 65_536 } as const;

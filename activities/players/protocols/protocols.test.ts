@@ -5,6 +5,7 @@ import { corrupt, fakeWire, fragment, type Respond, randomBytes, settle } from '
 import { seeds } from '../../../test/support/tier.ts';
 import { CONNECTIONLESS as HEAD } from '../../hooks/sockets/bytes.ts';
 import { a2s } from './a2s.ts';
+import { bedrock } from './bedrock.ts';
 import { parseHttpCount } from './http.ts';
 import { minecraft } from './minecraft.ts';
 import type { Protocol } from './protocol.ts';
@@ -39,6 +40,15 @@ const teeworlds07Reply: Reply = ({ people, name }, request) => {
   return `\x21${request.slice(5, 9)}abcd${HEAD}inf3\x01${strings('0.7.5', name, '', name, 'DM')}\0\x01\0\x10${clients}\x80\x02`;
 };
 
+const pong = (status: string): string =>
+  `\x1c${'\0'.repeat(16)}\0\xff\xff\0\xfe\xfe\xfe\xfe\xfd\xfd\xfd\xfd\x12\x34\x56\x78\0${char(status.length)}${status}`;
+
+const goldSrcReply: Reply = ({ people, bots, name }, request) => {
+  if (request[4] !== 'T') return `${HEAD}D${char(people + bots)}`;
+  const mod = people % 2 === 0 ? '\0' : `\x01${strings(name, '')}\0${'\x01'.repeat(10)}`;
+  return `${HEAD}m${strings('127.0.0.1:27015', name, 'dust', 'cstrike', 'CS')}${char(people + bots)}\xff\x2fdl\0${mod}\x01${char(bots)}`;
+};
+
 const httpBody: Protocol = {
   ...minecraft,
   transport: 'udp',
@@ -50,6 +60,12 @@ const httpBody: Protocol = {
 
 const SERVERS: [string, Protocol, Reply][] = [
   ['A2S', a2s, a2sReply],
+  ['A2S of old GoldSrc', a2s, goldSrcReply],
+  [
+    'Bedrock',
+    bedrock,
+    ({ people, name }) => pong(`MCPE;${name.replaceAll(';', '\\;')};800;1.21.80;${people};100;7;world;`),
+  ],
   [
     'Minecraft',
     minecraft,
@@ -125,6 +141,45 @@ test.each([
   ['is hidden', `${HEAD}D\0`, 1],
 ])('A2S reports one player and one bot, and the list %s', async (_name, list, people) => {
   expect(await count(a2s, (request) => [request[4] === 'T' ? encodeA2sInfo(1, 1) : list])).toBe(people);
+});
+
+const SOURCE_TV = `\xd0pp${'i'.repeat(8)}ppTV\0`;
+
+test.each([
+  ['SourceTV, which is in neither the count nor the list', 'tf', SOURCE_TV, 1],
+  ['the recorder of replays', 'tf', '\x20cp,replays\0', 1],
+  ['the constant bot of a mod', 'Unturned', '\0', 1],
+  ['a keyword that an operator chose', 'Unturned', '\x20empty\0', 1],
+  ['Counter-Strike, which does not say that it is empty', 'csgo', '\x20secure\0', 1],
+  ['Counter-Strike, which says that it is empty', 'csgo', `\xf0${SOURCE_TV.slice(1)}empty,secure\0`, 0],
+])('A2S reports and lists one player, and has one bot: %s', async (_name, folder, extra, people) => {
+  const info = encodeA2sInfo(1, 1, TAINT, folder, extra);
+  expect(await count(a2s, (request) => [request[4] === 'T' ? info : `${HEAD}D\x01\0ana\0`])).toBe(people);
+});
+
+test.each([
+  ['rust', 0, 'mp600,cp512,qp3', 512],
+  ['rust', 0, 'mp600,cp0', 0],
+  ['rust', 9, 'mp600', 9],
+  ['tf', 0, 'cp5', 0],
+])('A2S of %s reports %i players and the keywords %s', async (folder, players, keywords, people) => {
+  const info = encodeA2sInfo(players, 0, TAINT, folder, `\xb1pp${'i'.repeat(8)}${keywords}\0${'g'.repeat(8)}`);
+  expect(await count(a2s, () => [info])).toBe(people);
+});
+
+test.each([
+  ['MCPE;a;800;1.21.80;3;10', 3],
+  ['MCEE;a\\;1\\;1.0\\;0\\;0;800;1.21.80;3;10;', 3],
+  ['MCPE;a;0;800;1.21.80;3;10;', PROBLEM],
+  ['MCPE;a;800;1.21.80;-1;10;', PROBLEM],
+  ['MCPE;a;800;1.21.80;;10;', PROBLEM],
+  ['', PROBLEM],
+])('Bedrock reads the status %j', async (status, expected) => {
+  expect(await count(bedrock, () => [pong(status)])).toEqual(expected);
+});
+
+test('Quake 3 skips an empty line after the list', async () => {
+  expect(await count(quake3, (request) => [`${quakeReply(request, [40, 50], '')}\n`])).toBe(2);
 });
 
 test.each([

@@ -76,16 +76,19 @@ spec:
             {{- with ($admission.podRemoval).resultSeconds }}
             - --admission-result-seconds={{ . }}
             {{- end }}
-            {{- /* Its queries for players obey the controller's address rules. */}}
+            {{- /* Its queries for players obey the controller's rules for addresses and providers. */}}
+            {{- if hasKey (.Values.hooks | default dict) "providers" }}
+            - {{ printf "--hook-providers=%s" (join "," .Values.hooks.providers) | quote }}
+            {{- end }}
             {{- if hasKey (.Values.hooks | default dict) "denyEndpoints" }}
             - {{ printf "--hook-deny-endpoints=%s" (join "," .Values.hooks.denyEndpoints) | quote }}
             {{- end }}
-            {{- range regexFindAll "--hook-(allow|deny|deny-endpoints)[=\n].*" (join "\n" .Values.extraArgs) -1 }}
+            {{- range regexFindAll "--hook-(allow|deny|deny-endpoints|providers)[=\n].*" (join "\n" .Values.extraArgs) -1 }}
             - {{ replace "\n" "=" . | quote }}
             {{- end }}
           env:
             {{- range .Values.extraEnv }}
-            {{- if regexMatch "^HOLDFAST_HOOK_(ALLOW|DENY)" .name }}
+            {{- if regexMatch "^HOLDFAST_HOOK_(ALLOW|DENY|PROVIDERS)" .name }}
             - {{ toJson . }}
             {{- end }}
             {{- end }}
@@ -150,6 +153,10 @@ rules:
   - { apiGroups: [""], resources: [pods], verbs: [get, patch] }
   - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
   - { apiGroups: [tkex.tencent.com], resources: [hookruns], verbs: [get, create, delete] }
+  {{- if .Values.hookSecrets }}
+  # For the password of a query in spec.players.
+  - { apiGroups: [""], resources: [secrets], verbs: [get] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -6,6 +6,8 @@
 ---
 {{ .Files.Get "generated/notifier-policy.yaml" }}
 ---
+{{ .Files.Get "generated/players-policy.yaml" }}
+---
 {{ .Files.Get "generated/host-port-policy.yaml" }}
 ---
 {{ .Files.Get "generated/claim-policy.yaml" }}

@@ -6,6 +6,7 @@ import { INVALID_BUDGETS } from './invalid-budgets.ts';
 import { INVALID_COMPUTE } from './invalid-compute.ts';
 import { INVALID_FLEETS } from './invalid-fleets.ts';
 import { INVALID_HOOKS } from './invalid-hooks.ts';
+import { INVALID_PLAYERS } from './invalid-players.ts';
 import { INVALID_SELECTORS } from './invalid-selectors.ts';
 import { INVALID_STEPS } from './invalid-steps.ts';
 import { INVALID_WORKLOADS } from './invalid-workloads.ts';
@@ -28,6 +29,7 @@ export const INVALID_CASES: readonly InvalidCase[] = [
   ...INVALID_BUDGETS,
   ...INVALID_STEPS,
   ...INVALID_FLEETS,
+  ...INVALID_PLAYERS,
   ...INVALID_HOOKS,
   ...INVALID_COMPUTE,
 ];

@@ -1,0 +1,141 @@
+/** Counts over RCON, and the rotation of a console's password. */
+import { expect, test } from 'vitest';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Commands } from '../../support/commands.ts';
+import { createDeveloper, type Games } from './fixture.ts';
+import {
+  deploy,
+  gameStatusOf,
+  listPods,
+  namesOf,
+  occupy,
+  waitForPod,
+  waitForWarning,
+  waitUntilHookHolds,
+} from './steps.ts';
+import { DEPLOYMENT, type Fields, gamePort, hookTemplate, SET, WITH_FIELD, WITH_HOOK } from './workloads.ts';
+
+const SECRET_KEY = { name: 'rcon', key: 'password' };
+const PASSWORD = { name: 'PASSWORD', valueFrom: { secretKeyRef: SECRET_KEY } };
+const ADVICE = 'add the old value to Secret rcon under the key password.previous';
+
+const setSecret = (developer: Commands, stringData: Record<string, string>) =>
+  developer.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'rcon' }, stringData });
+
+/** No game in Debian speaks Source RCON, so this serves one connection for DDNet, in the words of Factorio. */
+const SOURCE_CONSOLE = String.raw`
+# nc ignores SIGCHLD, which breaks the timeout of busybox.
+timeout() { shift; "$@"; }
+number() { dd bs=1 count=4 status=none | od -An -td4 | tr -d ' '; }
+put() { printf "$(printf '\\%03o' $(($1 & 255)) $(($1 >> 8 & 255)) $(($1 >> 16 & 255)) $(($1 >> 24 & 255)))"; }
+reply() { put $(($(printf %s "$3" | wc -c) + 10)); put "$1"; put "$2"; printf '%s\0\0' "$3"; }
+while size=$(number) && [ -n "$size" ]; do
+  id=$(number); type=$(number); text=$(dd bs=1 count=$((size - 8)) status=none | tr -d '\0')
+  case $type in
+    3) [ "$text" = "$PASSWORD" ] || { reply -1 2; exit; }; reply "$id" 2 ;;
+    2) reply "$id" 0 "Online players ($(source players)):" ;;
+    *) reply "$id" 0 ;;
+  esac
+done`;
+
+const COUNTED_OVER_RCON: Fields = {
+  spec: {
+    replicas: 2,
+    players: { protocol: 'RCON', port: 'rcon', command: '/players online count', passwordSecretRef: SECRET_KEY },
+  },
+  container: {
+    command: ['bash', '-c', 'nc -ll -p 27015 -e bash -c "$CONSOLE" & exec DDNet-Server'],
+    env: [PASSWORD, { name: 'CONSOLE', value: SOURCE_CONSOLE }],
+    ports: [gamePort(8303), { name: 'rcon', containerPort: 27_015 }],
+  },
+};
+
+const WITH_CONSOLE: Fields = {
+  container: {
+    args: ['ec_bindaddr 0.0.0.0; ec_port 8304; ec_password $(PASSWORD)'],
+    env: [PASSWORD],
+    ports: [gamePort(8303), { name: 'console', containerPort: 8304 }],
+  },
+};
+
+const say = (name: string, text: string) => ({
+  name,
+  provider: { rcon: { protocol: 'Teeworlds', port: 'console', passwordSecretRef: SECRET_KEY, command: `say ${text}` } },
+});
+const WAIT = {
+  interval: '2s',
+  count: 2,
+  successfulLimit: 1,
+  exhaustedResult: 'Successful',
+  successCondition: 'result == 0',
+};
+const POLITE_HOOK = hookTemplate({
+  policy: 'Ordered',
+  metrics: [
+    say('announce', 'Restarting.'),
+    { name: 'players', ...WAIT, provider: { players: {} } },
+    say('save', 'Saving.'),
+  ],
+});
+
+const waitForRestart = (developer: Commands, pod: Pod) =>
+  waitForPod(
+    developer,
+    pod,
+    'has restarted, and answers',
+    (current) => gameStatusOf(current)?.restartCount === 1 && playerStateOf(current) === 'empty',
+  );
+
+export function testPasswords(games: Games): void {
+  test('a hook names the way out of a rotation, and then announces and saves with the old password', async (context) => {
+    const developer = await createDeveloper(games, context);
+    await setSecret(developer, { password: 'first' });
+    await developer.apply(POLITE_HOOK);
+    const [pod] = await deploy(developer, SET, WITH_FIELD, WITH_HOOK, WITH_CONSOLE);
+    const player = await occupy(games, developer, pod);
+    await setSecret(developer, { password: 'second' });
+    await developer.holdfast('restart', SET, '--in-place');
+    const readConditions = async () => JSON.stringify((await developer.get(SET)).status.conditions);
+    await expect.poll(readConditions).toContain('GateFailed');
+    expect([await readConditions(), player.cutOff]).toEqual([expect.stringContaining(ADVICE), undefined]);
+
+    await setSecret(developer, { password: 'second', 'password.previous': 'first' });
+    await developer.holdfast('retry', SET);
+    await waitForRestart(developer, pod);
+    expect(player.chat.filter((line) => /^(Restarting|Saving)\.$/.test(line))).toEqual(['Restarting.', 'Saving.']);
+  });
+
+  test('servers are counted over RCON through a rotation, and a drain waits for the player', async (context) => {
+    const developer = await createDeveloper(games, context);
+    await setSecret(developer, { password: 'first' });
+    const [busy, empty] = await deploy(developer, DEPLOYMENT, COUNTED_OVER_RCON);
+    const player = await occupy(games, developer, busy);
+    await expect
+      .poll(() => developer.holdfast('get', DEPLOYMENT))
+      .toMatch(new RegExp(`${busy.metadata.name} +occupied +1\\n${empty!.metadata.name} +empty +0`));
+
+    await setSecret(developer, { password: 'second' });
+    expect(await waitForWarning(developer, 'PasswordOutdated')).toContain(ADVICE);
+    expect(new Set((await listPods(developer)).map(playerStateOf))).toEqual(new Set(['empty', 'occupied']));
+    await setSecret(developer, { password: 'second', 'password.previous': 'first' });
+
+    // The admission server has never seen the old password.
+    context.onTestFinished(async () => void (await games.admin.kubectl('uncordon', 'real-1')));
+    const play = async () => {
+      await expect.poll(async () => namesOf(await listPods(developer))).not.toContain(empty!.metadata.name);
+      await waitUntilHookHolds(developer, player);
+      await player.leave();
+    };
+    const [output] = await Promise.all([
+      games.admin.kubectl('drain', 'real-1', '--pod-selector=app=game', '--force'),
+      play(),
+    ]);
+    expect(output).toContain(`pod/${busy.metadata.name} evicted`);
+    expect(player.cutOff).toBeUndefined();
+    // The replacements have the new password.
+    await games.admin.kubectl('uncordon', 'real-1');
+    const readStates = async () => (await listPods(developer)).map(playerStateOf);
+    await expect.poll(readStates).toEqual(['empty', 'empty']);
+  });
+}
