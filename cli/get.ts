@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { TemporalOrError } from '../client/connections.ts';
 import { findNamespacesOf } from '../client/objects.ts';
-import { findPlayers, findStaleness, readFreshness } from '../client/overview/freshness.ts';
+import { addServerPlayers, findPlayers, findStaleness, readFreshness } from '../client/overview/freshness.ts';
 import { readOverview } from '../client/overview/read.ts';
 import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
@@ -35,6 +35,7 @@ import {
   readFormat,
 } from './output.ts';
 import { renderOverview } from './overview-page.ts';
+import { toServerData } from './players.ts';
 import { renderRelease } from './release/page.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
@@ -165,13 +166,30 @@ async function readRolloutPage(
 ): Promise<CliOutput> {
   const [loaded, freshness] = await Promise.all([readRolloutOverview(client, temporal, key), readFreshness(client)]);
   const players = findPlayers(freshness, loaded.workload);
-  const overview = { ...loaded, players, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
+  const servers = loaded.servers && addServerPlayers(freshness, loaded.servers);
+  const overview = {
+    ...loaded,
+    players,
+    servers,
+    temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace,
+  };
   const { metadata, spec, status } = overview.workload;
   const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
-  const { rollout, revisions, commands, claims, servers } = overview;
+  const { rollout, revisions, commands, claims } = overview;
   const release = findMembership(overview.workload, rollout);
   const stale = findStaleness(freshness, overview.workload);
-  const data = { ...identity, rollout, revisions, commands, claims, players, servers, release, status, stale };
+  const data = {
+    ...identity,
+    rollout,
+    revisions,
+    commands,
+    claims,
+    players,
+    ...(servers && toServerData(servers)),
+    release,
+    status,
+    stale,
+  };
   return {
     text: warnIfStale(renderRollout(overview, Date.now(), terminalWidth()), overview.workload, freshness),
     data,

@@ -1,18 +1,20 @@
 import { expect, test } from 'vitest';
+import type { Server } from '../client/workload/view.ts';
 import { PLAYERS_CLAIM } from '../crds/api.ts';
 import { iso, NOW } from '../test/support/fixtures/pods.ts';
 import { renderClaims } from './claims-table.ts';
-import { renderPlayers } from './players.ts';
+import { renderPlayers, renderServers, toServerData } from './players.ts';
 
-const NONE = { occupied: [], silent: [], starting: [], empty: [] };
+const inState = (state: Server['state'], names: string, players?: number): Server[] =>
+  [...names].map((name) => ({ name, key: name, state, players }));
 
 test.each([
   ['without spec.players', {}, []],
-  ['without a count', { servers: { ...NONE, empty: ['a'] } }, ['Players: unknown', 'Servers: 1 empty']],
-  ['without pods', { servers: NONE, players: { count: 0, silentServers: 0 } }, ['Players: 0']],
+  ['without a count', { servers: inState('empty', 'a') }, ['Players: unknown', 'Servers: 1 empty']],
+  ['without pods', { servers: [], players: { count: 0, silentServers: 0 } }, ['Players: 0']],
   [
     'with a silent server',
-    { servers: { ...NONE, occupied: ['a', 'b', 'c', 'd'], silent: ['e'] }, players: { count: 9, silentServers: 1 } },
+    { servers: [...inState('silent', 'e'), ...inState('occupied', 'abcd')], players: { count: 9, silentServers: 1 } },
     ['Players: 9 or more', 'Servers: 4 occupied (a, b, c and 1 more), 1 silent (e)'],
   ],
 ])('the header of a workload %s', (_, overview, lines) => {
@@ -22,4 +24,18 @@ test.each([
 test("Holdfast's own claim does not look like a matchmaker's", () => {
   const claim = { id: PLAYERS_CLAIM, pod: 'lobby-a', revision: 'r1', claimedAt: iso(NOW), ports: {}, addresses: [] };
   expect(renderClaims([claim], NOW, 100)).toMatch(/\(until empty\) +lobby-a/);
+});
+
+test('each server has its count, and the occupied ones are not crowded out', () => {
+  const servers = [
+    ...inState('empty', 'abcdefghijklmnopqrstu', 0),
+    ...inState('silent', 'y'),
+    ...inState('occupied', 'z', 7),
+  ];
+  const lines = renderServers(servers, 100)
+    .split('\n')
+    .map((line) => line.replace(/ +/g, ' '));
+  expect(lines.slice(0, 4)).toEqual(['SERVER STATE PLAYERS', 'z occupied 7', 'y silent unknown', 'a empty 0']);
+  expect(lines.at(-1)).toBe('and 3 more, which -o json lists');
+  expect(toServerData(servers)).toMatchObject({ servers: { silent: ['y'] }, serverPlayers: { u: 0, y: null, z: 7 } });
 });

@@ -1,9 +1,14 @@
 /** What `holdfast get` says about the players of a workload. */
 import type { PlayerCount } from '../client/overview/types.ts';
 import type { RolloutOverview } from '../client/rollout/overview.ts';
+import type { Server } from '../client/workload/view.ts';
+import type { PlayerState } from '../core/pods/player-state.ts';
 import { truncateList } from '../core/util/truncate.ts';
+import { formatTable } from './table.ts';
 
 const MAX_NAMED_PODS = 3;
+const MAX_ROWS = 20;
+const STATES: readonly PlayerState[] = ['occupied', 'silent', 'starting', 'empty'];
 
 /** A silent server may have more players, so its workload must not look empty. */
 export const formatPlayerCount = (players: PlayerCount | undefined): string =>
@@ -12,7 +17,7 @@ export const formatPlayerCount = (players: PlayerCount | undefined): string =>
 /** The lines for the header of a workload's page. */
 export function renderPlayers({ players, servers }: Pick<RolloutOverview, 'players' | 'servers'>): string[] {
   if (servers === undefined) return [];
-  const groups = Object.entries(servers)
+  const groups = Object.entries(groupByState(servers))
     .filter(([, pods]) => pods.length > 0)
     .map(
       ([state, pods]) =>
@@ -20,3 +25,25 @@ export function renderPlayers({ players, servers }: Pick<RolloutOverview, 'playe
     );
   return [`Players: ${formatPlayerCount(players)}`, ...(groups.length > 0 ? [`Servers: ${groups.join(', ')}`] : [])];
 }
+
+/** The names of the pods in each state. */
+const groupByState = (servers: readonly Server[]): Record<string, string[]> =>
+  Object.fromEntries(
+    STATES.map((state) => [state, servers.filter((each) => each.state === state).map(({ name }) => name)]),
+  );
+
+/** Each server's count, for a user to compare with the game's own. */
+export function renderServers(servers: readonly Server[], width: number): string {
+  if (servers.length === 0) return '';
+  const rows = STATES.flatMap((state) => servers.filter((each) => each.state === state))
+    .slice(0, MAX_ROWS)
+    .map(({ name, state, players }) => [name, state, String(players ?? 'unknown')]);
+  const table = formatTable(['SERVER', 'STATE', 'PLAYERS'], rows, { width, overflow: [] });
+  return servers.length > MAX_ROWS ? `${table}\nand ${servers.length - MAX_ROWS} more, which -o json lists` : table;
+}
+
+/** For `-o json`, so the names must not change. */
+export const toServerData = (servers: readonly Server[]): { servers: object; serverPlayers: object } => ({
+  servers: groupByState(servers),
+  serverPlayers: Object.fromEntries(servers.map(({ name, players }) => [name, players ?? null])),
+});

@@ -26,7 +26,7 @@ import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
-import { renderPlayers } from './players.ts';
+import { renderPlayers, renderServers } from './players.ts';
 import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
@@ -62,6 +62,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderSteps(overview, nowMs, width),
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
+    renderServers(overview.servers ?? [], width),
     renderClaims(overview.claims ?? [], nowMs, width),
     renderConditions(overview, width),
     renderSuggestions(overview, width),

@@ -1,17 +1,24 @@
 import { describe, expect, test } from 'vitest';
 import { type Doubt, formatDoubts, MAX_DOUBTS } from '../../core/outcome/doubts.ts';
-import { formatPlayerTotals, MAX_TOTALS, type PlayerTotal } from '../../core/outcome/player-totals.ts';
+import {
+  formatPlayerTotals,
+  formatServerPlayers,
+  MAX_SERVERS,
+  MAX_TOTALS,
+  type PlayerTotal,
+} from '../../core/outcome/player-totals.ts';
 import {
   DOUBTS_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   PLAYER_TOTALS_ANNOTATION,
+  SERVER_PLAYERS_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../crds/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { Lease } from '../../kubernetes/resource-types.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { findPlayers, findStaleness, judgeLeases, readFreshness } from './freshness.ts';
+import { addServerPlayers, findPlayers, findStaleness, judgeLeases, readFreshness } from './freshness.ts';
 import { withFreshness } from './stale-row.ts';
 import type { Row, Status } from './types.ts';
 
@@ -111,6 +118,26 @@ describe('the players in the Lease', () => {
     expect(findPlayers(judgeLeases([lease], NOW), LOBBY)).toEqual(
       count === undefined ? undefined : { count, silentServers: 1 },
     );
+  });
+
+  const withServers = (...uids: string[]) =>
+    ({ occupied: uids.map((uid) => ({ pod: anObject(uid), players: 5 })) }) as PlayerTotal;
+  const listing = (totals: PlayerTotal[], holder = 'a') => ({
+    [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, holder),
+  });
+  const fleet = withServers(...Array.from({ length: MAX_SERVERS }, (_, index) => String(index)));
+
+  test.each([
+    ['beside a fleet that fills the annotation', aLease(2, listing([fleet, withServers('busy')])), [5, 0]],
+    ['that is left out', aLease(2, listing([fleet])), [undefined, 0]],
+    ['from before a downgrade', aLease(2, listing([withServers('busy')], 'b')), [undefined, 0]],
+    ['without a leader', aLease(16, listing([withServers('busy')])), [undefined, undefined]],
+  ])('an occupied server %s, and an empty one', (_, lease, counts) => {
+    const servers = addServerPlayers(judgeLeases([lease], NOW), [
+      { name: 'lobby-0', key: 'busy', state: 'occupied' },
+      { name: 'lobby-1', key: 'idle', state: 'empty' },
+    ]);
+    expect(servers.map(({ players }) => players)).toEqual(counts);
   });
 
   test('there is no annotation without spec.players, or in a released Lease', () => {

@@ -2,7 +2,7 @@
 
 import { formatErrorLine } from '../../core/errors.ts';
 import { doubtKeyOf, NO_DOUBTS, type PublishedDoubts, parseDoubts } from '../../core/outcome/doubts.ts';
-import { type PublishedTotals, parsePlayerTotals } from '../../core/outcome/player-totals.ts';
+import { type PublishedTotals, parsePlayerTotals, parseServerPlayers } from '../../core/outcome/player-totals.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import { OUTAGE_FINDING } from '../../core/workload/outage/status.ts';
 import {
@@ -10,12 +10,14 @@ import {
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
   PLAYER_TOTALS_ANNOTATION,
+  SERVER_PLAYERS_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type Lease, leases } from '../../kubernetes/resource-types.ts';
+import type { Server } from '../workload/view.ts';
 import { isInOverview } from './rows.ts';
 import type { PlayerCount, Staleness } from './types.ts';
 
@@ -25,6 +27,8 @@ export interface Freshness extends PublishedDoubts {
   /** Why nothing is known. The statuses are then shown as they are stored. */
   unknown?: string;
   players?: PublishedTotals;
+  /** Of occupied servers, by `doubtKeyOf`. */
+  serverPlayers?: ReadonlyMap<string, number>;
 }
 
 /** A follower takes the Lease of a killed leader within 13 s, and one that is released within 5 s. */
@@ -73,8 +77,11 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
   const { annotations = {} } = lease.metadata;
   const holder = lease.spec?.holderIdentity ?? '';
   const doubts = parseDoubts(annotations[DOUBTS_ANNOTATION], holder);
-  if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true') return { ...doubts, outage: WITHOUT_TEMPORAL };
-  return { ...doubts, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
+  // A server's count depends neither on Temporal nor on a status.
+  const serverPlayers = parseServerPlayers(annotations[SERVER_PLAYERS_ANNOTATION], holder);
+  if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true')
+    return { ...doubts, serverPlayers, outage: WITHOUT_TEMPORAL };
+  return { ...doubts, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
 }
 
 /** The API server stamps the managed fields with its own clock. `renewTime` is from the leader's. */
@@ -97,5 +104,13 @@ export function findStaleness(freshness: Freshness, object: KubernetesObject): S
 /** Undefined without `spec.players`, and while the count is unknown or the status stale. */
 export const findPlayers = (freshness: Freshness, object: KubernetesObject): PlayerCount | undefined =>
   findStaleness(freshness, object) === undefined ? freshness.players?.get(doubtKeyOf(object)) : undefined;
+
+/** Adds the count of each server that has a known one. */
+export const addServerPlayers = ({ serverPlayers, outage }: Freshness, servers: readonly Server[]): Server[] =>
+  servers.map((server) => {
+    // Nobody keeps the labels up to date without a leader.
+    if (server.state === 'empty' && outage?.reason !== 'NoLeader') return { ...server, players: 0 };
+    return server.state === 'occupied' ? { ...server, players: serverPlayers?.get(server.key) } : server;
+  });
 
 export const describeStaleness = ({ message }: Staleness): string => `The status is stale. ${message}`;

@@ -16,7 +16,7 @@ import type { TemporalOrError } from '../connections.ts';
 import type { PlayerCount } from '../overview/types.ts';
 import { type RevisionSummary, summarizeRevision } from '../revisions/summary.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import type { HistoryEntry, RevisionCount, Servers, WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { HistoryEntry, RevisionCount, Server, WorkloadKey, WorkloadView } from '../workload/view.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutLookup =
@@ -41,7 +41,7 @@ export interface RolloutOverview {
   /** Oldest first. Absent for a workload that takes no claims. */
   claims?: Claim[];
   /** Absent without `spec.players`. */
-  servers?: Servers;
+  servers?: Server[];
   /** The caller adds this from the leader's Lease. */
   players?: PlayerCount;
   /** Absent if the namespace is `default` or unknown. */

@@ -4,7 +4,7 @@ import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import type { Claim } from '../claims/describe.ts';
-import type { HistoryEntry, RevisionCount, Servers, WorkloadKey, WorkloadView } from './view.ts';
+import type { HistoryEntry, RevisionCount, Server, WorkloadKey, WorkloadView } from './view.ts';
 
 export interface WorkloadAdapter {
   type: ResourceType;
@@ -22,7 +22,7 @@ export interface LoadedWorkload {
   countPods(): Promise<RevisionCount[]>;
   /** Oldest first. Absent for a kind whose pods Holdfast does not own. */
   listClaims?(): Promise<Claim[]>;
-  listServers?(): Promise<Servers>;
+  listServers?(): Promise<Server[]>;
   /** Sorted by ascending revision number. */
   listRevisions(): Promise<HistoryEntry[]>;
 }

@@ -1,6 +1,7 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
+import { doubtKeyOf } from '../../core/outcome/doubts.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
@@ -16,7 +17,7 @@ import { controllerRevisions, pods as podType, type ResourceType } from '../../k
 import { toClaim } from '../claims/describe.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
-import type { HistoryEntry, RevisionCount, Servers } from './view.ts';
+import type { HistoryEntry, RevisionCount, Server } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
@@ -48,14 +49,11 @@ async function listPods(client: KubernetesClient, { metadata }: GameWorkload): P
   return items.filter((each) => isControlledBy(each, uid));
 }
 
-function toServers(pods: Pod[]): Servers {
-  const servers: Servers = { occupied: [], silent: [], starting: [], empty: [] };
-  for (const pod of pods.filter(isActive)) {
+const toServers = (pods: Pod[]): Server[] =>
+  pods.filter(isActive).flatMap((pod) => {
     const state = playerStateOf(pod);
-    if (state !== undefined) servers[state].push(pod.metadata.name);
-  }
-  return servers;
-}
+    return state === undefined ? [] : { name: pod.metadata.name, key: doubtKeyOf(pod), state };
+  });
 
 /** Counts the active pods of each revision. The result is sorted by revision name. */
 export function countByRevision(pods: Pod[]): RevisionCount[] {

@@ -68,8 +68,14 @@ export interface RevisionCount {
   claimed?: number;
 }
 
-/** The names of the pods in each state. Pods that have not been asked yet are left out. */
-export type Servers = Record<PlayerState, string[]>;
+/** A pod that has been asked for its players. */
+export interface Server {
+  name: string;
+  /** Stands for the pod in the leader's Lease. */
+  key: string;
+  state: PlayerState;
+  players?: number;
+}
 
 export interface HistoryEntry extends RecordedRevision, RevisionCount {
   /** From the annotation `kubernetes.io/change-cause`, as one line of at most 200 characters. */

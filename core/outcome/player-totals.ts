@@ -1,8 +1,9 @@
 /**
- * The players of each workload, which no status has, because each change would be a write. Like its doubts, the leader adds
+ * The players of each workload and server, which no status has, because each change would be a write. Like its doubts, the leader adds
  * them to the renewals of its Lease. See docs/adr/0052-stale-statuses.md.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerState } from '../pods/player-state.ts';
 import { doubtKeyOf } from './doubts.ts';
 
@@ -10,6 +11,8 @@ export interface PlayerTotal {
   workload: GameWorkload;
   players: number;
   servers: Record<PlayerState, number>;
+  /** Those that have answered this leader. An empty server needs no entry, because its label says so. */
+  occupied: { pod: Pod; players: number }[];
 }
 
 /** By `doubtKeyOf`. */
@@ -28,14 +31,38 @@ export function formatPlayerTotals(totals: readonly PlayerTotal[], holder: strin
   return `${entries.join()} ${holder}`;
 }
 
-/** A release before 0.6.0 leaves the annotation of its predecessor, so it counts only if it names the holder. */
+/** About 22 KB of the Lease. */
+export const MAX_SERVERS = 2_000;
+
+/** Returns `<pod's key>:<players>,… <holder>`. Small workloads come first, so that one large fleet does not crowd them out. */
+export function formatServerPlayers(totals: readonly PlayerTotal[], holder: string): string | undefined {
+  const entries = totals
+    .toSorted((a, b) => a.occupied.length - b.occupied.length)
+    .flatMap(({ occupied }) => occupied)
+    .slice(0, MAX_SERVERS)
+    .map(({ pod, players }) => `${doubtKeyOf(pod)}:${players}`);
+  return entries.length === 0 || holder === '' ? undefined : `${entries.join()} ${holder}`;
+}
+
 export function parsePlayerTotals(text: string | undefined, holder: string): PublishedTotals | undefined {
+  const entries = listEntries(text, holder)?.flatMap((entry) => {
+    const [, key, count, silent] = /^([^:]+):(\d+):(\d+)$/.exec(entry) ?? [];
+    return key === undefined ? [] : [[key, { count: Number(count), silentServers: Number(silent) }] as const];
+  });
+  return entries && new Map(entries);
+}
+
+/** By `doubtKeyOf`. */
+export function parseServerPlayers(text: string | undefined, holder: string): ReadonlyMap<string, number> | undefined {
+  const entries = listEntries(text, holder)?.flatMap((entry) => {
+    const [, key, players] = /^([^:]+):(\d+)$/.exec(entry) ?? [];
+    return key === undefined ? [] : [[key, Number(players)] as const];
+  });
+  return entries && new Map(entries);
+}
+
+/** An older release leaves the annotation of its predecessor, so it counts only if it names the holder. */
+function listEntries(text: string | undefined, holder: string): string[] | undefined {
   const [entries, ...author] = text?.split(' ') ?? [];
-  if (entries === undefined || author.join(' ') !== holder) return undefined;
-  return new Map(
-    entries.split(',').flatMap((entry) => {
-      const [, key, count, silent] = /^([^:]+):(\d+):(\d+)$/.exec(entry) ?? [];
-      return key === undefined ? [] : [[key, { count: Number(count), silentServers: Number(silent) }]];
-    }),
-  );
+  return author.join(' ') === holder ? entries?.split(',') : undefined;
 }

@@ -2,13 +2,14 @@
 
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { type Doubt, formatDoubts } from '../../core/outcome/doubts.ts';
-import { formatPlayerTotals, type PlayerTotal } from '../../core/outcome/player-totals.ts';
+import { formatPlayerTotals, formatServerPlayers, type PlayerTotal } from '../../core/outcome/player-totals.ts';
 import {
   DOUBTS_ANNOTATION,
   LEADER_POD_REVISION_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
   PLAYER_TOTALS_ANNOTATION,
+  SERVER_PLAYERS_ANNOTATION,
   TEMPORAL_PROBLEM_ANNOTATION,
   type TemporalCause,
   WITHOUT_TEMPORAL_ANNOTATION,
@@ -70,13 +71,15 @@ export function createLeaseLock(
       // A MicroTime has six decimals. The times are only for people: no replica compares them with its clock.
       const now = new Date().toISOString().replace('Z', '000Z');
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
+      const totals = countPlayers();
       const annotations = {
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
         [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ? `${temporalCause} ${holder}` : null,
         [LEADER_VERSION_ANNOTATION]: describeHolder(holder),
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
         [DOUBTS_ANNOTATION]: formatDoubts(listDoubts(), holder) ?? null,
-        [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(countPlayers(), holder) ?? null,
+        [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, holder) ?? null,
+        [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, holder) ?? null,
       };
       const body = {
         metadata: { annotations },

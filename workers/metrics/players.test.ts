@@ -8,7 +8,9 @@ test.each([
   ['small', 'kind="GameDeployment"'],
 ] as const)('in the %s mode, the gauges last as long as the replica counts', async (mode, labels) => {
   const registry = new Registry();
-  const totals = [{ workload: aWorkload(), players: 7, servers: { starting: 0, empty: 1, occupied: 2, silent: 0 } }];
+  const totals = [
+    { workload: aWorkload(), occupied: [], players: 7, servers: { starting: 0, empty: 1, occupied: 2, silent: 0 } },
+  ];
   exposePlayers({ registry, mode }, () => totals);
   expect((await registry.metrics()).split('\n')).toEqual(
     expect.arrayContaining([

@@ -13,7 +13,7 @@ import { PlayerPoller } from './poller.ts';
 
 useTestClock('manual');
 
-function start(state?: PlayerState, players?: number, annotations = {}) {
+function start(state?: PlayerState, players?: number, annotations = {}, warning?: string) {
   vi.setSystemTime(NOW);
   const [cluster, record, log] = [new FakeCluster(), vi.fn(), { info: vi.fn(), warn: vi.fn() }];
   const workload = cluster.put('gamedeployments', aWorkload({ players: PLAYERS }));
@@ -21,7 +21,7 @@ function start(state?: PlayerState, players?: number, annotations = {}) {
   cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(workload)] } });
   let count = players;
   const queryPlayers = async (): Promise<PlayerAnswer> =>
-    count === undefined ? { problem: 'timed out' } : { players: count };
+    count === undefined ? { problem: 'timed out' } : { players: count, warning };
   const poller = new PlayerPoller({
     client: cluster,
     stores: cluster.stores,
@@ -52,7 +52,9 @@ test('writes only when a server becomes empty or occupied', async () => {
   const { cluster, poller, after } = start('starting');
   expect([await after(60), await after(2, 0), await after(11, 1)]).toEqual(['starting', 'empty', 'occupied']);
   for (const players of [5, 2, 9]) await after(11, players);
-  expect(poller.totals()).toMatchObject([{ players: 9, servers: { occupied: 1, empty: 0 } }]);
+  expect(poller.totals()).toMatchObject([
+    { players: 9, occupied: [{ players: 9 }], servers: { occupied: 1, empty: 0 } },
+  ]);
   expect(cluster.requests).toHaveLength(2);
 });
 
@@ -102,4 +104,10 @@ test('the label goes with the field, and with the owner', async () => {
   edited.cluster.put('gamedeployments', aWorkload());
   orphaned.cluster.touch('lobby-0', ({ metadata }) => delete metadata.ownerReferences);
   expect([await edited.after(1), await orphaned.after(1)]).toEqual([undefined, undefined]);
+});
+
+test('a server that answers only to a remembered password stays available, with one Warning', async () => {
+  const { record, after } = start('empty', 0, {}, 'has an old password.');
+  expect(await after(60, 0)).toBe('empty');
+  expect(record.mock.calls).toMatchObject([[{ reason: 'PasswordOutdated', note: 'Pod lobby-0 has an old password.' }]]);
 });

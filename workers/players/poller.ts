@@ -113,12 +113,16 @@ export class PlayerPoller {
       .filter(({ spec }) => spec?.players !== undefined)
       .map((workload) => {
         const total = { workload, players: 0, servers: { starting: 0, empty: 0, occupied: 0, silent: 0 } };
+        const occupied: PlayerTotal['occupied'] = [];
         for (const pod of this.#podsOf(workload).filter(isActive)) {
           const state = playerStateOf(pod) ?? 'starting';
           total.servers[state] += 1;
-          if (state === 'occupied') total.players += this.#servers.get(pod.metadata.uid)?.players ?? 1;
+          if (state !== 'occupied') continue;
+          const players = this.playersOf(pod);
+          total.players += players ?? 1;
+          if (players !== undefined) occupied.push({ pod, players });
         }
-        return total;
+        return { ...total, occupied };
       });
   }
 
@@ -180,6 +184,7 @@ export class PlayerPoller {
     server.isRestarted = false;
     const isOverdue = state === 'silent' || unansweredMs >= STUCK_AFTER_MS;
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
+    if ('players' in answer && answer.warning && !signal.aborted) this.#warnOutdated(pod, workload, answer.warning);
     // The jitter spreads the queries that a new leader starts together.
     const intervalMs = state === 'starting' && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
     const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
@@ -203,13 +208,20 @@ export class PlayerPoller {
   }
 
   #warn(pod: Pod, workload: GameWorkload, problem: string): void {
+    const advice = "If its game runs, check spec.players, and that no NetworkPolicy keeps out Holdfast's namespace";
+    this.#record(workload, 'PlayerQueryFailed', `Pod ${pod.metadata.name} does not answer: ${problem}. ${advice}.`);
+  }
+
+  #warnOutdated(pod: Pod, workload: GameWorkload, warning: string): void {
+    this.#record(workload, 'PasswordOutdated', `Pod ${pod.metadata.name} ${warning}`);
+  }
+
+  #record(workload: GameWorkload, reason: string, message: string): void {
     const { recorder, nowMs } = this.#ports;
     const { uid } = workload.metadata;
     if (nowMs() < (this.#warnedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) + WARNING_INTERVAL_MS) return;
     this.#warnedAtMs.set(uid, nowMs());
-    const advice = "If its game runs, check spec.players, and that no NetworkPolicy keeps out Holdfast's namespace";
-    const message = `Pod ${pod.metadata.name} does not answer: ${problem}. ${advice}.`;
-    recordWarning(recorder, workload, 'Query', { reason: 'PlayerQueryFailed', message });
+    recordWarning(recorder, workload, 'Query', { reason, message });
   }
 }
 
