@@ -29,7 +29,8 @@ const templates = manifests.filter(({ kind }) => kind === HOOK_TEMPLATE.kind);
 
 test('the docs contain every recipe', () => {
   expect(templates.map(({ metadata }) => metadata.name)).toEqual([
-    ...['no-players', 'drain-players', 'match-over', 'restart-politely', 'error-rate', 'migrate', 'canary-errors'],
+    ...['no-players', 'drain-players', 'match-over', 'restart-politely', 'save-palworld'],
+    ...['error-rate', 'migrate', 'canary-errors'],
   ]);
 });
 
