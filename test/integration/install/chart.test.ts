@@ -121,6 +121,20 @@ describe('rendering', () => {
     expect(rules).toHaveLength(RULES.length - 1);
   });
 
+  test("the admission server queries games under the controller's rules for providers and Secrets", async () => {
+    const render = (values: object) => renderChart(cluster, { admission: { enabled: true }, ...values });
+    const [open, closed] = await Promise.all([
+      render({}),
+      render({ hookSecrets: false, hooks: { providers: ['web'] } }),
+    ]);
+    const readsSecrets = { apiGroups: [''], resources: ['secrets'], verbs: ['get'] };
+    expect(open['ClusterRole/holdfast-admission'].rules).toContainEqual(readsSecrets);
+    expect(closed['ClusterRole/holdfast-admission'].rules).not.toContainEqual(readsSecrets);
+    expect(closed['Deployment/holdfast-admission'].spec.template.spec.containers[0].args).toContain(
+      '--hook-providers=web',
+    );
+  });
+
   test('the ServiceMonitor selects the metrics Service, and Prometheus accepts every alert expression', async () => {
     const on = { enabled: true, labels: { release: 'monitoring' } };
     const objects = await renderChart(cluster, { serviceMonitor: on, prometheusRule: on, metricsMode: 'small' });
