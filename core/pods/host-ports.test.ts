@@ -19,6 +19,26 @@ function build(container: Container, numbers: HostPorts, ranges: HostPortRange[]
   return withHostPorts(pod, numbers, ranges).spec.containers[0]!;
 }
 
+it('init containers get the variables of all host ports, before their own', () => {
+  const url = { name: 'URL', value: ':$(HOST_PORT_PLAYERS)' };
+  const render = { name: 'render', image: 'render:1', env: [url, { name: 'CONTAINER_PORT_PLAYERS', value: '7000' }] };
+  const ranges = [PLAYERS, { name: 'admin', from: 8000, to: 8099 }];
+  const workload = workloadOf(
+    { containers: [game({ ports: [udp, admin] })], initContainers: [render, sidecar([])] },
+    ranges,
+  );
+  const pod = newPod(workload, { name: 'r1', number: 1, template: workload.spec.template }, 'lobby-a');
+  const env = [
+    { name: 'HOST_PORT_PLAYERS', value: '7042' },
+    { name: 'HOST_PORT_ADMIN', value: '8042' },
+    { name: 'CONTAINER_PORT_PLAYERS', value: '7042' },
+  ];
+  expect(withHostPorts(pod, { players: 7042, admin: 8042 }, ranges).spec.initContainers).toEqual([
+    { ...render, env: [...env, url] },
+    { ...sidecar([]), env },
+  ]);
+});
+
 describe('passthrough', () => {
   const probesOf = (port: number) => ({
     startupProbe: { tcpSocket: { port: 'players' } },

@@ -111,21 +111,29 @@ function mapRunningContainers(spec: PodSpec, change: (container: Container) => C
   return { ...spec, containers: spec.containers.map(change), ...(initContainers && { initContainers }) };
 }
 
-/** The variables come first, so that other variables can reference them. */
-function assignToContainer(container: Container, numbers: HostPorts, passed: HostPorts): Container {
-  const [ports, names] = [objectsOf(container.ports), Object.keys(numbers)];
-  const toVariables = (values: HostPorts, variableOf: (port: string) => string) =>
+const mapInitContainers = (spec: PodSpec, change: (container: Container) => Container): PodSpec =>
+  spec.initContainers ? { ...spec, initContainers: spec.initContainers.map(change) } : spec;
+
+/** The variables of `ports` come first, so that other variables can reference them. */
+function withVariables(container: Container, ports: string[], numbers: HostPorts, passed: HostPorts): Container {
+  const toVariables = (values: HostPorts, variableOf: (port: string) => string): Item[] =>
     Object.entries(values)
-      .filter(([port]) => ports.some(({ name }) => name === port))
+      .filter(([port]) => ports.includes(port))
       .map(([port, number]) => ({ name: variableOf(port), value: String(number) }));
   const variables = [...toVariables(numbers, hostVariableOf), ...toVariables(passed, containerVariableOf)];
-  if (variables.length === 0) return container;
   const others = objectsOf(container.env).filter(({ name }) => !variables.some((each) => each.name === name));
+  return { ...container, env: [...variables, ...others] };
+}
+
+function assignToContainer(container: Container, numbers: HostPorts, passed: HostPorts): Container {
+  const [ports, names] = [objectsOf(container.ports), Object.keys(numbers)];
+  const own = names.filter((port) => ports.some(({ name }) => name === port));
+  if (own.length === 0) return container;
   const mapped = ports.map((port) => {
     const name = findName(port, ports, names);
     return name === undefined ? port : { ...port, hostPort: numbers[name] };
   });
-  return renumber({ ...container, ports: mapped, env: [...variables, ...others] }, passed, names);
+  return renumber({ ...withVariables(container, own, numbers, passed), ports: mapped }, passed, names);
 }
 
 /** Skips the names that the pod lacks, because the stable revision may be older than the port. */
@@ -146,9 +154,10 @@ export function withHostPorts(pod: Pod, chosen: HostPorts = {}, ranges: HostPort
     [HOST_PORTS_ANNOTATION]: JSON.stringify(Object.fromEntries(numbers)),
     ...(passed.length > 0 && { [TEMPLATE_PORTS_ANNOTATION]: JSON.stringify(Object.fromEntries(replaced)) }),
   };
-  const spec = mapRunningContainers(pod.spec, (container) =>
-    assignToContainer(container, Object.fromEntries(numbers), Object.fromEntries(passed)),
-  );
+  const [all, passedOn] = [Object.fromEntries(numbers), Object.fromEntries(passed)];
+  const assigned = mapRunningContainers(pod.spec, (container) => assignToContainer(container, all, passedOn));
+  // An init container may write the game's settings, and has no ports of its own that would say which it needs.
+  const spec = mapInitContainers(assigned, (container) => withVariables(container, Object.keys(all), all, passedOn));
   return { ...pod, metadata: { ...pod.metadata, annotations }, spec };
 }
 
@@ -166,13 +175,16 @@ export function withoutHostPorts(spec: PodSpec, pod: Pod): PodSpec {
   if (names.length === 0) return spec;
   const variables = [...names.map(hostVariableOf), ...names.map(containerVariableOf)];
   const replaced = readNumbers(pod, TEMPLATE_PORTS_ANNOTATION);
-  return mapRunningContainers(spec, (container) => {
+  const withoutVariables = (container: Container): Container => ({
+    ...container,
+    env: objectsOf(container.env).filter(({ name }) => !variables.includes(String(name))),
+  });
+  return mapRunningContainers(mapInitContainers(spec, withoutVariables), (container) => {
     const ports = objectsOf(container.ports);
     const unmapped = ports.map(({ hostPort, ...port }) =>
       hostPort === undefined || findName(port, ports, names) !== undefined ? port : { ...port, hostPort },
     );
-    const env = objectsOf(container.env).filter(({ name }) => !variables.includes(String(name)));
-    return renumber({ ...container, ports: unmapped, env }, replaced, names);
+    return renumber({ ...withoutVariables(container), ports: unmapped }, replaced, names);
   });
 }
 

@@ -129,6 +129,19 @@ describe('a pod with a host port', () => {
       { name: 'players', from: 1, to: 9999, passthrough },
     ]);
 
+  it('matches whether or not its init container has the variables, which 0.6.0 did not set', () => {
+    const initContainers = [{ name: 'render', image: 'render:1' }];
+    const template = { ...TEMPLATE, spec: { ...templateWith(7000).spec, initContainers } };
+    const workload = aWorkload({ template });
+    const build = (players: number): Pod => withHostPorts(buildStoredPod(template), { players });
+    const old = build(7001);
+    delete old.spec.initContainers![0]!.env;
+    for (const pod of [old, build(7002)]) {
+      expect(conflictsWithRevision(workload, { name: 'r2', number: 2, template }, pod)).toBe(false);
+      expect(matchesDryRunPod(workload, build(7003), pod)).toBe(true);
+    }
+  });
+
   it.each([
     [true, true],
     [true, false],
