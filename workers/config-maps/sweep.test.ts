@@ -3,8 +3,8 @@ import { snapshotName, toCopyOwner } from '../../core/config-maps/copies.ts';
 import { withContents } from '../../core/config-maps/template.ts';
 import { newControllerRevision } from '../../core/revisions/revisions.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
-import { CopySweeper, UNUSED_MS } from './sweep.ts';
+import { aWorkload, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
+import { CopySweeper, RESTORE_MS, UNUSED_MS } from './sweep.ts';
 
 const workload = aWorkload({ template: withContents(templateOf('game:1'), [{ configMap: 'rules', hash: 'a' }]) });
 const revision = newControllerRevision(workload, 1, 'lobby-1');
@@ -13,7 +13,10 @@ const snapshot = {
 };
 
 /** Returns the writes of one sweep at each of the times. */
-async function sweep(times: number[], { workloads = [workload], revisions = [revision], isFresh = true }) {
+async function sweep(
+  times: number[],
+  { workloads = [workload], revisions = [revision], isFresh = true, copy = snapshot as KubernetesObject },
+) {
   const storeOf = (items: KubernetesObject[]) => ({ list: () => items, get: () => items[0], isFresh: () => isFresh });
   const stores = {
     gameDeployments: storeOf(workloads),
@@ -22,7 +25,8 @@ async function sweep(times: number[], { workloads = [workload], revisions = [rev
     pods: storeOf([]),
   };
   const [client, monotonicMs] = [{ delete: vi.fn(), patch: vi.fn() }, vi.fn()];
-  const sweeper = new CopySweeper({ client, stores, monotonicMs } as never, storeOf([snapshot]) as never);
+  const nowMs = () => NOW + monotonicMs();
+  const sweeper = new CopySweeper({ client, stores, monotonicMs, nowMs } as never, storeOf([copy]) as never);
   for (const time of times) {
     monotonicMs.mockReturnValue(time);
     for (const ref of sweeper.listDue()) await sweeper.sync(ref, new AbortController().signal);
@@ -37,6 +41,16 @@ it('deletes a snapshot a minute after its last revision', async () => {
   expect(await sweep([0, UNUSED_MS], {})).toEqual([]);
   expect(await sweep([0, UNUSED_MS - 1], { revisions: [] })).toEqual([]);
   expect(await sweep([0, UNUSED_MS], { revisions: [] })).toEqual(['delete']);
+});
+
+it('keeps a restored snapshot for a day, because its revision may be restored later', async () => {
+  const restored = (ageMs: number) => ({
+    revisions: [],
+    copy: { metadata: { ...snapshot.metadata, ownerReferences: undefined, creationTimestamp: iso(NOW - ageMs) } },
+  });
+  expect(await sweep([0, UNUSED_MS, RESTORE_MS - 1], restored(0))).toEqual([]);
+  expect(await sweep([0, RESTORE_MS], restored(0))).toEqual(['delete']);
+  expect(await sweep([0, UNUSED_MS], restored(RESTORE_MS))).toEqual(['delete']);
 });
 
 it('deletes nothing on the word of a stale cache', async () => {

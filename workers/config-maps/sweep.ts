@@ -8,8 +8,9 @@ import { buildCopy, COPY_LABEL, snapshotName, toCopyOwner } from '../../core/con
 import { hasConfig } from '../../core/config-maps/template.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { type CopyUsage, copyKey, findCopyUsage } from '../../core/revisions/config-usage.ts';
+import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { KubernetesObject, OwnerReference } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, ObjectMeta, OwnerReference } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { configMaps, type ObjectRef } from '../../kubernetes/resource-types.ts';
@@ -21,6 +22,8 @@ import { type ConfigPorts, watchConfigMaps } from './watches.ts';
 const SWEEP_MS = 5_000;
 /** A copy is created before its user. This outlasts the activity that creates a pod. */
 export const UNUSED_MS = 60_000;
+/** A restore from a backup creates copies without owners, and their pods and revisions can follow hours later. */
+export const RESTORE_MS = 86_400_000;
 const LOST_RETRY_MS = 60_000;
 const MAX_SIBLINGS = 3;
 
@@ -28,6 +31,10 @@ const ownersOf = ({ workloads, hasOrphans }: CopyUsage): OwnerReference[] =>
   hasOrphans ? [] : [...workloads].map(toCopyOwner);
 
 const uidsOf = (owners: OwnerReference[] = []): string => String(owners.map(({ uid }) => uid).sort());
+
+/** Counts from the copy's creation, so that a change of leader does not start the wait again. */
+const getRestoreWaitMs = ({ ownerReferences = [], creationTimestamp }: ObjectMeta, nowMs: number): number =>
+  ownerReferences.length > 0 ? 0 : parseTimestampMs(creationTimestamp) + RESTORE_MS - nowMs || 0;
 
 export class CopySweeper {
   readonly #ports: ConfigPorts;
@@ -43,7 +50,7 @@ export class CopySweeper {
 
   /** Reads the caches again, and returns the copies that need a write. */
   listDue(): ObjectRef[] {
-    const { stores, monotonicMs } = this.#ports;
+    const { stores, monotonicMs, nowMs } = this.#ports;
     const { pods, controllerRevisions, gameDeployments, gameStatefulSets } = stores;
     if (![this.#copies, pods, controllerRevisions, gameDeployments, gameStatefulSets].every((store) => store.isFresh()))
       return [];
@@ -53,7 +60,8 @@ export class CopySweeper {
       namespaces.size === 0 ? [] : store.list().filter(({ metadata }) => namespaces.has(metadata.namespace));
     this.#usage = findCopyUsage(workloads, inScope(controllerRevisions), inScope(pods));
     const unused = copies.map(({ metadata }) => metadata).filter((copy) => !this.#usage.has(copyKey(copy)));
-    const waitMsOf = (copy: ObjectRef): number => (before.get(copyKey(copy))?.isOwnCopy ? 0 : UNUSED_MS);
+    const waitMsOf = (copy: ObjectMeta): number =>
+      before.get(copyKey(copy))?.isOwnCopy ? 0 : Math.max(UNUSED_MS, getRestoreWaitMs(copy, nowMs()));
     this.#deadlines = new Map(
       unused.map((copy) => [copy.uid, this.#deadlines.get(copy.uid) ?? monotonicMs() + waitMsOf(copy)]),
     );

@@ -13,8 +13,8 @@ export interface ConfigPorts extends RecorderPorts {
 }
 
 function withoutContent({ metadata }: ConfigMap): ConfigMap {
-  const { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp } = metadata;
-  return { metadata: { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp } };
+  const { name, namespace, uid, resourceVersion, ownerReferences, creationTimestamp, deletionTimestamp } = metadata;
+  return { metadata: { name, namespace, uid, resourceVersion, ownerReferences, creationTimestamp, deletionTimestamp } };
 }
 
 export const watchConfigMaps = (group: WatchGroup, { log }: ConfigPorts, selection: Selection): Watch =>
