@@ -4,6 +4,7 @@ import type { WithTemporal } from '../connections.ts';
 import { checkArgoCd } from './argo-cd.ts';
 import { checkArgoCdSync } from './argo-cd-sync.ts';
 import { checkBackups } from './backups.ts';
+import { checkConfigCache } from './config-cache.ts';
 import type { DoctorContext } from './context.ts';
 import { checkController, checkVersions, findLeader, versionOf } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
@@ -74,6 +75,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     ...vms,
     'temporal-auth': () => checkTemporalAuth(context),
     drains: () => checkDrains(context, configuration),
+    'config-cache': () => checkConfigCache(context),
     'vm-drains': () => checkVmDrains(context),
     backups: () => checkBackups(context),
     'argo-cd': () => checkArgoCd(context),

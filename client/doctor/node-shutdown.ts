@@ -1,20 +1,14 @@
 /** Lists the nodes whose kubelet does not wait for the guests when the node shuts down. */
-import pLimit from 'p-limit';
 import { z } from 'zod';
 import { NAME_LABEL, NODE_AGENT_LABEL, SYSTEM_NAMESPACE, VM_PRIORITY_VALUE } from '../../core/compute-node/names.ts';
 import { parseDurationMs } from '../../core/hooks/duration.ts';
 import { isReady } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, limitWarnings, listSome, orOk, skipped, warning } from './findings.ts';
+import { groupByKubeletSetting, type KubeletSetting } from './kubelets.ts';
 import { ignoreForbidden } from './resources.ts';
-
-const CONCURRENT_KUBELETS = 16;
-const KUBELET_TIMEOUT_MS = 5000;
-/** For all kubelets, because the API server may reach none of them. */
-const TOTAL_TIMEOUT_MS = 30_000;
 
 const FIX =
   "Set the kubelet's shutdownGracePeriod above the VMs' terminationGracePeriodSeconds plus shutdownGracePeriodCriticalPods, or raise the VMs' entry in shutdownGracePeriodByPodPriority. Until then, drain a node before it shuts down.";
@@ -33,25 +27,15 @@ const configzSchema = z.object({
   }),
 });
 
-/** The seconds that guests get, or why that is unknown. */
-type Grace = number | 'forbidden' | 'unreadable';
-
 export async function checkNodeShutdown({ client }: DoctorContext): Promise<Finding[]> {
   const agents = await client.list(pods, { namespace: SYSTEM_NAMESPACE, labelSelector: NODE_AGENT_LABEL });
   const nodes = agents.items.filter(isReady).map(({ spec }) => spec.nodeName ?? '');
   if (nodes.length === 0) return [skipped('No node agent is ready')];
   const vmPods = (await client.list(pods, { labelSelector: NAME_LABEL }).catch(ignoreForbidden))?.items ?? [];
-  const options = { timeoutMs: KUBELET_TIMEOUT_MS, notAfter: performance.now() + TOTAL_TIMEOUT_MS };
-  const graces = await pLimit(CONCURRENT_KUBELETS).map(nodes, (node) =>
-    client
-      .readKubeletConfig(node, options)
-      .then(graceOf)
-      .catch((error): Grace => (isApiError(error, 'forbidden') ? 'forbidden' : 'unreadable')),
-  );
-  const groups = Map.groupBy(nodes, (_, index) => graces[index]!);
+  const groups = await groupByKubeletSetting(client, nodes, graceOf);
   return orOk(
     limitWarnings([...groups].flatMap(([grace, group]) => judge(grace, group, vmPods))),
-    `The kubelets give guests at least ${Math.min(...graces.map(Number))} s when their node shuts down`,
+    `The kubelets give guests at least ${Math.min(...[...groups.keys()].map(Number))} s when their node shuts down`,
   );
 }
 
@@ -63,7 +47,7 @@ function graceOf(configz: unknown): number {
   return period?.shutdownGracePeriodSeconds ?? config.shutdownGracePeriod - config.shutdownGracePeriodCriticalPods;
 }
 
-function judge(grace: Grace, nodes: string[], vmPods: readonly Pod[]): Finding[] {
+function judge(grace: KubeletSetting<number>, nodes: string[], vmPods: readonly Pod[]): Finding[] {
   const names = listSome(nodes);
   if (grace === 'forbidden')
     return [

@@ -8,7 +8,7 @@ import type { DoctorContext } from './context.ts';
 import { type Finding, listSome, orOk, warning } from './findings.ts';
 import { argsOf, listAll } from './resources.ts';
 
-const isInPlace = ({ spec }: GameWorkload): boolean =>
+export const isInPlace = ({ spec }: GameWorkload): boolean =>
   spec.updateStrategy?.type === 'InplaceUpdate' || spec.updateStrategy?.type === 'HotPatchUpdate';
 
 const usesHotPatch = ({ spec }: GameWorkload): boolean => hotPatchConfigOf(spec.template) !== undefined;
