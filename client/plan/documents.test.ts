@@ -67,11 +67,58 @@ test.for<[string, unknown]>([
   expect(documents.map((document) => document.object)).toEqual([{ ...object('a'), data }, object('b')]);
 });
 
-test.for(['a: [open', 'a: *alias', 'a: b: c'])('%s fails only in a kind that is planned', (line) => {
-  const rest = `metadata:\n  labels:\n    a: b\n  name: c\ndata:\n  ${line}\n---\n${yaml('b')}`;
-  expect(parse(`apiVersion: v1\nkind: ConfigMap\n${rest}`).map((document) => document.object)).toEqual([
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' } },
-    object('b'),
+const withData = (kind: string, line: string) =>
+  `apiVersion: v1\nkind: ${kind}\nmetadata:\n  labels:\n    a: b\n\n  name: c\ndata:\n${line}\n---\n${yaml('b')}`;
+const BAD_LINES = ['  a: [open', '  a: *alias', '  a: b: c', '  a: b\n\tc: d'];
+
+test.for(BAD_LINES)('%j fails in each kind that the plan uses', (line) => {
+  for (const kind of ['Deployment', 'ConfigMap', 'configmap', 'Secret', 'SealedSecret', 'StatefulSet', 'Job', 'List'])
+    expect(() => parse(withData(kind, line)), kind).toThrow('f.yaml, document 1');
+});
+
+test.for(BAD_LINES)('with %j, another kind keeps its identity', (line) => {
+  expect(parse(withData('Role', line))).toMatchObject([
+    {
+      object: { apiVersion: 'v1', kind: 'Role', metadata: { labels: { a: 'b' }, name: 'c' } },
+      parseError: expect.stringContaining('f.yaml, document 1'),
+    },
+    { object: object('b'), parseError: undefined },
   ]);
-  expect(() => parse(`apiVersion: apps/v1\nkind: Deployment\n${rest}`)).toThrow('f.yaml, document 1');
+});
+
+test.for([
+  'metadata:\n  name: a\n\tnamespace: b\n',
+  'metadata:\n  labels: {}\nrules: [open\n',
+  `metadata:\n  name: a\nrules: [open\n${yaml('b')}`,
+])('no kind passes without an identity, as in %j', (rest) => {
+  expect(() => parse(`apiVersion: v1\nkind: Role\n${rest}`)).toThrow('f.yaml, document 1');
+});
+
+const configMap = (rest: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n${rest}`;
+const select = (input: string) => selectTargets(parse(input), { namespace: 'us', isExplicit: true });
+
+test.for([
+  ['{apiVersion: v1, kind: ConfigMap, data: {a: b}}', 'metadata.name must be set to a string'],
+  ['{apiVersion: v1, kind: Secret, metadata: {name: 7}}', 'metadata.name must be set to a string'],
+  ['{apiVersion: apps/v1, kind: StatefulSet, metadata: {}}', 'metadata.name must be set to a string'],
+  [configMap('  namespace: 7'), 'metadata.namespace must be a string'],
+  [configMap('').replace('ConfigMap', 'Configmap'), 'kind must be ConfigMap'],
+  [configMap('').replace('v1', 'core/v1'), 'apiVersion must be v1'],
+  [configMap('data:\n  a: b\nc: d'), 'a ConfigMap has no field "c"'],
+  [configMap('Data:\n  a: b'), 'a ConfigMap has no field "Data"'],
+  [configMap('data:\n  a=b'), 'data must be a map'],
+  [configMap('stringData: [a]').replace('ConfigMap', 'Secret'), 'stringData must be a map'],
+])('refuses %j, although it is not planned', ([input, message]) => {
+  expect(() => select(input!)).toThrow(expect.objectContaining({ message: `f.yaml: ${message}` }));
+});
+
+test.for([
+  '{apiVersion: batch/v1, kind: Job, metadata: {generateName: migrate-}}',
+  '{apiVersion: kustomize.config.k8s.io/v1beta1, kind: Kustomization}',
+  '{apiVersion: secretmanager.aws.upbound.io/v1beta1, kind: Secret, metadata: {name: a}, spec: {}}',
+  configMap('sops: {}').replace('ConfigMap', 'Secret'),
+  `---\n# Source: game/templates/rules.yaml\n${configMap('type: Opaque')}`,
+  configMap('  namespace: eu\nimmutable: true\ndata:'),
+])('skips %j', (input) => {
+  expect(select(input).skipped).toHaveLength(1);
 });

@@ -1,8 +1,17 @@
 /** Parses manifests as kubectl does. Errors quote none of the text, because it may hold secrets. */
-import { type Document, LineCounter, parseAllDocuments, type ScalarTag, type Tags, type YAMLError } from 'yaml';
+import {
+  type Document,
+  LineCounter,
+  parseAllDocuments,
+  parseDocument,
+  type ScalarTag,
+  type Tags,
+  type YAMLError,
+} from 'yaml';
 import { UserFacingError } from '../../core/errors.ts';
 import { type Fields, isFields } from '../../core/util/plain-json.ts';
-import { isPlannedKind, type ManifestDocument } from './targets.ts';
+import { isUsedKind, type ManifestDocument } from './targets.ts';
+import { readIdentity } from './unreadable-documents.ts';
 import { indentContinuationLines } from './yaml-indentation.ts';
 
 /** Kubernetes reads YAML 1.1 booleans and octal numbers, but neither its dates nor its base 60 numbers. */
@@ -38,13 +47,27 @@ const QUIET_MESSAGES: Partial<Record<YAMLError['code'], string>> = {
   BAD_DIRECTIVE: 'Invalid directive',
 };
 
-/** @throws UserFacingError that names the file and the line or document. */
-export function parseManifests(file: string, bytes: Uint8Array): ManifestDocument[] {
+/** A document's value. With `parseError`, it has only the object's identity. */
+interface Parsed {
+  value: unknown;
+  parseError?: string;
+}
+
+/**
+ * `needsContent` says of which kinds more than the identity must be readable.
+ * @throws UserFacingError that names the file and the line or document.
+ */
+export function parseManifests(
+  file: string,
+  bytes: Uint8Array,
+  needsContent: (kind: string) => boolean = isUsedKind,
+): ManifestDocument[] {
   const text = decode(file, bytes);
-  const values = parseJsonStream(text) ?? parseYaml(file, text);
-  const documents = values.flatMap((value, index) =>
-    value === null ? [] : toDocuments(value, values.length === 1 ? file : `${file}, document ${index + 1}`),
-  );
+  const values = parseJsonStream(text)?.map((value): Parsed => ({ value })) ?? parseYaml(file, text, needsContent);
+  const documents = values.flatMap(({ value, parseError }, index) => {
+    const source = values.length === 1 ? file : `${file}, document ${index + 1}`;
+    return (value === null ? [] : toDocuments(value, source)).map((each) => ({ ...each, parseError }));
+  });
   const isFromChart = /^---\n# Source: \S+\/templates\//m.test(text);
   return isFromChart ? documents.map((document) => ({ ...document, isFromChart })) : documents;
 }
@@ -86,22 +109,31 @@ function parseJsonStream(text: string): unknown[] | undefined {
 const findError = ({ errors }: Document): YAMLError | undefined =>
   errors.find(({ message }) => !message.startsWith('Comments must be separated'));
 
-function parseYaml(file: string, original: string): unknown[] {
+function parseYaml(file: string, original: string, needsContent: (kind: string) => boolean): Parsed[] {
   let [text, lineCounter] = [original, new LineCounter()];
   let documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
   if (documents.some(findError)) {
     [text, lineCounter] = [indentContinuationLines(original), new LineCounter()];
     documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
   }
-  return documents.map((document, index): unknown => {
+  return documents.map((document, index): Parsed => {
     try {
-      return toValue(document, `${file}, document ${index + 1}`, lineCounter);
+      return { value: toValue(document, `${file}, document ${index + 1}`, lineCounter) };
     } catch (error) {
-      const skipped = identifySkipped(text.slice(document.range[0], documents[index + 1]?.range[0]));
-      if (skipped === undefined) throw error;
-      return skipped;
+      const value = readIdentity(text.slice(document.range[0], documents[index + 1]?.range[0]), tryParse);
+      if (value === undefined || value.kind.endsWith('List') || needsContent(value.kind)) throw error;
+      return { value, parseError: (error as UserFacingError).message };
     }
   });
+}
+
+function tryParse(text: string): unknown {
+  const lineCounter = new LineCounter();
+  try {
+    return toValue(parseDocument(text, { ...YAML_OPTIONS, lineCounter }), '', lineCounter);
+  } catch {
+    return undefined;
+  }
 }
 
 function toValue(document: Document, source: string, lineCounter: LineCounter): unknown {
@@ -116,19 +148,6 @@ function toValue(document: Document, source: string, lineCounter: LineCounter): 
   } catch (cause) {
     throw new UserFacingError(`${source}: an alias (*name) or merge key (<<) cannot be resolved`, { cause });
   }
-}
-
-/** Of a kind that is not planned, only the identity is needed. Undefined if the text may hold a planned object. */
-function identifySkipped(text: string): Fields | undefined {
-  const valuesOf = (key: string): string[] =>
-    [...text.matchAll(new RegExp(`^${key}:[ \\t]+["']?([\\w./-]+)`, 'gm'))].map(([, value = '']) => value);
-  const [kind, ...more] = valuesOf('kind');
-  const [apiVersion] = valuesOf('apiVersion');
-  if (!kind || !apiVersion || more.length > 0 || kind.endsWith('List') || isPlannedKind(kind)) return undefined;
-  const [name, namespace] = ['name', 'namespace'].map(
-    (key) => new RegExp(`^metadata:.*\\n(?=( +))(?: .*\\n)*?\\1${key}: +["']?([\\w.-]+)`, 'm').exec(text)?.[2],
-  );
-  return { apiVersion, kind, metadata: { name, namespace } };
 }
 
 /** The items of a typed list, such as a DeploymentList, need no kind of their own. */

@@ -7,7 +7,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { secrets } from '../../kubernetes/resource-types.ts';
 import { parseManifests } from './documents.ts';
-import type { ManifestDocument } from './targets.ts';
+import { isPlannedKind, type ManifestDocument } from './targets.ts';
 
 const HELM_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace';
 
@@ -45,7 +45,9 @@ export async function readHelmManifests(client: KubernetesClient, key: HelmRelea
     if (stored === undefined) return [];
     // Helm encodes the release once, and the Secret a second time.
     const { manifest } = parseObject(gunzipSync(Buffer.from(atob(stored), 'base64')).toString()) ?? {};
-    return typeof manifest === 'string' ? parseManifests(`Helm release ${key.name}`, Buffer.from(manifest)) : [];
+    if (typeof manifest !== 'string') return [];
+    // Of the previous manifests, only those of planned kinds are merged.
+    return parseManifests(`Helm release ${key.name}`, Buffer.from(manifest), isPlannedKind);
   } catch (error) {
     if (isApiError(error, 'forbidden')) return [];
     throw error;

@@ -55,10 +55,13 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   await noteOtherConfigUsers(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
   const drainNotes = addDrainWarnings(all, request.nowMs);
-  const notes = [...reader.listNotes(), ...drainNotes];
+  const notes = [...reader.listNotes(), ...drainNotes, ...request.documents.flatMap(noteParseError)];
   const objects = all.map(withoutSecrets);
   return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes };
 }
+
+const noteParseError = ({ parseError }: ManifestDocument): string[] =>
+  parseError === undefined ? [] : [`${parseError}. The plan does not need this object, but the apply may fail.`];
 
 function newDraft(target: Target): InputDraft {
   const { manifest, source, warnings } = target;

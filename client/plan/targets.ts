@@ -13,6 +13,7 @@ import {
   type ResourceType,
   releases,
 } from '../../kubernetes/resource-types.ts';
+import { NEEDED_TYPES } from './kinds.ts';
 
 const PLANNED_TYPES: readonly ResourceType[] = [
   gameDeployments,
@@ -25,6 +26,11 @@ const PLANNED_TYPES: readonly ResourceType[] = [
 
 const OTHER_APPS_KINDS = ['StatefulSet', 'DaemonSet', 'ReplicaSet', 'ControllerRevision'];
 const POD_KINDS = ['Pod', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job', 'CronJob'];
+/** The plan reads these for their keys or their pods, or relies on the apply to create them. */
+const READ_KINDS = [...Object.keys(NEEDED_TYPES), ...POD_KINDS, 'Namespace', 'Certificate', 'SecretProviderClass'];
+/** Flux removes `sops` when it decrypts the object. */
+const COMMON_FIELDS = ['apiVersion', 'kind', 'metadata', 'immutable', 'data', 'status', 'sops'];
+const CONTENT_FIELDS: Partial<Record<string, string[]>> = { ConfigMap: ['binaryData'], Secret: ['stringData', 'type'] };
 
 export interface ManifestDocument {
   /** The file, and the document and list item if it has several. */
@@ -32,6 +38,8 @@ export interface ManifestDocument {
   object: Fields & { apiVersion: string; kind: string };
   /** Its file is the output of `helm template`. */
   isFromChart?: true;
+  /** Why `object` has only its identity. */
+  parseError?: string;
 }
 
 export interface Target {
@@ -54,7 +62,7 @@ export interface NamespaceChoice {
   isExplicit: boolean;
 }
 
-/** @throws UserFacingError if a document of a planned kind has no usable identity. */
+/** @throws UserFacingError if a document of a kind that the plan uses has no usable identity. */
 export function selectTargets(
   documents: readonly ManifestDocument[],
   choice: NamespaceChoice,
@@ -66,6 +74,7 @@ export function selectTargets(
     const { source, object } = document;
     const type = findType(document);
     if (type === undefined) {
+      checkUnplanned(document, choice);
       const other = toObject(document, choice.namespace);
       others.push(other);
       skipped.push({
@@ -97,6 +106,42 @@ export function toObject({ object }: ManifestDocument, defaultNamespace: string)
 export const isPlannedKind = (kind: string): boolean =>
   PLANNED_TYPES.some((type) => type.kind.toLowerCase() === kind.toLowerCase());
 
+/** A kind such as SealedSecret stands for the Secret that is made from it. */
+export const isUsedKind = (kind: string): boolean =>
+  isPlannedKind(kind) ||
+  kind.endsWith('Secret') ||
+  READ_KINDS.some((each) => each.toLowerCase() === kind.toLowerCase());
+
+/** No dry run checks such a document. With a mistake in its identity, the plan would miss an edit or invent a deletion. */
+function checkUnplanned(document: ManifestDocument, choice: NamespaceChoice): void {
+  const { source, object } = document;
+  const { apiVersion, kind, metadata } = object;
+  if (!isUsedKind(kind)) return;
+  const type = Object.values(NEEDED_TYPES).find((each) => each.kind.toLowerCase() === kind.toLowerCase());
+  // Other projects have kinds of the same name, in groups that have a dot.
+  if (type !== undefined && !apiVersion.split('/')[0]?.includes('.')) checkType(document, type);
+  // The hooks of Helm and Argo CD may leave their name to the API server.
+  if (POD_KINDS.includes(kind) && typeof fieldsOf(metadata).generateName === 'string') return;
+  toManifest(document, { ...choice, isExplicit: false });
+  const problem = type && CONTENT_FIELDS[kind] && findShapeProblem(document, CONTENT_FIELDS[kind]);
+  if (problem && apiVersion === 'v1') throw new UserFacingError(`${source}: ${problem}`);
+}
+
+/** A key that has lost its indentation is an unknown field, and would count as removed. Only Helm applies such a manifest. */
+function findShapeProblem({ object, isFromChart }: ManifestDocument, known: string[]): string | undefined {
+  const unknown = Object.keys(object).find((field) => ![...COMMON_FIELDS, ...known].includes(field));
+  if (unknown !== undefined && !isFromChart)
+    return `a ${object.kind} has no field ${JSON.stringify(unknown.slice(0, 63))}`;
+  const malformed = ['data', 'binaryData', 'stringData'].find((field) => !isFields(object[field] ?? {}));
+  return malformed && `${malformed} must be a map`;
+}
+
+function checkType({ source, object: { apiVersion, kind } }: ManifestDocument, type: ResourceType): void {
+  if (type.kind !== kind) throw new UserFacingError(`${source}: kind must be ${type.kind}`);
+  if (apiVersionOf(type) !== apiVersion)
+    throw new UserFacingError(`${source}: apiVersion must be ${apiVersionOf(type)}`);
+}
+
 const hasPods = ({ object: { kind, spec } }: ManifestDocument): boolean =>
   POD_KINDS.includes(kind) || 'containers' in fieldsOf(fieldsOf(fieldsOf(spec).template).spec);
 
@@ -112,8 +157,8 @@ function findType(document: ManifestDocument): ResourceType | undefined {
   if (type === undefined || (type.kind === kind && apiVersionOf(type) === apiVersion)) return type;
   const [group = ''] = apiVersion.split('/');
   if ((type === releases || type === deployments) && group.includes('.') && group !== type.group) return undefined;
-  const [field, value] = type.kind === kind ? ['apiVersion', apiVersionOf(type)] : ['kind', type.kind];
-  throw new UserFacingError(`${source}: ${field} must be ${value}`);
+  checkType(document, type);
+  return type;
 }
 
 /** BCS has further kinds in the group of the game workloads, but none with a pod template. */
