@@ -4,7 +4,7 @@ import type { Count } from '../../core/game-stop/types.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
-import type { StoppingMove } from '../../core/workload/plan/types.ts';
+import type { Move, StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
@@ -54,7 +54,10 @@ const hasStopped = ({ item, outcome }: MoveOutcome, before: Pod): boolean =>
   outcome.result === 'done' && (item.act === 'delete' || imagesOf(outcome.pod ?? before) !== imagesOf(before));
 
 /** An older copy may show a game that has not started, which cannot be asked. */
-async function findCurrentPod(item: StoppingMove, { ports, namespace }: CheckContext): Promise<Pod | undefined> {
+export async function findCurrentPod(
+  item: Extract<Move, { uid: string }>,
+  { ports, namespace }: Pick<CheckContext, 'ports' | 'namespace'>,
+): Promise<Pod | undefined> {
   const cached = ports.stores.pods.getByUid(item.uid);
   if (cached?.metadata.resourceVersion === item.resourceVersion) return cached;
   return await ports.client.get(pods, { namespace, name: item.pod }).catch(() => undefined);

@@ -22,6 +22,7 @@ import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
+import { withAdmissionCheck } from './admission-check.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
@@ -51,7 +52,10 @@ export interface MoveContext {
 export async function tryPerform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   try {
     const write = (): Promise<MoveOutcome> => perform(item, context);
-    return await (isStoppingMove(item) ? withLastCheck(item, context, write) : write());
+    // The players are counted last, because a dry run can take seconds.
+    return await withAdmissionCheck(item, context, () =>
+      isStoppingMove(item) ? withLastCheck(item, context, write) : write(),
+    );
   } catch (error) {
     if (error instanceof RevisionMissing) return { item, outcome: { result: 'refused', message: error.message } };
     context.ports.log.warn({ err: error, act: item.act, pod: item.pod }, 'move failed unexpectedly');

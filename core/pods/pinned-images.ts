@@ -4,6 +4,7 @@
  */
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import { parseObject } from '../util/plain-json.ts';
+import { runningContainers } from './containers.ts';
 
 /** On a pod: JSON with the reference that each pin stands for. */
 export const PINS_ANNOTATION = 'holdfast.dev/pinned-images';
@@ -30,6 +31,16 @@ export function nextPin(image: string, digest: string): string {
 export function unpin({ metadata }: { metadata?: { annotations?: Record<string, string> } }, image: string): string {
   const original = parseObject(metadata?.annotations?.[PINS_ANNOTATION])?.[image];
   return typeof original === 'string' ? original : image;
+}
+
+/** The containers whose pin has lost its digest to an admission policy. No registry has the tag that is left. */
+export function listBrokenPins({ metadata, spec }: Pod): string[] {
+  const annotation = metadata.annotations?.[PINS_ANNOTATION];
+  if (annotation === undefined) return [];
+  const tags = Object.keys(parseObject(annotation) ?? {}).flatMap((pin) => splitImage(pin).tag ?? []);
+  return runningContainers(spec)
+    .filter(({ image = '' }) => !image.includes('@') && tags.includes(splitImage(image).tag ?? ''))
+    .map(({ name }) => name);
 }
 
 /** Makes the pod comparable with a template. */

@@ -5,6 +5,7 @@
 
 import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
+import { REJECTION_ANNOTATION } from '../../core/pods/in-place/admission.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
@@ -39,6 +40,7 @@ const POD_ANNOTATIONS = [
   IN_PLACE_STATE_ANNOTATION,
   HOT_PATCH_STATE_ANNOTATION,
   NODE_LOST_ANNOTATION,
+  REJECTION_ANNOTATION,
 ];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE]);
 

@@ -4,7 +4,7 @@ import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { containerStatusOf, findContainer, runningContainers } from '../containers.ts';
 import { withLoadedImage } from '../hot-patch/loader-status.ts';
 import { digestOf, IMAGE_FAILURE_REASONS, sameImage } from '../images.ts';
-import { nextPin, splitImage, withoutPins } from '../pinned-images.ts';
+import { listBrokenPins, nextPin, splitImage, withoutPins } from '../pinned-images.ts';
 import { appliedAtMs, type RecordedContainer } from './completion.ts';
 import { diffRevisions } from './diff.ts';
 import { type ImagePatch, imagePatchOf, isPatchPending } from './state.ts';
@@ -30,10 +30,14 @@ export const getPendingPatch = (pod: Pod, nowMs: number): ImagePatch | undefined
   isPatchPending(pod, nowMs) ? imagePatchOf(pod) : undefined;
 
 /** The container's record, if the kubelet may not have applied its last patch. */
-function findUnapplied(pod: Pod, name: string, nowMs: number): RecordedContainer | undefined {
+export function findUnapplied(pod: Pod, name: string, nowMs: number): RecordedContainer | undefined {
   const patch = imagePatchOf(pod);
   return patch && appliedAtMs(pod, name, patch) > nowMs ? patch.lastContainerStatuses[name] : undefined;
 }
+
+/** Whether a container that must restart still has the reference that it was started from. */
+export const isUndone = (unapplied: RecordedContainer | undefined, current: string | undefined): boolean =>
+  unapplied?.mustRestart !== undefined && !unapplied.replacesPatch && unapplied.specImage === current;
 
 /** An image that was imported, or pulled under another name, has a digest that this repository may not know. */
 function pinTo(image: string, imageID = ''): Pick<ContainerWrite, 'pin' | 'obstacle'> {
@@ -48,6 +52,7 @@ function planRestart(pod: Pod, name: string, image: string | undefined, nowMs: n
   const current = findContainer(pod.spec, name)?.image ?? '';
   const status = containerStatusOf(pod, name);
   const unapplied = findUnapplied(pod, name, nowMs);
+  if (image === undefined && listBrokenPins(pod).includes(name)) return { obstacle: 'noDigest' };
   if (image !== undefined && image !== current) {
     // A kubelet that has missed the patch which this one reverts would find nothing to do.
     const mayBeMissed = unapplied?.specImage === image && unapplied.containerID === status?.containerID;
@@ -62,8 +67,8 @@ function pinRunningImage(
   unapplied?: RecordedContainer,
 ): Partial<ContainerWrite> {
   // The registry may have dropped the digest, or admission has undone the last pin. Another one would fare no better.
-  const wasUndone = unapplied?.mustRestart && !unapplied.replacesPatch && unapplied.specImage === current;
-  if (wasUndone || IMAGE_FAILURE_REASONS.has(status?.state?.waiting?.reason ?? '')) return { obstacle: 'noDigest' };
+  if (isUndone(unapplied, current) || IMAGE_FAILURE_REASONS.has(status?.state?.waiting?.reason ?? ''))
+    return { obstacle: 'noDigest' };
   if (unapplied === undefined || digestOf(current) !== undefined) return pinTo(current, status?.imageID);
   // The status may still have the digest of the previous image.
   return { obstacle: STARTING_REASONS.has(status?.state?.waiting?.reason) ? 'patchPending' : 'noDigest' };

@@ -95,7 +95,11 @@ function recordContainers(
   return Object.fromEntries([...images.map(([name]) => name), ...restarting].map((name) => [name, record(name)]));
 }
 
-function buildImages(pod: Pod, now: ContainerWrite[], isLoadOnly: boolean): Pick<Step, 'images' | 'annotations'> {
+export function buildImages(
+  pod: Pod,
+  now: ContainerWrite[],
+  isLoadOnly: boolean,
+): Pick<Step, 'images' | 'annotations'> {
   const changed = now.flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
   const restartsLoaded = now.some(({ name, mustRestart }) => mustRestart && name === loadedContainerOf(pod));
   const { images, annotations = {} } = routeToLoader(pod, changed, isLoadOnly && !restartsLoaded);

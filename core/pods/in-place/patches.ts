@@ -22,8 +22,9 @@ import { buildContainersPatch } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
-import { getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
-import { type ImageChange, planNextStep } from './next-step.ts';
+import { REJECTION_ANNOTATION } from './admission.ts';
+import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
+import { buildImages, type ImageChange, planNextStep } from './next-step.ts';
 import { RESIZE_ANNOTATION } from './resize.ts';
 import type { InPlaceState } from './state.ts';
 
@@ -93,6 +94,12 @@ const withoutHotPatch = (pod: Pod): Record<string, null> => ({
   ...withoutAnnotation(pod, HOT_PATCH_ANNOTATION),
 });
 
+/** These describe the way from the pod's revision to another. */
+const withoutUpdateRecords = (pod: Pod): Record<string, null> => ({
+  ...withoutAnnotation(pod, RESIZE_ANNOTATION),
+  ...withoutAnnotation(pod, REJECTION_ANNOTATION),
+});
+
 /** A pod has either the in-place state annotation or the hot patch annotations, never both. */
 const buildStateAnnotations = (pod: Pod, state: InPlaceState, isHot = false): Record<string, string | null> =>
   isHot
@@ -132,7 +139,7 @@ export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): o
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   const bookkeeping = {
     ...step.annotations,
-    ...(revisionOf(pod) === to.name ? {} : withoutAnnotation(pod, RESIZE_ANNOTATION)),
+    ...(revisionOf(pod) === to.name ? {} : withoutUpdateRecords(pod)),
     [IN_PLACE_GRACE_ANNOTATION]: null,
     [MOVE_ANNOTATION]: null,
     [POD_DELETING_ANNOTATION]: null,
@@ -153,6 +160,17 @@ export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): o
   };
 }
 
+/** What admission sees of an update that sends `writes`, as one patch. It applies to any version of the pod. */
+export function buildDryRunPatch(pod: Pod, change: ImageChange, writes: ContainerWrite[]): object {
+  const { from, to, isLoadOnly = false } = change;
+  const { labels, annotations } = metadataChanges(pod, from, to.template);
+  const containers = buildImages(pod, writes, isLoadOnly).images.map(([name, image]) => ({ name, image }));
+  return {
+    metadata: { labels: { ...labels, [REVISION_LABEL]: to.name }, annotations },
+    spec: buildContainersPatch(pod, containers),
+  };
+}
+
 /** Patches only the template's metadata and the revision label. No container restarts. */
 export function buildMetadataPatch(
   pod: Pod,
@@ -166,7 +184,7 @@ export function buildMetadataPatch(
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
         ...withoutAnnotation(pod, HOT_PATCH_STATE_ANNOTATION),
-        ...withoutAnnotation(pod, RESIZE_ANNOTATION),
+        ...withoutUpdateRecords(pod),
         ...annotations,
         [IN_PLACE_STATE_ANNOTATION]: null,
         [MOVE_ANNOTATION]: null,

@@ -14,6 +14,7 @@ import {
 } from '../../well-known-keys.ts';
 import { containerStatusOf } from '../containers.ts';
 import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts';
+import { listBrokenPins } from '../pinned-images.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 import { type Delivery, isDelivering, parseDelivery } from './delivery.ts';
@@ -162,6 +163,8 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): S
     if (untilMs > nowMs) return { stage: 'restarting', revision, untilMs };
     if (hasNextContainer(patch)) return { stage: 'next', revision };
   }
+  // The kubelet stops such a container, whenever the policy was applied to the pod.
+  if (listBrokenPins(pod).length > 0) return { stage: 'restarting', revision: revisionOf(pod) };
   return closed === undefined ? NO_STAGE : { stage: 'restarted', revision: revisionOf(pod) };
 }
 

@@ -3,11 +3,13 @@
  * readiness gate to True once the restart is confirmed.
  */
 
+import { findFailedRestart } from '../../pods/in-place/admission.ts';
 import { isDelivering } from '../../pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending, patchStageOf } from '../../pods/in-place/state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
+import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import { needsRecheck } from './hooks/recheck.ts';
 import type { PartialPlan } from './kind-planner.ts';
@@ -74,6 +76,12 @@ function mustReturnToService(snapshot: PlanSnapshot, view: PodView): boolean {
   const { workload, nowMs } = snapshot.input;
   if (workload.spec.players === undefined || isPatchPending(view.pod, nowMs)) return false;
   return decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target }).next !== 'stop';
+}
+
+/** Admission has changed since the dry run. The next one keeps the pod in service. */
+function isImagePatchRejected({ input }: PlanSnapshot, view: PodView): boolean {
+  const isRefused = view.unresolved?.act === 'patch-images' && view.unresolved.outcome === 'refused';
+  return (isRefused || findRejectionInGrace(view) !== undefined) && !isPatchPending(view.pod, input.nowMs);
 }
 
 /**
@@ -143,20 +151,24 @@ export function planNextContainers(snapshot: PlanSnapshot, toDelete: PodView[]):
   const deleting = new Set(toDelete);
   return snapshot.updating
     .filter((view) => view.stage.stage === 'next' && view.revision === snapshot.target && !deleting.has(view))
+    .filter(({ pod }) => findFailedRestart(pod, snapshot.input.nowMs) === undefined)
     .flatMap((view) => planNextContainer(snapshot, view).move ?? []);
 }
 
 function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string>): PodDecision {
   const { stage } = view;
   const cancel = (reason: string): PodDecision => cancelUpdate(snapshot, view, reason);
+  const failed = planFailedRestart(snapshot, view, chosen.has(view.uid));
+  if (failed !== undefined) return failed;
   switch (stage.stage) {
     case 'grace':
       if (!shouldFinishUpdate(snapshot, view, chosen)) return cancel(`${stage.revision} is no longer wanted`);
       if (stage.revision === view.revision) return planImagePatch(snapshot, view);
       if (hasExitedBeforePatch(snapshot, view)) return {};
+      if (isImagePatchRejected(snapshot, view)) return cancel('its image patch is rejected');
       return mustReturnToService(snapshot, view) ? cancel('it may have players') : planImagePatch(snapshot, view);
     case 'next':
-      return planNextContainer(snapshot, view);
+      return findFailedRestart(view.pod, snapshot.input.nowMs) ? {} : planNextContainer(snapshot, view);
     case 'restarted':
       return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
     default:

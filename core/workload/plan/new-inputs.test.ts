@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { PLAYERS_LABEL } from '../../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Container, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { merge } from '../../../test/support/strategic-merge.ts';
 import { withContents } from '../../config-maps/template.ts';
+import { REJECTION_ANNOTATION } from '../../pods/in-place/admission.ts';
 import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../../pods/in-place/diff.ts';
 import { buildImagePatch, buildReadinessGateOffPatch } from '../../pods/in-place/patches.ts';
 import { inPlaceStageOf, isPatchPending } from '../../pods/in-place/state.ts';
@@ -188,5 +190,53 @@ describe('a restart', () => {
     const patched = merge(pod, buildImagePatch(pod, { from, to: { name: 'r2', template } }, NOW)) as Pod;
     expect(patched.spec.containers[0]?.image).toBe('game:1-restart-1@sha256:1');
     expect(inPlaceStageOf({ ...patched, spec: pod.spec }, NOW + 3_600_000).stage).toBe('restarting');
+  });
+});
+
+describe('a restart that admission has spoiled', () => {
+  const templates = [annotated({}), annotated({ [RESTARTED_IN_PLACE_AT]: iso(NOW) })];
+  const change = { from: templates[0]!, to: { name: 'r2', template: templates[1]! } };
+  const KEEP_PODS = { updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { fallback: 'Fail' } } } as const;
+  const close = (pod: Pod) => merge(pod, buildReadinessGateOffPatch(pod, 'r2', NOW)) as Pod;
+  const reject = (pod: Pod, revision = 'r2') =>
+    merge(pod, {
+      metadata: { annotations: { [REJECTION_ANNOTATION]: JSON.stringify({ revision, cause: 'no' }) } },
+    }) as Pod;
+
+  function storedAs(image: string): Pod {
+    const closed = close(podOf(change.from));
+    const pod = merge(closed, buildImagePatch(closed, change, NOW)) as Pod;
+    return { ...pod, spec: { ...pod.spec, containers: [{ name: 'game', image }] } };
+  }
+
+  it('recreates the pod only for the revision of the dry run', () => {
+    expect(update(reject(podOf(change.from)), templates).moves).toMatchObject([{ act: 'delete' }]);
+    expect(update(reject(podOf(change.from), 'r9'), templates).moves).toMatchObject([{ act: 'close-gate' }]);
+  });
+
+  it.each([{}, KEEP_PODS])('first returns a pod in its grace period to service, with %j', (spec) => {
+    expect(update(reject(close(podOf(change.from))), templates, spec).moves).toMatchObject([{ act: 'open-gate' }]);
+  });
+
+  it.each(['game:1', 'mirror/game:1-restart-1'])('applies the fallback once %s is stored', (image) => {
+    expect(update(storedAs(image), templates).moves).toMatchObject([{ act: 'delete' }]);
+    const { moves, blockers } = update(storedAs(image), templates, KEEP_PODS);
+    expect([moves, blockers[0]?.reason]).toEqual([[], 'InPlaceNotPossible']);
+  });
+
+  it('does not let a later change of metadata wait for the restart', () => {
+    const later = annotated({ [RESTARTED_IN_PLACE_AT]: iso(NOW), team: 'blue' });
+    expect(update(storedAs('game:1'), [...templates, later]).moves).toMatchObject([{ act: 'delete' }]);
+  });
+
+  it('asks for players before it deletes a game that still runs', () => {
+    const pod = merge(storedAs('game:1'), { metadata: { labels: { [PLAYERS_LABEL]: 'occupied' } } }) as Pod;
+    const spec = { players: { protocol: 'A2S', port: 27015 } } as Partial<GameDeploymentSpec>;
+    const [move] = update(pod, templates, spec).moves;
+    expect(move).toMatchObject({ act: 'mark', mark: { revision: 'r2', untilEmpty: true } });
+  });
+
+  it('leaves a pin alone that the kubelet has yet to apply', () => {
+    expect(update(storedAs('mirror/game:1-restart-1@sha256:1'), templates).moves).toEqual([]);
   });
 });

@@ -1,5 +1,6 @@
 /** Finds the pods that new configuration or variables cannot reach in place. */
 import { listOwnCopies } from '../../config-maps/copies.ts';
+import { findFailedRestart, restartRejectionOf } from '../../pods/in-place/admission.ts';
 import { type ContainerWrite, listContainerWrites } from '../../pods/in-place/container-writes.ts';
 import type { RevisionDiff } from '../../pods/in-place/diff.ts';
 import type { PodView } from './pod-view.ts';
@@ -21,6 +22,18 @@ export function withInputRequirements(snapshot: PlanSnapshot, view: PodView, dif
   if (name === undefined) return diff;
   const cause = `container ${name} reports no usable digest of its image, so a restart could start another one`;
   return { kind: 'other', where: diff.restarts?.[name] ?? 'its configuration', cause };
+}
+
+/** Applies what a dry run has found. A change of metadata would wait forever for a restart that has failed. */
+export function withAdmissionOutcome({ target, input }: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
+  if (diff.kind === 'metadata' && view.stage.stage !== 'none') {
+    const cause = findFailedRestart(view.pod, input.nowMs);
+    return cause === undefined ? diff : { kind: 'other', where: 'its configuration', cause };
+  }
+  const rejection = restartRejectionOf(view.pod);
+  if (diff.kind !== 'images' || rejection?.revision !== target) return diff;
+  const [where = 'an image'] = Object.values(diff.restarts ?? {});
+  return { kind: 'other', where, cause: rejection.cause };
 }
 
 /** Which image a restart must keep is known only once the kubelet has applied the last patch. */

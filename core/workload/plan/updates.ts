@@ -20,7 +20,7 @@ import { getContainersToModify } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
-import { isWaitingForDigest, withInputRequirements } from './new-inputs.ts';
+import { isWaitingForDigest, withAdmissionOutcome, withInputRequirements } from './new-inputs.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { getIgnoredPatchBlockers, withSidecarRequirement } from './sidecar-restart.ts';
@@ -58,6 +58,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
   const podRules = [
     withSidecarRequirement,
     withInputRequirements,
+    withAdmissionOutcome,
     withRunningRequirement,
     withResizeOutcome,
     withGateRequirement,
@@ -106,7 +107,7 @@ export const isRecreated = (snapshot: PlanSnapshot, { kind }: RevisionDiff): boo
 export const isRestartedOrRecreated = (snapshot: PlanSnapshot, diff: RevisionDiff): boolean =>
   diff.kind === 'images' || isRecreated(snapshot, diff);
 
-const isFallbackFail = ({ input }: PlanSnapshot): boolean =>
+export const isFallbackFail = ({ input }: PlanSnapshot): boolean =>
   input.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.fallback === 'Fail';
 
 function buildNotInPlaceBlocker(

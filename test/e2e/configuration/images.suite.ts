@@ -2,10 +2,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
+import { dropsDigest, PIN_POLICIES } from '../../support/fixtures/image-policies.ts';
+import { startImageWebhook } from '../../support/image-webhook.ts';
 import { createDeveloper, type Games } from '../games/fixture.ts';
 import { deploy } from '../games/steps.ts';
 import { DEPLOYMENT } from '../games/workloads.ts';
-import { readJournal, rollOut } from './steps.ts';
+import { readJournal, rollOut, waitForPods } from './steps.ts';
 import { configMap, scriptedGame, withConfig } from './workloads.ts';
 
 /** Builds busybox with the variable BUILD. `name` keeps the images of different tests apart on the node. */
@@ -33,6 +35,33 @@ export function testImages(games: Games): void {
 
     for (const edit of ['1', '2']) await rollOut(developer, DEPLOYMENT, () => developer.apply(configMap(edit)));
     expect(await readJournal(developer, pod)).toEqual(['first 0', 'first 1', 'first 2']);
+  });
+
+  test.for(PIN_POLICIES.slice(0, 2))(
+    'under a policy that %s, the game gets its setting in a new pod',
+    async ([, policy], context) => {
+      const developer = await createDeveloper(games, context);
+      const { admin, stack } = games;
+      const digest = await admin.exec('crane', ['digest', `${stack.env.DEVSTACK_REGISTRY}/${BUSYBOX_IMAGE}`]);
+      context.onTestFinished(await startImageWebhook(admin, stack.dir, developer.namespace, policy));
+      await developer.apply(configMap('old'));
+      const game = scriptedGame('$RULES', { image: `${BUSYBOX_IMAGE}@${digest.trim()}` });
+      await deploy(developer, DEPLOYMENT, game, withConfig());
+      const pod = await rollOut(developer, DEPLOYMENT, () => developer.apply(configMap('new')));
+      expect(await readJournal(developer, pod)).toEqual(['new']);
+      expect(await developer.kubectl('get', 'events')).not.toMatch(/Failed to pull/);
+    },
+  );
+
+  test('a game whose pin a new policy breaks comes back in a new pod', async (context) => {
+    const developer = await createDeveloper(games, context);
+    await developer.apply(configMap('old'));
+    const [before] = await deploy(developer, DEPLOYMENT, scriptedGame('$RULES'), withConfig());
+    await rollOut(developer, DEPLOYMENT, () => developer.apply(configMap('new')));
+    context.onTestFinished(await startImageWebhook(games.admin, games.stack.dir, developer.namespace, dropsDigest));
+    await developer.kubectl('label', 'pod', before.metadata.name, 'touched=true');
+    const [pod] = await waitForPods(developer, 1, ({ metadata }) => metadata.uid !== before.metadata.uid);
+    expect(await readJournal(developer, pod!)).toEqual(['new']);
   });
 
   test('an imported image has no digest, so the fallback recreates the pod', async (context) => {

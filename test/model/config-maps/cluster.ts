@@ -48,15 +48,22 @@ export class ConfigCluster {
     get: (_: unknown, { name }: { name: string }) => this.#send(() => this.objects.get(name) ?? fail('notFound')),
     create: (_: unknown, object: KubernetesObject) =>
       this.#send(() => (this.objects.has(object.metadata.name) ? fail('alreadyExists') : this.create(object))),
-    patch: (_: unknown, { name }: { name: string }, { body, kind }: { body: KubernetesObject; kind: string }) =>
-      this.#send(() => {
-        const before = this.#expect(name, body.metadata.resourceVersion);
-        if (kind === 'apply' && getReadinessGateState(before as Pod) !== 'absent') fail('conflict');
-        const generation = before.metadata.generation! + ('spec' in body ? 1 : 0);
-        if (!('status' in body)) this.sandboxes.get(name)?.refreshAtMs.push(this.nowMs + this.#random.below(1_500));
-        this.#lastWritten = before.kind;
-        return this.#put(merge(merge(before, body), { metadata: { generation } }) as KubernetesObject);
-      }),
+    patch: (
+      _: unknown,
+      { name }: { name: string },
+      { body, kind }: { body: KubernetesObject; kind: string },
+      options?: { dryRun?: boolean },
+    ) =>
+      options?.dryRun
+        ? Promise.resolve(merge(this.#expect(name), body))
+        : this.#send(() => {
+            const before = this.#expect(name, body.metadata.resourceVersion);
+            if (kind === 'apply' && getReadinessGateState(before as Pod) !== 'absent') fail('conflict');
+            const generation = before.metadata.generation! + ('spec' in body ? 1 : 0);
+            if (!('status' in body)) this.sandboxes.get(name)?.refreshAtMs.push(this.nowMs + this.#random.below(1_500));
+            this.#lastWritten = before.kind;
+            return this.#put(merge(merge(before, body), { metadata: { generation } }) as KubernetesObject);
+          }),
     delete: (_: unknown, { name }: { name: string }, options?: { resourceVersion?: string }) =>
       this.#send(() => void this.objects.delete(this.#expect(name, options?.resourceVersion).metadata.name)),
   };

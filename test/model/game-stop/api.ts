@@ -27,9 +27,10 @@ export class MemoryApi {
       const metadata = { uid: `uid-${this.#version}`, generation: 1, creationTimestamp: iso(this.nowMs) };
       return this.update(object, { metadata });
     },
-    patch: async (_: unknown, { name }: Ref, { body }: { body: KubernetesObject }) => {
+    patch: async (_: unknown, { name }: Ref, { body }: { body: KubernetesObject }, options?: { dryRun?: boolean }) => {
       const before = this.#expect(name, body.metadata.resourceVersion);
       const after = merge(before, body) as Pod;
+      if (options?.dryRun) return after;
       if (before.kind === 'Pod') this.onPodWrite(before as Pod, after);
       return this.update(after, { metadata: { generation: before.metadata.generation! + Number('spec' in body) } });
     },

@@ -58,6 +58,7 @@ const PAST_BUGS = [
   'e2e/lost-certificates',
   'integration/admission/template-apply',
   'integration/claims/buffer.shared',
+  'integration/config-maps/image-policies',
   'integration/hooks/long-history',
   'integration/monitoring/alerts',
   'integration/release/bad-day.shared',
