@@ -100,7 +100,8 @@ it('a webhook that outlasts a plan is not waited for again', async () => {
     fixture.nowMs += 6_000;
     return image;
   });
-  await run({ ...closeGate('r2'), thenPatch: false });
-  expect(fixture.plans).toBeGreaterThan(0);
+  const move = { ...closeGate('r2'), thenPatch: false };
+  expect((await run(move)).done).toBe(0);
+  await run(move);
   expect([getReadinessGateState(pod()), countDryRuns()]).toEqual(['closed', 1]);
 });

@@ -105,6 +105,7 @@ test.for([
   [configMap('').replace('ConfigMap', 'Configmap'), 'kind must be ConfigMap'],
   [configMap('').replace('v1', 'core/v1'), 'apiVersion must be v1'],
   [configMap('data:\n  a: b\nc: d'), 'a ConfigMap has no field "c"'],
+  [configMap('data: {}').replace('ConfigMap', 'ConfgMap'), 'v1 has no kind ConfgMap'],
   [configMap('Data:\n  a: b'), 'a ConfigMap has no field "Data"'],
   [configMap('data:\n  a=b'), 'data must be a map'],
   [configMap('stringData: [a]').replace('ConfigMap', 'Secret'), 'stringData must be a map'],

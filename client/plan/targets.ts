@@ -28,6 +28,7 @@ const OTHER_APPS_KINDS = ['StatefulSet', 'DaemonSet', 'ReplicaSet', 'ControllerR
 const POD_KINDS = ['Pod', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job', 'CronJob'];
 /** The plan reads these for their keys or their pods, or relies on the apply to create them. */
 const READ_KINDS = [...Object.keys(NEEDED_TYPES), ...POD_KINDS, 'Namespace', 'Certificate', 'SecretProviderClass'];
+const DATA_FIELDS = ['data', 'binaryData', 'stringData'];
 /** Flux removes `sops` when it decrypts the object. */
 const COMMON_FIELDS = ['apiVersion', 'kind', 'metadata', 'immutable', 'data', 'status', 'sops'];
 const CONTENT_FIELDS: Partial<Record<string, string[]>> = { ConfigMap: ['binaryData'], Secret: ['stringData', 'type'] };
@@ -132,7 +133,7 @@ function findShapeProblem({ object, isFromChart }: ManifestDocument, known: stri
   const unknown = Object.keys(object).find((field) => ![...COMMON_FIELDS, ...known].includes(field));
   if (unknown !== undefined && !isFromChart)
     return `a ${object.kind} has no field ${JSON.stringify(unknown.slice(0, 63))}`;
-  const malformed = ['data', 'binaryData', 'stringData'].find((field) => !isFields(object[field] ?? {}));
+  const malformed = DATA_FIELDS.find((field) => !isFields(object[field] ?? {}));
   return malformed && `${malformed} must be a map`;
 }
 
@@ -162,7 +163,9 @@ function findType(document: ManifestDocument): ResourceType | undefined {
 }
 
 /** BCS has further kinds in the group of the game workloads, but none with a pod template. */
-function isMisspelled({ object: { apiVersion, kind, spec } }: ManifestDocument): boolean {
+function isMisspelled({ object }: ManifestDocument): boolean {
+  const { apiVersion, kind, spec } = object;
+  if (apiVersion === 'v1') return !isUsedKind(kind) && DATA_FIELDS.some((field) => field in object);
   if (apiVersion === apiVersionOf(deployments)) return !OTHER_APPS_KINDS.includes(kind);
   const group = KIND_DEFINITIONS.filter((each) => apiVersion.startsWith(`${each.group}/`));
   const isUnknown = group.length > 0 && !group.some((each) => each.kind === kind);

@@ -49,8 +49,6 @@ export function findSpoiledRestart(
   for (const { name, image, pin, mustRestart } of writes) {
     const [sent, stored = ''] = [pin ?? image, findContainer(admitted.spec, name)?.image];
     if (sent === undefined || sent === stored) continue;
-    if (pin !== undefined && digestOf(stored) !== digestOf(pin))
-      return `an admission policy drops the digest that container ${name} must keep`;
     // A loader brings the files of the new image, whatever its container has.
     const isIgnored = mustRestart
       ? listCurrentImages(pod, name, nowMs).includes(stored)
@@ -58,6 +56,8 @@ export function findSpoiledRestart(
         stored === findContainer(pod.spec, name)?.image &&
         !mayResolveTo(sent, stored);
     if (isIgnored) return `an admission policy undoes the new image reference of container ${name}`;
+    if (pin !== undefined && digestOf(stored) !== digestOf(pin))
+      return `an admission policy drops the digest that container ${name} must keep`;
   }
   return undefined;
 }
