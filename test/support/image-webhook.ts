@@ -24,13 +24,13 @@ function respond({ uid, dryRun, object, oldObject }: Review['request'], policy: 
   return { uid, allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) };
 }
 
-/** Returns once the policy applies to the namespace. The result removes it. */
+/** Returns once the policy applies to the namespace. The result stops the webhook, after which the namespace takes no pod. */
 export async function startImageWebhook(
   admin: Commands,
   stackDir: string,
   namespace: string,
   policy: ImagePolicy,
-): Promise<() => Promise<void>> {
+): Promise<() => void> {
   const [cert, key] = ['crt', 'key'].map((suffix) => readFileSync(join(stackDir, 'certs', `apiserver.${suffix}`)));
   const server = createServer({ cert, key }, async (request, response) => {
     const review = (await json(request)) as Review;
@@ -59,8 +59,7 @@ export async function startImageWebhook(
   await eventually('the webhook is called', async () =>
     (await admin.kubectl(...probe).catch(String)).includes(':seen'),
   );
-  return async () => {
-    await admin.kubectl('delete', kind, namespace);
+  return () => {
     server.closeAllConnections();
     server.close();
   };
