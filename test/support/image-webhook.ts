@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Devstack } from '../../devstack/stack.ts';
 import type { Commands } from './commands.ts';
 import { eventually } from './eventually.ts';
 import type { ImagePolicy } from './fixtures/image-policies.ts';
@@ -27,18 +28,22 @@ function respond({ uid, dryRun, object, oldObject }: Review['request'], policy: 
 /** Returns once the policy applies to the namespace. The result stops the webhook, after which the namespace takes no pod. */
 export async function startImageWebhook(
   admin: Commands,
-  stackDir: string,
+  stack: Devstack,
   namespace: string,
   policy: ImagePolicy,
 ): Promise<() => void> {
-  const [cert, key] = ['crt', 'key'].map((suffix) => readFileSync(join(stackDir, 'certs', `apiserver.${suffix}`)));
+  const [cert, key] = ['crt', 'key'].map((suffix) => readFileSync(join(stack.dir, 'certs', `apiserver.${suffix}`)));
   const server = createServer({ cert, key }, async (request, response) => {
     const review = (await json(request)) as Review;
     response.setHeader('content-type', 'application/json');
     response.end(JSON.stringify({ ...review, request: undefined, response: respond(review.request, policy) }));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const { port } = server.address() as AddressInfo;
+  // With real nodes, the API server has a network namespace of its own, and another name in its certificate.
+  const hasRealNodes = stack.env.DEVSTACK_REGISTRY !== undefined;
+  if (hasRealNodes) await stack.realCluster().sockets.exposeToNamespace(port);
+  const url = `https://${hasRealNodes ? 'localhost' : '127.0.0.1'}:${port}/`;
   const webhook = {
     name: 'images.example.com',
     clientConfig: { url, caBundle: cert!.toString('base64') },
@@ -56,9 +61,9 @@ export async function startImageWebhook(
     webhooks: [webhook],
   });
   const probe = ['run', 'probe', `--image=${PROBE_IMAGE}`, `--namespace=${namespace}`, '--dry-run=server', '-ojson'];
-  await eventually('the webhook is called', async () =>
-    (await admin.kubectl(...probe).catch(String)).includes(':seen'),
-  );
+  await eventually('the webhook is called', () => admin.kubectl(...probe).catch(String), {
+    until: (output) => output.includes(':seen'),
+  });
   return () => {
     server.closeAllConnections();
     server.close();

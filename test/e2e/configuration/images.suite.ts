@@ -43,7 +43,7 @@ export function testImages(games: Games): void {
       const developer = await createDeveloper(games, context);
       const { admin, stack } = games;
       const digest = await admin.exec('crane', ['digest', `${stack.env.DEVSTACK_REGISTRY}/${BUSYBOX_IMAGE}`]);
-      context.onTestFinished(await startImageWebhook(admin, stack.dir, developer.namespace, policy));
+      context.onTestFinished(await startImageWebhook(admin, stack, developer.namespace, policy));
       await developer.apply(configMap('old'));
       const game = scriptedGame('$RULES', { image: `${BUSYBOX_IMAGE}@${digest.trim()}` });
       await deploy(developer, DEPLOYMENT, game, withConfig());
@@ -58,7 +58,7 @@ export function testImages(games: Games): void {
     await developer.apply(configMap('old'));
     const [before] = await deploy(developer, DEPLOYMENT, scriptedGame('$RULES'), withConfig());
     await rollOut(developer, DEPLOYMENT, () => developer.apply(configMap('new')));
-    context.onTestFinished(await startImageWebhook(games.admin, games.stack.dir, developer.namespace, dropsDigest));
+    context.onTestFinished(await startImageWebhook(games.admin, games.stack, developer.namespace, dropsDigest));
     await developer.kubectl('label', 'pod', before.metadata.name, 'touched=true');
     const [pod] = await waitForPods(developer, 1, ({ metadata }) => metadata.uid !== before.metadata.uid);
     expect(await readJournal(developer, pod!)).toEqual(['new']);

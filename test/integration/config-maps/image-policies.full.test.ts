@@ -30,7 +30,7 @@ async function createWorld(
   const world = aWorld(cluster, name, { ...spec, updateStrategy: strategy }, { kind });
   const state = { policy };
   await cluster.kubectl('create', 'namespace', name);
-  onTestFinished(await startImageWebhook(cluster, cluster.stack.dir, name, (...args) => state.policy(...args)));
+  onTestFinished(await startImageWebhook(cluster, cluster.stack, name, (...args) => state.policy(...args)));
   await world.setRules('old');
   await world.apply();
   await world.until('AllPodsAvailable');

@@ -42,7 +42,7 @@ test.each(RELEASES)('healthy pods of $version stay, and stuck ones are replaced'
         const world = aWorld(cluster, title.toLowerCase(), { replicas: 1, updateStrategy: IN_PLACE });
         await cluster.kubectl('create', 'namespace', title.toLowerCase());
         let hasSeenPin = false;
-        const stop = await startImageWebhook(cluster, cluster.stack.dir, title.toLowerCase(), (image, ...rest) => {
+        const stop = await startImageWebhook(cluster, cluster.stack, title.toLowerCase(), (image, ...rest) => {
           hasSeenPin ||= image.includes('-restart-');
           return policy(image, ...rest);
         });
