@@ -39,3 +39,7 @@ test('each server has its count, and the occupied ones are not crowded out', () 
   expect(lines.at(-1)).toBe('and 3 more, which -o json lists');
   expect(toServerData(servers)).toMatchObject({ servers: { silent: ['y'] }, serverPlayers: { u: 0, y: null, z: 7 } });
 });
+
+test('there is no table while no count is known', () => {
+  expect(renderServers(inState('starting', 'ab'), 100)).toBe('');
+});

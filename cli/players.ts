@@ -34,7 +34,8 @@ const groupByState = (servers: readonly Server[]): Record<string, string[]> =>
 
 /** Each server's count, for a user to compare with the game's own. */
 export function renderServers(servers: readonly Server[], width: number): string {
-  if (servers.length === 0) return '';
+  // The header already has the states.
+  if (servers.every(({ players }) => players === undefined)) return '';
   const rows = STATES.flatMap((state) => servers.filter((each) => each.state === state))
     .slice(0, MAX_ROWS)
     .map(({ name, state, players }) => [name, state, String(players ?? 'unknown')]);
