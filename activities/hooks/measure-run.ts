@@ -279,7 +279,7 @@ class MeasurementLoop {
   }
 }
 
-function measuredRun({ metadata }: HookRun): MeasuredRun {
+export function measuredRun({ metadata }: HookRun): MeasuredRun {
   const { namespace = '', name, uid = '', labels } = metadata;
   return { namespace, name, uid, podUid: labels?.[POD_UID_LABEL] };
 }

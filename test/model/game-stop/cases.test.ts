@@ -21,6 +21,9 @@ const PLAIN: Draw = {
   sidecar: 'last',
   ports: 'game',
   players: 'all',
+  maxWait: false,
+  leaveServices: false,
+  query: 'same',
   faults: [],
 };
 

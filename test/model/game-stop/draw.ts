@@ -19,6 +19,10 @@ const FEATURES = {
   ports: ['game', 'relay', 'exporter', 'internal'],
   /** `named` sets `spec.players.containers`. */
   players: ['none', 'all', 'named'],
+  maxWait: [false, true],
+  leaveServices: [false, true],
+  /** With `moves`, some revisions answer only at another path, and `spec.players` changes with the template. */
+  query: ['same', 'moves'],
 } as const;
 
 const FAULTS = [
@@ -27,6 +31,9 @@ const FAULTS = [
   'sidecarExit',
   'gameCrash',
   'silence',
+  /** A game of a revision that is not stable hangs for good, after it has answered or before. */
+  'versionFreeze',
+  'versionMute',
   'hookFailure',
   'temporalOutage',
   'controllerOutage',
@@ -62,5 +69,5 @@ export function listPossiblePairs(scope: Scope): string[] {
   ];
   return pairsOf(groups)
     .flatMap(([first, second]) => first!.flatMap((a) => second!.map((b) => `${a},${b}`)))
-    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && pair !== 'players=none,silence');
+    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && !/^players=none,(silence|version)/.test(pair));
 }

@@ -5,6 +5,7 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
+import { ownerReference } from '../../../core/pods/new-pod.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import type { HookCommandState, Move, Plan } from '../../../core/workload/plan/types.ts';
@@ -18,7 +19,7 @@ import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/a
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
 import { advanceRun } from './hooks.ts';
-import { buildRevisions, buildWorkload, HOOK_TEMPLATES, SETTINGS } from './manifests.ts';
+import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
 import type { World } from './world.ts';
 
 const { signal } = new AbortController();
@@ -28,10 +29,11 @@ export class Holdfast {
   readonly commands: Required<Pick<HookCommandState, 'pods'>> = { pods: {} };
   workload: GameWorkload;
   target = 'r1';
+  isAborted = false;
   plan?: Plan;
   /** What is being carried out. */
   acting?: Move | 'eviction';
-  #stable = 'r1';
+  onWave = (): void => {};
   #poller?: PlayerPoller;
   readonly #world: World;
   readonly #ports;
@@ -44,9 +46,16 @@ export class Holdfast {
     for (const each of [{ metadata: { name: 'default' } }, ...Object.values(HOOK_TEMPLATES)]) api.update(each);
     for (const source of SETTINGS)
       api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
+    for (const { name } of this.revisions) {
+      const metadata = { name, namespace: 'default', ownerReferences: [ownerReference(this.workload)] };
+      api.update({ kind: 'ControllerRevision', metadata });
+    }
+    const controllerRevisions = { get: ({ name }: { name: string }) => api.objects.get(name) };
     const workloads = { get: () => this.workload, getByUid: () => this.workload };
     const pods = {
       getByUid: (uid?: string) => api.pods.find(({ metadata }) => metadata.uid === uid),
+      get: ({ name }: { name: string }) => api.objects.get(name),
+      byIndex: () => api.pods,
       whenReached() {},
     };
     const warn = (fields: { err?: Error }, message: string) => {
@@ -54,21 +63,28 @@ export class Holdfast {
     };
     this.#ports = {
       client: api.client,
-      stores: { pods, gameDeployments: workloads, gameStatefulSets: workloads },
+      stores: { pods, controllerRevisions, gameDeployments: workloads, gameStatefulSets: workloads },
       log: { warn },
       recorder: { record() {} },
       nowMs: () => api.nowMs,
       monotonicMs: () => 0,
       newSeed: () => String(random.next()),
       queryPlayers,
+      players: { query: queryPlayers },
     };
+  }
+
+  /** The revision that pods are updated to. */
+  get wanted(): string {
+    return this.isAborted ? this.#world.stable : this.target;
   }
 
   async step(): Promise<void> {
     const world = this.#world;
+    this.acting = undefined;
     const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
     const node = { metadata: { name: 'node-1' }, status: { conditions } } as Node;
-    // Only the admission server sees the cordon, or no pod could be replaced.
+    // The planner sees the cordon only while it matters, or no pod could be replaced.
     world.api.update(node, { spec: { unschedulable: true } });
     const [isDown, isOutage] = [world.has('controllerOutage'), world.has('temporalOutage')];
     world.api.update(
@@ -84,7 +100,7 @@ export class Holdfast {
       const pod = this.#ports.stores.pods.getByUid(run.metadata.labels?.[POD_UID_LABEL]);
       if (pod === undefined) world.api.objects.delete(run.metadata.name);
       else if (!isTerminal(run.status?.phase) && (!isOutage || isRemovalRun(run)))
-        await advanceRun(world, run, pod, this.workload);
+        await advanceRun(world, run, pod, this.workload, this.#ports);
     }
     await this.#applyWave(isOutage);
   }
@@ -103,9 +119,11 @@ export class Holdfast {
   async #lead(node: Node): Promise<void> {
     const { api, random } = this.#world;
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
+    this.#world.isPolling = true;
     for (const pod of api.pods)
       if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
         await this.#poller.reconcile(pod.metadata.uid!, signal);
+    this.#world.isPolling = false;
     for (const pod of api.pods.filter(() => random.chance(0.7))) {
       const patch = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs });
       if (patch !== undefined) api.update(pod, patch);
@@ -113,17 +131,22 @@ export class Holdfast {
   }
 
   async #applyWave(isOutage: boolean): Promise<void> {
-    const { api } = this.#world;
-    const status = { currentRevision: this.#stable, updateRevision: this.target };
-    this.workload = api.update(this.workload, { status });
+    const { api, draw, stable } = this.#world;
+    const conditions = [{ type: 'Progressing', reason: this.isAborted ? 'RolloutAborted' : 'RolloutInProgress' }];
+    const status = { currentRevision: stable, updateRevision: this.target, conditions };
+    const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
+    this.workload = api.update(this.workload, { spec, status });
+    const leavingTaints = this.workload.spec.players?.leaveServices
+      ? [{ key: 'cordon', effect: 'NoSchedule' }]
+      : undefined;
     const input = planInput({
       workload: this.workload as GameDeployment,
       revisions: this.revisions,
       updateRevision: this.target,
-      stableRevision: this.#stable,
-      allowance: { revision: this.target, partition: 0, paused: false },
+      stableRevision: stable,
+      allowance: { revision: this.wanted, partition: 0, paused: false },
       pods: api.pods,
-      nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage') } },
+      nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
       hookRuns: api.list<HookRun>('HookRun').filter((run) => !isRemovalRun(run)),
       hookTemplates: HOOK_TEMPLATES,
       gates: this.commands,
@@ -132,7 +155,8 @@ export class Holdfast {
       ...(isOutage && { isOutage }),
     });
     this.plan = planByKind(input);
-    if (this.plan.reached) this.#stable = this.target;
+    if (this.plan.reached) this.#world.stable = this.wanted;
+    this.onWave();
     const context = {
       ports: this.#ports,
       namespace: 'default',

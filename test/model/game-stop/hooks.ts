@@ -1,5 +1,8 @@
 /** Measures HookRuns against the world, with the product's schedule and limits. */
-import { askPod } from '../../../activities/players/ask-pod.ts';
+
+import { measuredRun } from '../../../activities/hooks/measure-run.ts';
+import { measurePlayers } from '../../../activities/hooks/providers/players.ts';
+import { type ProviderContext, ProviderError } from '../../../activities/hooks/providers/types.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
@@ -15,25 +18,48 @@ import { isUp, type World } from './world.ts';
 
 export const hookKeyOf = (run: HookRun) => `${controllerOf(run)?.kind}/${getLifecycleHookType(run)}`;
 
-async function measure(world: World, pod: Pod, workload: GameWorkload, { name, provider }: Metric) {
-  if (provider.players) {
-    const answer = await askPod(world.queryPlayers, pod, workload);
-    if ('problem' in answer) return { phase: 'Error' } as const;
-    return { phase: answer.players === 0 ? 'Successful' : 'Failed', value: String(answer.players) } as const;
+async function countPlayers(context: ProviderContext) {
+  try {
+    const result = await measurePlayers({}, context);
+    if ('value' in result)
+      return { phase: result.value === 0 ? 'Successful' : 'Failed', value: JSON.stringify(result.value) } as const;
+    return { phase: 'Successful', value: 'displayValue' in result ? result.displayValue : undefined } as const;
+  } catch (error) {
+    if (error instanceof ProviderError) return { phase: 'Error' } as const;
+    throw error;
   }
-  if (!isUp(pod, 'game')) return { phase: 'Error' } as const;
+}
+
+function act(world: World, pod: Pod, { name }: Metric) {
+  if (!isUp(pod, 'game') || world.serverOf(pod).isFrozen) return { phase: 'Error' } as const;
   if (world.has('hookFailure', pod)) return { phase: 'Failed' } as const;
   if (name === 'kick') world.serverOf(pod).players = [];
   return { phase: 'Successful' } as const;
 }
 
-export async function advanceRun(world: World, run: HookRun, pod: Pod, workload: GameWorkload): Promise<void> {
+export async function advanceRun(
+  world: World,
+  run: HookRun,
+  pod: Pod,
+  workload: GameWorkload,
+  ports: object,
+): Promise<void> {
   const { nowMs } = world.api;
   const server = world.serverOf(pod);
   const key = hookKeyOf(run);
   let status = settleRun(run.spec, run.status ?? beginRun(undefined, nowMs), nowMs);
   for (const metric of planMeasurements(run.spec, status, nowMs).due) {
-    const result = await measure(world, pod, workload, metric);
+    const args = new Map([['PodName', pod.metadata.name]]);
+    const context = {
+      ports,
+      run: measuredRun(run),
+      args,
+      metricName: metric.name,
+      signal: new AbortController().signal,
+    };
+    const result = metric.provider.players
+      ? await countPlayers(context as unknown as ProviderContext)
+      : act(world, pod, metric);
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';

@@ -71,12 +71,20 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
 export const buildRevisions = (draw: Draw) =>
   Object.entries(EDITS).map(([name, edit], number) => ({ name, number, template: buildTemplate(draw, edit) }));
 
+export const MAX_WAIT_SECONDS = 30;
+
+export const pathOf = ({ query }: Draw, revision: string) =>
+  query === 'moves' && ['r2', 'r4'].includes(revision) ? '/online' : '/players';
+
 export function buildWorkload(draw: Draw): GameWorkload {
   const hookOf = (templateName: string) => (templateName === 'none' ? undefined : { hook: { templateName } });
   const budget = { maxUnavailable: 2 - draw.surge, maxSurge: draw.surge };
   const players = {
-    protocol: draw.ports === 'game' ? 'A2S' : 'HTTP',
+    protocol: draw.ports === 'game' ? 'Minecraft' : 'HTTP',
     port: 'query',
+    path: pathOf(draw, 'r1'),
+    ...(draw.maxWait && { maxWaitSeconds: MAX_WAIT_SECONDS }),
+    leaveServices: draw.leaveServices && draw.kind !== 'fleet' && draw.gate !== 'disabled',
     ...(draw.players === 'named' && { containers: ['game'] }),
   };
   const isSet = draw.kind === 'GameStatefulSet';

@@ -1,8 +1,8 @@
 /** The invariants. They judge each write by what it does to the world, and share no rule with the decision under test. */
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { rolesOf } from './manifests.ts';
+import { MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
 
 /** A write that stops a running game, or a running container that its players depend on. */
@@ -20,9 +20,15 @@ const looksDown = ({ draw }: World, pod: Pod) => draw.players !== 'named' && !is
 
 const isUnheardOf = (pod: Pod) => pod.status?.phase === 'Pending' && (playerStateOf(pod) ?? 'starting') === 'starting';
 
+function isOverdue(world: World, pod: Pod): boolean {
+  const { wantedSinceMs = Number.POSITIVE_INFINITY } = world.serverOf(pod);
+  return world.draw.maxWait && wantedSinceMs + MAX_WAIT_SECONDS * 1000 <= world.api.nowMs;
+}
+
 function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
-  const { players, lastCheck, isWaived } = world.serverOf(pod);
+  const { players, lastCheck, isWaived, isUnproven } = world.serverOf(pod);
+  if (isOverdue(world, pod)) return undefined;
   if (world.draw.players === 'none' || isWaived || isOverridden(stop) || lastCheck === 0) return undefined;
   if (typeof lastCheck === 'number') return 'the last query found players';
   if (lastCheck === undefined && isUp(pod, rolesOf(world.draw).queried)) return 'the server was not queried';
@@ -31,7 +37,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   if (world.has('kubeletOutage') && (stop.cause === 'eviction' || isCleanup)) return undefined;
   if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
   // Only these explain a silence. They excuse whoever has joined since the last answer.
-  const isExplained = isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod);
+  const isExplained = isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod) || isUnproven;
   return isExplained ? undefined : 'silence was taken for empty';
 }
 
@@ -53,7 +59,9 @@ function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | und
 function checkHook(world: World, stop: Stop): string | undefined {
   const { pod, cause } = stop;
   const { draw, api } = world;
-  const { hooks, isWaived } = world.serverOf(pod);
+  const { hooks, isWaived, isUnproven, lastCheck } = world.serverOf(pod);
+  // Its hook is tried, but cannot be expected to work.
+  if (isUnproven && lastCheck !== 0 && hooks.size > 0 && isUnanswered(playerStateOf(pod))) return undefined;
   const hook = findDueHook(world, stop);
   if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
   // The hook has preceded the first patch of this update.

@@ -1,4 +1,5 @@
-/** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end. */
+/** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end by itself. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   buildClaimPatch,
   buildUnclaimPatch,
@@ -10,6 +11,7 @@ import { findExitedContainers } from '../../../core/claims/exit.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
+import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
 import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -18,6 +20,7 @@ import { Random } from '../random.ts';
 import { type Draw, drawFor, type Scope } from './draw.ts';
 import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
+import { beginsUpdate, breaksBudget, listDoubtfulServers } from './progress.ts';
 import { findBrokenPromises, type Stop } from './promises.ts';
 import { isUp, World } from './world.ts';
 
@@ -28,6 +31,8 @@ export class Run {
   readonly world: World;
   readonly violations: string[] = [];
   #stops = 0;
+  /** As of the start of the current wave. */
+  #doubtful: string[] = [];
   readonly #holdfast: Holdfast;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
@@ -37,6 +42,9 @@ export class Run {
     this.world = new World(drawFor(seed, random, scope), random);
     this.#holdfast = new Holdfast(this.world);
     this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
+    this.#holdfast.onWave = () => {
+      this.#doubtful = listDoubtfulServers(this.world, this.#holdfast.wanted);
+    };
   }
 
   /** Returns the draw with only the faults that had an effect, or undefined if no running game was ever stopped. */
@@ -49,7 +57,9 @@ export class Run {
       await this.#step();
     }
     world.isOpen = false;
-    for (const pod of world.api.pods) world.serverOf(pod).players = [];
+    // With a deadline, the players need not leave.
+    if (!world.draw.maxWait || world.draw.players === 'none')
+      for (const pod of world.api.pods) world.serverOf(pod).players = [];
     world.faults.clear();
     await this.#settle();
     const faults = world.draw.faults.filter((fault) => world.struck.has(fault));
@@ -61,10 +71,23 @@ export class Run {
     for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
       // Outside a fleet, only a person replaces such a pod.
       for (const pod of api.pods) if (findExitedContainers(pod).length > 0) api.objects.delete(pod.metadata.name);
+      this.#clearFrozenServers();
       await this.#step();
       if (this.#holdfast.plan?.reached && !api.pods.some(({ metadata }) => this.#draining.has(metadata.uid))) return;
     }
     this.violations.push(`the rollout or a drain does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`);
+  }
+
+  /** A frozen server is a fault that lasts. The progress deadline aborts for it, and a person deletes it only where the manual says so. */
+  #clearFrozenServers(): void {
+    const { world } = this;
+    const holdfast = this.#holdfast;
+    for (const pod of world.api.pods.filter((each) => world.serverOf(each).isFrozen)) {
+      const isWanted = revisionOf(pod) === holdfast.wanted;
+      if (isWanted && holdfast.wanted !== world.stable) holdfast.isAborted = true;
+      else if (isWanted || !(world.serverOf(pod).isUnproven || world.draw.maxWait))
+        world.api.objects.delete(pod.metadata.name);
+    }
   }
 
   async #step(): Promise<void> {
@@ -86,7 +109,9 @@ export class Run {
       if (!faults.delete(fault)) faults.add(fault);
       this.world.log(`the faults are ${[...faults].join()}`);
     }
-    if (mustEdit || random.chance(0.05)) holdfast.target = random.pick(holdfast.revisions)!.name;
+    if (mustEdit || random.chance(0.05))
+      Object.assign(holdfast, { target: random.pick(holdfast.revisions)!.name, isAborted: false });
+    else if (holdfast.target !== this.world.stable && random.chance(0.02)) holdfast.isAborted = true;
     if (random.chance(0.03))
       holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
     const pod = random.chance(0.03) ? random.pick(api.pods) : undefined;
@@ -111,7 +136,8 @@ export class Run {
       );
     if (isOpen && runs.some(isWaiting) && random.chance(0.02)) send('abortedAtMs');
     const failed = runs.filter(hasFailed);
-    if (failed.length === 0 || !random.chance(0.3)) return;
+    const needsNobody = !isOpen && server.isFrozen && server.isUnproven;
+    if (failed.length === 0 || needsNobody || !random.chance(0.3)) return;
     if (random.chance(0.3)) send('retriedAtMs');
     else {
       send('skippedAtMs');
@@ -125,7 +151,7 @@ export class Run {
     const server = this.world.serverOf(pod);
     if (isOpen && isFree(pod) && random.chance(0.05)) {
       api.update(pod, buildClaimPatch(pod, 'match', api.nowMs));
-      server.hasMatch = true;
+      Object.assign(server, { hasMatch: true, isUnproven: false });
     } else if (isClaimed(pod) && !isClaimedForPlayers(pod) && random.chance(isOpen ? 0.04 : 1)) {
       api.update(pod, buildUnclaimPatch(pod));
       server.hasMatch = false;
@@ -134,20 +160,41 @@ export class Run {
 
   /** A waiver and a hook's result hold for one stop. */
   #forgetFinishedStop(pod: Pod): void {
-    if (getMoveMark(pod) || isPatchPending(pod, this.world.api.nowMs) || this.#draining.has(pod.metadata.uid)) return;
-    if (pod.status?.conditions?.some(({ type, status }) => type === 'InPlaceUpdateReady' && status === 'False')) return;
-    Object.assign(this.world.serverOf(pod), { isWaived: false, hooks: new Map() });
+    const { nowMs } = this.world.api;
+    const server = this.world.serverOf(pod);
+    const isClosed = conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
+    if (getMoveMark(pod) || isPatchPending(pod, nowMs) || this.#draining.has(pod.metadata.uid) || isClosed)
+      server.wantedSinceMs ??= nowMs;
+    else Object.assign(server, { isWaived: false, hooks: new Map(), wantedSinceMs: undefined });
   }
 
   #judge(pod: Pod, after?: Pod): void {
+    this.#judgeProgress(pod, after);
+    this.#judgeStop(pod, after);
+    this.world.noteWrite(pod, after);
+  }
+
+  #judgeProgress(pod: Pod, after?: Pod): void {
+    const { acting, workload } = this.#holdfast;
+    if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
+    const isLabelOnly =
+      after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
+    if (!isLabelOnly && beginsUpdate(acting, pod) && this.#doubtful.length > 0)
+      this.#report(`a further server was updated in spite of ${this.#doubtful.join()}`, pod);
+    if (breaksBudget(this.world, workload, pod, after)) this.#report('the budget was exceeded', pod);
+  }
+
+  #report(violation: string, pod: Pod): void {
+    this.violations.push(violation);
+    this.world.log(`BROKEN: ${violation}: ${JSON.stringify(pod)}`);
+  }
+
+  #judgeStop(pod: Pod, after?: Pod): void {
     const needed = this.world.draw.players === 'named' ? ['game'] : ['game', 'side'];
     if (!isUp(pod, 'game') || !needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)))) return;
     const stop = this.#describe(pod);
     this.#stops += 1;
-    for (const broken of findBrokenPromises(this.world, stop)) {
-      this.violations.push(`${stop.cause}: ${broken}`);
-      this.world.log(`BROKEN: ${broken}: ${JSON.stringify(pod)}`);
-    }
+    for (const broken of findBrokenPromises(this.world, stop)) this.#report(`${stop.cause}: ${broken}`, pod);
     this.world.serverOf(pod).players = [];
   }
 

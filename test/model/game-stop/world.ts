@@ -3,13 +3,15 @@ import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { containerStatusOf } from '../../../core/pods/containers.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
-import { conditionOf, getReadinessGateState } from '../../../core/pods/predicates.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import type { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
+import { pathOf } from './manifests.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -20,6 +22,14 @@ export interface Server {
   hasMatch?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
+  /** Since when somebody has wanted to stop the server. */
+  wantedSinceMs?: number;
+  /** The game's process will never answer again. */
+  isFrozen?: boolean;
+  /** It has not answered since its pod was created, or an update restarted its game. */
+  isUnheard: boolean;
+  /** Since its update it has had no counted player and no match, and has not answered a poll after its rollout's end. */
+  isUnproven: boolean;
   /** How far the user's hooks have come, by the kind that owns the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
   /** Faults of single pods spare the others. */
@@ -43,6 +53,8 @@ export class World {
   readonly trace: string[] = [];
   /** Players come and go at random. */
   isOpen = false;
+  stable = 'r1';
+  isPolling = false;
   readonly #servers = new Map<string | undefined, Server>();
 
   constructor(draw: Draw, random: Random) {
@@ -54,9 +66,12 @@ export class World {
     this.trace.push(`${(this.api.nowMs / 1000) % 1000} ${text}`);
   }
 
-  serverOf({ metadata: { uid } }: Pod): Server {
-    if (!this.#servers.has(uid))
-      this.#servers.set(uid, { players: [], hooks: new Map(), isUnlucky: this.random.chance(0.7) });
+  serverOf(pod: Pod): Server {
+    const { uid } = pod.metadata;
+    if (!this.#servers.has(uid)) {
+      const chances = { isUnlucky: this.random.chance(0.7), isUnproven: revisionOf(pod) !== this.stable };
+      this.#servers.set(uid, { players: [], hooks: new Map(), isUnheard: true, ...chances });
+    }
     return this.#servers.get(uid)!;
   }
 
@@ -67,23 +82,53 @@ export class World {
   }
 
   /** A pod's address is its name. Somebody may join right after the answer. */
-  readonly queryPlayers: QueryPlayers = async ({ host }) => {
+  readonly queryPlayers: QueryPlayers = async ({ host, path }) => {
     const pod = this.api.objects.get(host) as Pod;
     const server = this.serverOf(pod);
-    server.lastCheck = !isUp(pod, 'game') || this.has('silence', pod) ? 'silent' : server.players.length;
+    const answers = this.answers(pod) && path === pathOf(this.draw, revisionOf(pod));
+    server.lastCheck = answers ? server.players.length : 'silent';
     if (server.lastCheck === 'silent') return { problem: 'no reply' };
+    server.isUnheard = false;
+    if (server.lastCheck > 0 || (this.isPolling && revisionOf(pod) === this.stable)) server.isUnproven = false;
     for (const player of server.players) player.isCounted = true;
     this.#admit(pod, 0.02);
     return { players: server.lastCheck };
   };
 
+  /** Call before the write is stored. */
+  noteWrite(before: Pod, after?: Pod): void {
+    if (after === undefined) return;
+    const server = this.serverOf(before);
+    const isRestarted = before.spec.containers.some(({ name }) => isUp(before, name) && !isUp(after, name));
+    if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
+    if (!isRestarted && revisionOf(after) === revisionOf(before)) return;
+    // The manual promises it only for an update that has found the server empty, or has restarted its game.
+    const isEmpty = !server.players.some(({ isCounted }) => isCounted);
+    const isKnown = playerStateOf(after) === 'empty' || playerStateOf(after) === 'starting';
+    if (revisionOf(after) === this.stable) server.isUnproven = false;
+    else server.isUnproven ||= isEmpty && isKnown;
+  }
+
+  answers(pod: Pod): boolean {
+    return isUp(pod, 'game') && !this.serverOf(pod).isFrozen && !this.has('silence', pod);
+  }
+
   tick(): void {
     this.api.nowMs += 2_000;
     for (const pod of this.api.pods) {
+      this.#freeze(pod);
       if (this.isOpen && this.random.chance(0.08)) this.serverOf(pod).players = [];
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8)) this.#sync(pod);
     }
+  }
+
+  #freeze(pod: Pod): void {
+    const server = this.serverOf(pod);
+    if (this.draw.players === 'none' || revisionOf(pod) === this.stable || !isUp(pod, 'game') || server.isFrozen)
+      return;
+    server.isFrozen = server.isUnheard ? this.has('versionMute') : this.has('versionFreeze');
+    if (server.isFrozen) this.log(`${pod.metadata.name} freezes`);
   }
 
   /** A host port ignores readiness, and a game that misses queries still takes players. */
@@ -102,10 +147,13 @@ export class World {
       spec: { ...pod.spec, nodeName: 'node-1' },
       status: { ...pod.status, phase, podIP, observedGeneration, containerStatuses },
     };
-    const isReady = containerStatuses.every(({ ready }) => ready) && getReadinessGateState(pod) !== 'closed';
+    const isReady =
+      containerStatuses.every(({ ready }) => ready) && conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
     const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
     if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], hasMatch: false });
+    if (containerStatusOf(next, 'game')?.containerID !== containerStatusOf(pod, 'game')?.containerID)
+      this.serverOf(pod).isFrozen = false;
     if (JSON.stringify(next.status) !== JSON.stringify(pod.status)) this.api.update(next);
   }
 

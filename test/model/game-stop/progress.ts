@@ -1,0 +1,42 @@
+/** The invariants about how far and how fast a rollout goes. Like those about stops, they share no rule with the planner. */
+import { isClaimed, isClaimedForPlayers } from '../../../core/claims/claim.ts';
+import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
+import type { Move } from '../../../core/workload/plan/types.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { isUp, type World } from './world.ts';
+
+/** The names of the updated servers that fail or have not answered. A lost node says nothing about a version. */
+export function listDoubtfulServers(world: World, wanted: string): string[] {
+  if (world.draw.players === 'none' || wanted === world.stable || world.has('kubeletOutage')) return [];
+  const { pods } = world.api;
+  const hasMatches = pods.some((pod) => isClaimed(pod) && !isClaimedForPlayers(pod));
+  const isDoubtful = (pod: Pod) => {
+    const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name));
+    // A fleet with matches always has pods that are starting.
+    if (hasMatches && pod.metadata.generation === 1 && world.serverOf(pod).isUnheard) return false;
+    return isDown || !world.answers(pod);
+  };
+  return pods
+    .filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName && isDoubtful(pod))
+    .map(({ metadata }) => metadata.name);
+}
+
+/** A pod in its grace period has begun with the others of its wave. */
+export const beginsUpdate = (move: Move, pod: Pod): boolean =>
+  move.act === 'close-gate' ||
+  (move.act === 'delete' && move.cause === 'update') ||
+  (move.act === 'patch-images' && move.revision !== revisionOf(pod) && !isClosed(pod));
+
+const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
+
+const isInService = (pod: Pod) => conditionOf(pod, 'Ready')?.status === 'True' && !isClosed(pod) && isUp(pod, 'game');
+
+/** Whether the write takes more servers from their players than `maxUnavailable` allows, whatever they answer. */
+export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, after?: Pod): boolean {
+  const { draw, api } = world;
+  if (draw.kind === 'fleet' || draw.players === 'none' || !isInService(before) || (after && isInService(after)))
+    return false;
+  if (world.serverOf(before).isUnproven || world.serverOf(before).players.length === 0) return false;
+  return api.pods.filter(isInService).length - 1 < spec.replicas! - (2 - draw.surge);
+}
