@@ -72,6 +72,14 @@ export const LEAVING_LABEL = 'holdfast.dev/leaving';
 export const PLAYERS_LABEL = 'holdfast.dev/players';
 /** When the game began or ceased to answer. */
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
+/** "true" on a pod that has had no player since its update. It is removed if the pod stops answering after its rollout has finished. */
+export const UNPLAYED_ANNOTATION = 'holdfast.dev/unplayed';
+/** On a HookRun: when its pod began to wait for the stop. `spec.players.maxWaitSeconds` counts from then. */
+export const WAITING_SINCE_ANNOTATION = 'holdfast.dev/waiting-since';
+/** On a pod with `spec.players.leaveServices`: about when its eviction was last refused. */
+export const EVICTION_REFUSED_ANNOTATION = 'holdfast.dev/eviction-refused-at';
+/** On a ControllerRevision: the query of `spec.players` that its pods have last answered, as JSON. */
+export const PLAYERS_QUERY_ANNOTATION = 'holdfast.dev/players-query';
 /** The ID of the claim that Holdfast itself holds on a fleet's server, while that may have players whom no matchmaker sent. */
 export const PLAYERS_CLAIM = 'holdfast.players';
 /** On a pod: the annotations for node autoscalers that Holdfast maintains, as JSON, with the values that a claim gives them. */

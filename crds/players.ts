@@ -137,3 +137,12 @@ export const players = withRules(playersShape, [
     'How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and ' +
       'drains take empty servers first and wait for the others, and a fleet offers only empty servers.',
   );
+
+/** Undefined if the text is no valid `spec.players`. */
+export function parsePlayers(json: string | undefined): PlayersSpec | undefined {
+  try {
+    return playersShape.parse(JSON.parse(json ?? ''));
+  } catch {
+    return undefined;
+  }
+}

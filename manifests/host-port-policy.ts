@@ -140,6 +140,16 @@ const CONTAINERS_VALIDATION = {
   reason: 'Invalid',
 };
 
+const leavesWithUdp = (version: Version): string =>
+  `dyn(${version}).spec.?players.?leaveServices.orValue(false) && ${runningContainers(version)}.exists(container, ${PORTS}.exists(port, port.?protocol.orValue("TCP") != "TCP"))`;
+
+const LEAVE_SERVICES_VALIDATION = {
+  expression: `!(${leavesWithUdp('object')}) || (oldObject != null && ${leavesWithUdp('oldObject')})`,
+  message:
+    'spec.players.leaveServices: the template may have only TCP ports, because kube-proxy moves the UDP flows of an unready pod to another, which cuts its players off.',
+  reason: 'Invalid',
+};
+
 export const hostPortPolicyObjects = (): KubernetesObject[] =>
   policyObjects(HOST_PORT_POLICY, {
     // The expressions fail on a malformed template, which the controller reports with a better message.
@@ -159,5 +169,5 @@ export const hostPortPolicyObjects = (): KubernetesObject[] =>
       { name: 'playersPort', expression: playersPort('object') },
       { name: 'unknownContainers', expression: NEW_UNKNOWN_CONTAINERS },
     ],
-    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION, CONTAINERS_VALIDATION],
+    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION, CONTAINERS_VALIDATION, LEAVE_SERVICES_VALIDATION],
   });

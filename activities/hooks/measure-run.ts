@@ -8,12 +8,14 @@ import { describeInternalError, internalErrorLogFields } from '../../core/hooks/
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
 import { describeMeasured } from '../../core/hooks/measured.ts';
 import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metric-result.ts';
+import { getLifecycleHookType } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { recordedMessage, recordedStatus } from '../../core/hooks/recorded-status.ts';
 import { addMeasurement, addRunningMeasurement, rejectHookRun, settleRun } from '../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../core/hooks/schedule.ts';
 import { summarize } from '../../core/hooks/summary.ts';
 import { argumentMap, describeProblems, validateHookRun } from '../../core/hooks/validation.ts';
+import { waitingSinceMsOf } from '../../core/players/deadline.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
@@ -279,9 +281,11 @@ class MeasurementLoop {
   }
 }
 
-export function measuredRun({ metadata }: HookRun): MeasuredRun {
-  const { namespace = '', name, uid = '', labels } = metadata;
-  return { namespace, name, uid, podUid: labels?.[POD_UID_LABEL] };
+export function measuredRun(run: HookRun): MeasuredRun {
+  const { namespace = '', name, uid = '', labels } = run.metadata;
+  const type = getLifecycleHookType(run);
+  const stop = (type === 'predelete' || type === 'preinplace') && { waitingSinceMs: waitingSinceMsOf(run) };
+  return { namespace, name, uid, podUid: labels?.[POD_UID_LABEL], ...stop };
 }
 
 function hasJobs({ spec }: HookRun): boolean {

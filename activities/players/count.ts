@@ -1,19 +1,20 @@
 /** The query that precedes a stop. */
 import type { Count } from '../../core/game-stop/types.ts';
 import { buildPlayerStatePatch } from '../../core/players/label.ts';
+import type { PlayerState } from '../../core/pods/player-state.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
-import { askPod } from './ask-pod.ts';
+import { askServer, type RevisionPorts } from './ask-server.ts';
 
 export async function countPlayers(
-  { queryPlayers }: Pick<Ports, 'queryPlayers'>,
+  { queryPlayers, client, stores }: RevisionPorts & Pick<Ports, 'queryPlayers'>,
   pod: Pod,
   workload: GameWorkload,
 ): Promise<Count> {
-  const answer = queryPlayers && (await askPod(queryPlayers, pod, workload));
+  const answer = queryPlayers && (await askServer({ queryPlayers, client, stores }, pod, workload));
   return answer !== undefined && 'players' in answer ? answer.players : 'silent';
 }
 
@@ -21,12 +22,13 @@ export async function countPlayers(
  * Keeps a player counted even if the server falls silent before the leader's next query. Returns the pod if it was written.
  * A failure is left to that query.
  */
-export async function labelIfOccupied(
-  { client, nowMs }: Pick<Ports, 'client' | 'nowMs'>,
-  pod: Pod,
-  count: Count | undefined,
-): Promise<Pod | undefined> {
-  if (typeof count !== 'number' || count === 0) return undefined;
-  const body = buildPlayerStatePatch(pod, 'occupied', nowMs()) as PatchBody | undefined;
+export async function labelIfOccupied(ports: LabelPorts, pod: Pod, count: Count | undefined): Promise<Pod | undefined> {
+  return typeof count === 'number' && count > 0 ? await tryLabel(ports, pod, 'occupied') : undefined;
+}
+
+type LabelPorts = Pick<RevisionPorts, 'client'> & Pick<Ports, 'nowMs'>;
+
+export async function tryLabel({ client, nowMs }: LabelPorts, pod: Pod, state: PlayerState): Promise<Pod | undefined> {
+  const body = buildPlayerStatePatch(pod, state, nowMs()) as PatchBody | undefined;
   return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }).catch(() => undefined));
 }

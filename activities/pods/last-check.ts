@@ -4,25 +4,15 @@ import type { Count } from '../../core/game-stop/types.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
+import { updatesFurtherServer } from '../../core/workload/plan/rollout-hold.ts';
 import type { Move, StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, labelIfOccupied } from '../players/count.ts';
-import type { Ports } from '../ports.ts';
-import type { MoveSources } from '../workload/plan-input.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
-import type { MoveResultCollector } from './move-results.ts';
 import type { MoveOutcome } from './types.ts';
-import type { WriteTools } from './writes.ts';
-
-interface CheckContext {
-  ports: Ports;
-  tools: WriteTools;
-  namespace: string;
-  observed: MoveSources;
-  results: MoveResultCollector;
-}
+import { type CheckContext, doWitnessesAnswer } from './witnesses.ts';
 
 /** Calls `write` only if the server's answer is one that the move's permit allows. */
 export async function withLastCheck(
@@ -32,7 +22,10 @@ export async function withLastCheck(
 ): Promise<MoveOutcome> {
   const { ports, observed } = context;
   const { workload } = observed;
-  if (workload.spec.players === undefined || !needsQuery(item.permit)) return await write();
+  if (workload.spec.players === undefined) return await write();
+  if (updatesFurtherServer(item, ports.stores.pods.getByUid(item.uid)) && !(await doWitnessesAnswer(context)))
+    return { item, outcome: { result: 'moved' } };
+  if (!needsQuery(item.permit)) return await write();
   const pod = await findCurrentPod(item, context);
   if (pod?.metadata.uid !== item.uid) return { item, outcome: { result: 'moved' } };
   const count = await countPlayers(ports, pod, workload);

@@ -100,6 +100,7 @@ const ACTION_PHRASES: Readonly<Record<MoveAction, string>> = {
   'patch-images': 'Changing the images of',
   resize: 'Resizing',
   'patch-metadata': 'Changing the metadata of',
+  'leave-services': 'Closing the readiness gate of',
   'open-gate': 'Opening the readiness gate of',
   mark: 'Marking',
   unmark: 'Unmarking',

@@ -4,11 +4,12 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
-import { labelAfterPatch } from '../../core/game-stop/last-check.ts';
+import { isUnplayedAfterPatch, labelAfterPatch } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
   buildImagePatch,
+  buildLeaveServicesPatch,
   buildMetadataPatch,
   buildReadinessGateOffPatch,
   buildReadinessGateOnPatch,
@@ -16,8 +17,8 @@ import {
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
-import { withPlayerLabel } from '../../core/pods/player-state.ts';
-import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
+import { withPlayerLabel, withUnplayed } from '../../core/pods/player-state.ts';
+import { conditionOf, getReadinessGateState, hasLeftServices, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import {
   FENCE_ANNOTATION,
@@ -44,6 +45,7 @@ type MoveOf<A extends Move['act']> = Extract<Move, { act: A }>;
 export interface PatchContext {
   workload: GameWorkload;
   revisions: Revision[];
+  stableRevision?: string;
   /** The order in which the containers of a pod are updated. */
   policy?: InPlacePolicy;
   nowMs: () => number;
@@ -78,6 +80,8 @@ function buildBasePatch(item: PatchMove, context: PatchContext): BasePatch {
       return patchImages(item, context);
     case 'patch-metadata':
       return patchMetadata(item, context);
+    case 'leave-services':
+      return leaveServices(context);
     case 'open-gate':
       return openGate(context);
     case 'mark':
@@ -117,7 +121,10 @@ function patchImages({ revision, spends, isHot, permit }: MoveOf<'patch-images'>
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
       const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff }, nowMs());
-      return withPlayerLabel(patch as Partial<Pod>, workload, labelAfterPatch(permit, pod, 'spec' in patch));
+      if (workload.spec.players === undefined) return patch;
+      const label = labelAfterPatch(permit, pod, 'spec' in patch);
+      const labeled = withPlayerLabel(patch as Partial<Pod>, workload, label);
+      return withUnplayed(labeled, revision !== context.stableRevision && isUnplayedAfterPatch(pod, label));
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.
@@ -126,14 +133,24 @@ function patchImages({ revision, spends, isHot, permit }: MoveOf<'patch-images'>
   };
 }
 
-function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions }: PatchContext): BasePatch {
+function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions, stableRevision }: PatchContext): BasePatch {
   return {
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
-      return buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
+      const patch = buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
+      return withUnplayed(patch, revision !== stableRevision && isUnplayedAfterPatch(pod, undefined));
     },
     isDone: (pod) => revisionOf(pod) === revision,
     isDisruptive: false,
+  };
+}
+
+function leaveServices({ nowMs }: PatchContext): BasePatch {
+  return {
+    body: (pod) => buildLeaveServicesPatch(pod, nowMs()),
+    subresource: 'status',
+    isDone: hasLeftServices,
+    isDisruptive: true,
   };
 }
 

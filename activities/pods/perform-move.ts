@@ -7,7 +7,7 @@ import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
-import { withPlayerLabel } from '../../core/pods/player-state.ts';
+import { withPlayerLabel, withUnplayed } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
@@ -95,7 +95,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
       workload.spec.hostPorts,
     );
     const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
-    return withPlayerLabel(pod, workload, 'starting');
+    const isOnTrial = workload.spec.players !== undefined && revision.name !== (input.stableRevision ?? revision.name);
+    return withUnplayed(withPlayerLabel(pod, workload, 'starting'), isOnTrial);
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)
@@ -191,6 +192,7 @@ async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: Po
 const patchContext = ({ observed, tools, ports }: MoveContext): PatchContext => ({
   workload: observed.workload,
   revisions: observed.input.revisions,
+  stableRevision: observed.input.stableRevision,
   policy: observed.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy,
   nowMs: tools.nowMs,
   newSeed: ports.newSeed,

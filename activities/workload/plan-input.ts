@@ -160,13 +160,15 @@ export function getCachedState(ports: Ports, request: Omit<ObservedStateRequest,
 
 /** What a move needs besides its pod. */
 export interface MoveSources extends Pick<ObservedState, 'workload' | 'fence'> {
-  input: Pick<ObservedState['input'], 'revisions' | 'hookRuns' | 'hookTemplates'>;
+  input: Pick<ObservedState['input'], 'revisions' | 'hookRuns' | 'hookTemplates' | 'allowance'> & {
+    stableRevision?: string;
+  };
 }
 
 /** Like `getCachedState`, without the cost of reading every pod. */
 export function getCachedMoveSources(
   { stores }: Ports,
-  { key, uid, fence }: Pick<ObservedStateRequest, 'key' | 'fence'> & { uid: string },
+  { key, uid, fence, context }: Pick<ObservedStateRequest, 'key' | 'fence' | 'context'> & { uid: string },
 ): MoveSources | undefined {
   const workload = workloadStoreOf(stores, key.kind).get(key);
   if (workload === undefined || !isSameUid(workload, uid)) return undefined;
@@ -174,6 +176,8 @@ export function getCachedMoveSources(
     revisions: toRevisions([...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)]),
     hookRuns: [...stores.hookRuns.byIndex(CONTROLLER_INDEX, uid)],
     hookTemplates: hookTemplatesOf(stores, key.namespace),
+    allowance: context.allowance,
+    stableRevision: context.stableRevision ?? workload.status?.currentRevision,
   };
   return { workload, fence, input };
 }

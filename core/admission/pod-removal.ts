@@ -8,7 +8,8 @@ import { getHookPath, getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { WAIT_HOOK, WAIT_TEMPLATE } from '../players/wait.ts';
+import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
+import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE } from '../players/wait.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -49,7 +50,10 @@ export function decideRemoval(input: RemovalInput): RemovalDecision {
     const isCutOff = decision.permit === 'waived' && count !== 0;
     return { action: 'allow', ...(isCutOff && { warning: describeCutOff(pod.metadata.name, count).message }) };
   }
-  if (stop.isUnattended) return refuse('Repeat the request when its server is empty.');
+  // Without a controller, a run serves only to record since when the drain has waited.
+  const needsClock = stop.workload.spec.players?.maxWaitSeconds !== undefined && input.removalRun === undefined;
+  if (stop.isUnattended)
+    return needsClock ? startRun(input, false) : refuse('Repeat the request when its server is empty.');
 
   const awaited = options.flatMap(({ run, decision }) =>
     'needsRun' in decision && !decision.needsRun ? (run?.hookRun ?? []) : [],
@@ -74,10 +78,23 @@ function listRuns(input: RemovalInput): StopRun[] {
     if (hookRun === undefined || !guards(hookRun, stop.pod)) return [];
     const afterHook = hookRun === removalRun ? 'passed' : getMoveMark(stop.pod)?.afterHook;
     const run = { kind: isWaitRun(hookRun) ? 'wait' : 'hook', hookRun, afterHook } as const;
-    const isValid = remainingMs(input, hookRun) > 0;
+    const isValid = remainingMs(input, hookRun) > 0 || isFinalWaiver(input, hookRun);
     if (hookRun.status?.phase === 'Successful') return isValid ? [{ ...run, state: 'passed' }] : [];
     return [{ ...run, state: hasFailed(hookRun) && hookRun === removalRun && !isValid ? 'retried' : 'open' }];
   });
+}
+
+/** A requester that retries slowly would find each such result expired. With a hook, a recent save matters more. */
+const isFinalWaiver = ({ stop }: RemovalInput, run: HookRun): boolean =>
+  isWaitRun(run) && hasGivenUp(run) && getLifecycleHook(stop.workload, 'predelete') === undefined;
+
+/** The wait goes on from that of an earlier run, unless that one found the server empty and nobody came back for it. */
+function findWaitStart(input: RemovalInput): string | undefined {
+  const isOver = (run: HookRun): boolean => hasFoundEmpty(run) && remainingMs(input, run) <= 0;
+  const earlier = [input.workloadRun, input.removalRun].flatMap(
+    (run) => (run && !isOver(run) && waitingSinceOf(run)) || [],
+  );
+  return earlier.sort()[0];
 }
 
 function describeFailure(input: RemovalInput, run: HookRun): string {
@@ -87,7 +104,7 @@ function describeFailure(input: RemovalInput, run: HookRun): string {
   return `${failure} To run it again, delete it or wait ${seconds} s, then repeat the request.`;
 }
 
-export const overrideCommand = ({ metadata: { name, namespace } }: Pod): string =>
+export const overrideCommand = ({ metadata: { name, namespace } }: Pick<Pod, 'metadata'>): string =>
   `kubectl annotate pod ${name} -n ${namespace} ${ALLOW_REMOVAL_ANNOTATION}=true`;
 
 export function describeRefusal(pod: Pod, reason: string, count: Count = 0): string {
@@ -122,7 +139,7 @@ function startRun(input: RemovalInput, isWait: boolean): RemovalDecision {
   if (template === undefined) return refuse(`${fix}.templateName: HookTemplate "${hook.templateName}" does not exist.`);
   const built = buildRemovalRun(pod, hook, template, input.cause);
   if ('unresolved' in built) return refuse(`${fix}.args: ${built.message}`);
-  const { hookRun } = built;
+  const hookRun = withWaitingSince(built.hookRun, workload.spec.players && findWaitStart(input));
   hookRun.metadata.name = removalRunName(pod, workload);
   const again = removalRun && hasFailed(removalRun) ? ` again, after it ended as ${removalRun.status?.phase}` : '';
   const reason = `HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;

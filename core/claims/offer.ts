@@ -88,7 +88,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   return whySpent === undefined;
 }
 
-/** An idle server that hangs keeps its place in the buffer, or a bad version would fill the fleet with claims. */
+/** An idle server that hangs is not claimed, or an abort could not take it back. */
 const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
   offersPods(workload) && (isClaimed(pod) ? mayBeOccupied(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
 

@@ -4,6 +4,7 @@
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
+import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
@@ -17,6 +18,7 @@ import {
   isPendingAndUnanswered,
   isStopped,
   listGameRestarts,
+  seemsBrokenByUpdate,
   seemsCrashed,
 } from './evidence.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
@@ -60,9 +62,11 @@ function judgePlayers(stop: Stop): LastCheck | undefined {
   return seemsEmpty(stop) ? 'empty' : undefined;
 }
 
-function isWaived({ run }: Stop): boolean {
+function isWaived({ run, isUnattended, pod, workload, nowMs }: Stop): boolean {
   const { state, hookRun } = run ?? {};
   if (hookRun === undefined) return false;
+  // Nobody is left to end the run at its deadline.
+  if (isUnattended && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs)) return true;
   return state === 'skipped' ? skipEndsWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
 }
 
@@ -71,7 +75,8 @@ function isSilenceExplained(stop: Stop): boolean {
   const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
   // Such a server may never answer again, so only the label `occupied` keeps it. Without a controller, that label is stale.
   if (isLost || hasExitedCleanly(stop)) return stop.isUnattended === true || !isOccupied(stop);
-  return !hasCountedPlayers(stop) && (isPendingAndUnanswered(stop) || seemsCrashed(stop) || isHalfRestarted(stop));
+  if (hasCountedPlayers(stop)) return false;
+  return isPendingAndUnanswered(stop) || seemsCrashed(stop) || isHalfRestarted(stop) || seemsBrokenByUpdate(stop);
 }
 
 /** Once one of its containers has restarted, a game may be silent until all of them have. */

@@ -6,7 +6,7 @@ import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.t
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { findNamedContainers } from '../pods/game-containers.ts';
-import { playerStateOf } from '../pods/player-state.ts';
+import { isMuteSinceUpdate, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
 
@@ -75,6 +75,10 @@ export function seemsCrashed(stop: Stop): boolean {
   return cannotStart(pod, !hasMatch(stop) && (isIdentified || isUnanswered) ? likely : all);
 }
 
+/** A cleanup would replace the pod with one that answers for a while, and the rollout would go on. */
+export const seemsBrokenByUpdate = (stop: Stop): boolean =>
+  stop.cause !== 'cleanup' && isMuteSinceUpdate(stop.pod) && !hasMatch(stop) && typeof stop.count !== 'number';
+
 /** Whether the server has reported a player, and has not been silent for long. */
 export function isOccupied(stop: Stop): boolean {
   const { pod, workload, run, count } = stop;
@@ -85,4 +89,5 @@ export function isOccupied(stop: Stop): boolean {
 
 /** Whether the last answer of this game's process may have had a player, however long ago that was. */
 export const hasCountedPlayers = (stop: Stop): boolean =>
-  isOccupied(stop) || (playerStateOf(stop.pod) === 'silent' && stop.count !== 0 && !isStopped(stop));
+  isOccupied(stop) ||
+  (playerStateOf(stop.pod) === 'silent' && mayHavePlayers(stop.pod) && stop.count !== 0 && !isStopped(stop));

@@ -5,8 +5,10 @@ import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { getsNoAnswers } from '../hooks/unanswered.ts';
+import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, wasOutlastedByPlayers } from '../players/wait.ts';
 import type { HookOutcome } from '../pods/marks.ts';
+import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import {
@@ -16,6 +18,7 @@ import {
   isOccupied,
   isPendingAndUnanswered,
   restartsOnlyCrashed,
+  seemsBrokenByUpdate,
   seemsCrashed,
   seemsUnstarted,
 } from './evidence.ts';
@@ -55,7 +58,9 @@ type HookProgress = HookOutcome | 'due' | 'open';
 export function judgeHook(stop: Stop): HookProgress | undefined {
   if (findStopHookType(stop.workload, stop.cause) === undefined || isExempt(stop)) return undefined;
   const progress = readProgress(stop);
-  return (progress === 'due' || progress === 'open') && mayBypass(stop) ? 'skipped' : progress;
+  return (progress === 'due' || progress === 'open') && (mayBypass(stop) || hasOutlastedDeadline(stop))
+    ? 'skipped'
+    : progress;
 }
 
 function isExempt(stop: Stop): boolean {
@@ -90,15 +95,24 @@ function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun
   return cause !== 'eviction' && finishedMs + MAX_GAP_MS < nowMs;
 }
 
-/** The hook of a game that cannot start must not hold up a revert or a fix. */
+/** A game that hangs answers its hook no more than its query, and `maxWaitSeconds` must end the wait for it too. */
+function hasOutlastedDeadline({ pod, workload, run, nowMs }: Stop): boolean {
+  const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
+  if (hookRun === undefined || !isUnanswered(playerStateOf(pod))) return false;
+  return getsNoAnswers(hookRun) && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs);
+}
+
+/** The hook of a game that cannot start, or that its update has silenced, must not hold up a revert or a fix. */
 function mayBypass(stop: Stop): boolean {
   const { pod, cause, run, nowMs } = stop;
   if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
-  const isUnanswered = hookRun !== undefined && getsNoAnswers(hookRun);
-  if (!seemsCrashed(stop) && !restartsOnlyCrashed(stop)) return isUnanswered && isPendingAndUnanswered(stop);
+  const lacksAnswers = hookRun !== undefined && getsNoAnswers(hookRun);
+  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop);
+  if (!isCrashed && !seemsBrokenByUpdate(stop)) return lacksAnswers && isPendingAndUnanswered(stop);
   // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
-  if (isUnanswered || cause === 'scaleIn' || cause === 'eviction') return isUnanswered;
+  if (lacksAnswers || cause === 'scaleIn' || cause === 'eviction') return lacksAnswers;
   if (hookRun === undefined) return stop.isHookBlocked === true;
-  return isTerminal(hookRun.status?.phase) || getBypassTimeMs(hookRun) <= nowMs;
+  // A game that runs may only be starting, and gets that time to answer.
+  return (isCrashed && isTerminal(hookRun.status?.phase)) || getBypassTimeMs(hookRun) <= nowMs;
 }

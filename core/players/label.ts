@@ -1,12 +1,30 @@
 /** Decides what the leader writes on a pod after it has queried the game. See docs/adr/0054-player-counts.md. */
-import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION } from '../../crds/api.ts';
+import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION, UNPLAYED_ANNOTATION } from '../../crds/api.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
-import { isUnanswered, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
-import { formatRfc3339 } from '../util/timestamps.ts';
+import { imagePatchOf } from '../pods/in-place/state.ts';
+import { isUnanswered, isUnplayed, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import { revisionOf } from '../pods/predicates.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 
 /** A game does not answer while it loads a map or saves. */
-const SILENT_AFTER_MS = 30_000;
+export const SILENT_AFTER_MS = 30_000;
+/** Later, the map changes of a thousand updated servers would hold their rollout up for good. */
+const PROBATION_MS = 120_000;
+
+export const playersSinceMs = ({ metadata }: Pod): number =>
+  parseTimestampMs(metadata.annotations?.[PLAYERS_SINCE_ANNOTATION]) || 0;
+
+/** When the pod got its revision. */
+export const changedAtMs = (pod: Pod): number =>
+  parseTimestampMs(imagePatchOf(pod)?.updateTimestamp ?? pod.metadata.creationTimestamp) || 0;
+
+/** A server that has just been updated is silent from its first missed query, or a short canary step would pass it. */
+export function isOnProbation(pod: Pod, { status = {} }: GameWorkload, nowMs: number): boolean {
+  const isRollingOut = revisionOf(pod) === status.updateRevision && status.updateRevision !== status.currentRevision;
+  return isRollingOut && nowMs < Math.max(changedAtMs(pod), playersSinceMs(pod)) + PROBATION_MS;
+}
 
 export interface QueryOutcome {
   /** Absent if there was no answer. */
@@ -19,25 +37,39 @@ export interface QueryOutcome {
   wasEmpty: boolean;
   /** Since the first of the queries that have failed in a row. */
   unansweredMs: number;
+  isOnProbation?: boolean;
 }
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs }: QueryOutcome,
+  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
   if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !mayBeOccupied(current))))
     return 'starting';
-  return unansweredMs >= SILENT_AFTER_MS ? 'silent' : current;
+  return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
 }
 
-/** Returns the merge patch, or undefined if the pod has that state. */
-export function buildPlayerStatePatch(pod: Pod, state: PlayerState | undefined, nowMs: number): object | undefined {
+/**
+ * Returns the merge patch, or undefined if the pod has that state. With `isProven`, the server has outlasted its rollout.
+ * That is recorded only once it stops answering, which saves a write to every pod after each rollout.
+ */
+export function buildPlayerStatePatch(
+  pod: Pod,
+  state: PlayerState | undefined,
+  nowMs: number,
+  isProven = false,
+): object | undefined {
   const current = playerStateOf(pod);
   if (state === current) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
   const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current);
-  const annotations = isNewPeriod && { annotations: { [PLAYERS_SINCE_ANNOTATION]: since } };
+  const staysUnplayed = state === 'empty' || (isUnanswered(state) && !isProven);
+  const changes = {
+    ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
+    ...(isUnplayed(pod) && !staysUnplayed && { [UNPLAYED_ANNOTATION]: null }),
+  };
+  const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };
 }

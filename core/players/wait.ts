@@ -27,6 +27,9 @@ export const WAIT_TEMPLATE: HookTemplate = {
   },
 };
 
+/** The value of the measurement that gives up on a server that does not answer. */
+export const UNKNOWN_COUNT = 'unknown';
+
 /** A metric without a condition only records the count. */
 export const waitsForPlayers = ({ provider, successCondition, failureCondition }: Metric): boolean =>
   provider?.players !== undefined && Boolean(successCondition || failureCondition);
@@ -39,15 +42,17 @@ function findCount(run: HookRun | undefined): MetricResult | undefined {
 /** Undefined if none of the measurements that the run has kept got an answer. */
 export function lastCountOf(run: HookRun | undefined): number | undefined {
   const value = findCount(run)?.measurements?.findLast((each) => each.value)?.value;
-  return value === undefined ? undefined : Number(value);
+  return value === undefined || value === UNKNOWN_COUNT ? undefined : Number(value);
 }
 
 export const hasFoundEmpty = (run: HookRun | undefined): boolean => findCount(run)?.measurements?.at(-1)?.value === '0';
 
-/** Whether a user's metric has stopped waiting for players on its own terms, such as a deadline. */
+/** Whether a metric has stopped waiting for players: at `maxWaitSeconds`, or on terms of the user's own. */
 export function hasGivenUp(run: HookRun | undefined): boolean {
   const count = findCount(run);
-  return count?.phase === 'Successful' && count.name !== WAIT_NAME && !hasFoundEmpty(run);
+  if (count?.phase !== 'Successful' || hasFoundEmpty(run)) return false;
+  // The wait ends without a value if `spec.players` is removed.
+  return count.name !== WAIT_NAME || count.measurements?.at(-1)?.value !== undefined;
 }
 
 /** Whether skipping this failed run cuts the players off: it is the wait, or its own wait has given up or was aborted. */

@@ -24,6 +24,8 @@ export interface Mark {
   onlyWaits?: true;
   /** The run is that wait, and has followed the user's hook. */
   afterHook?: HookOutcome;
+  /** With `spec.players`: when the pod got the first mark of this stop. */
+  waitingSince?: string;
   /** The hook has passed before the grace period, and now repeats what it polled. */
   isRecheck?: true;
   /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */

@@ -1,5 +1,5 @@
 /** Reads what a pod's label says about its players. See docs/adr/0054-player-counts.md. */
-import { PLAYERS_LABEL } from '../../crds/api.ts';
+import { PLAYERS_LABEL, UNPLAYED_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
@@ -13,17 +13,30 @@ export function playerStateOf({ metadata }: Pod): PlayerState | undefined {
   return label === undefined ? undefined : PLAYER_STATES.find((state) => state === label);
 }
 
-export const isUnanswered = (state: PlayerState | undefined): boolean => state === 'starting' || state === 'silent';
+export const isUnanswered = (state: PlayerState | undefined): state is 'starting' | 'silent' =>
+  state === 'starting' || state === 'silent';
 
 /** Silence never means empty. */
 export const mayBeOccupied = (state: PlayerState | undefined): boolean => state === 'occupied' || state === 'silent';
 
+export const isUnplayed = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'true';
+
+/** The pod's new version is the likely cause of this silence, and nobody is known to have played on it. */
+export const isMuteSinceUpdate = (pod: Pod): boolean => isUnanswered(playerStateOf(pod)) && isUnplayed(pod);
+
+export const mayHavePlayers = (pod: Pod): boolean => mayBeOccupied(playerStateOf(pod)) && !isMuteSinceUpdate(pod);
+
+type Body = { metadata?: { labels?: object; annotations?: object } };
+
+/** Records on a new pod, or in a patch, that its rollout has yet to prove the server. Only the leader's label removes that. */
+export function withUnplayed<T extends Body>(body: T, isUnplayed: boolean): T {
+  if (!isUnplayed) return body;
+  const annotations = { ...body.metadata?.annotations, [UNPLAYED_ANNOTATION]: 'true' };
+  return { ...body, metadata: { ...body.metadata, annotations } };
+}
+
 /** `body` is a new pod or a patch. */
-export function withPlayerLabel<T extends { metadata?: { labels?: object } }>(
-  body: T,
-  { spec }: GameWorkload,
-  state: PlayerState | undefined,
-): T {
+export function withPlayerLabel<T extends Body>(body: T, { spec }: GameWorkload, state: PlayerState | undefined): T {
   if (spec.players === undefined || state === undefined) return body;
   return { ...body, metadata: { ...body.metadata, labels: { ...body.metadata?.labels, [PLAYERS_LABEL]: state } } };
 }

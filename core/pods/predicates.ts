@@ -4,7 +4,7 @@ import { PLAYERS_SINCE_ANNOTATION } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
+import { GATE_WAITING_REASON, INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
 import { isUnanswered, playerStateOf } from './player-state.ts';
 
@@ -57,6 +57,12 @@ export const hasReadinessGate = (pod: Pod): boolean =>
 function isReadinessGateClosed(pod: Pod): boolean {
   const gate = conditionOf(pod, READINESS_GATE);
   return gate !== undefined && gate.status !== 'True' && hasReadinessGate(pod);
+}
+
+/** Such a pod is unready only so that its players get no company. No update has begun. */
+export function hasLeftServices(pod: Pod): boolean {
+  const gate = conditionOf(pod, READINESS_GATE);
+  return gate?.status === 'False' && gate.reason === GATE_WAITING_REASON;
 }
 
 /** `none`: the pod has no readiness gate. `absent`: it has one, but the condition has not been set yet. */
@@ -132,7 +138,7 @@ export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = 
   if (!isNodeReady) return false;
   if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || describeContainerFailure(pod) !== undefined)
     return true;
-  if (ready === undefined || ready.status === 'True') return false;
+  if (ready === undefined || ready.status === 'True' || hasLeftServices(pod)) return false;
   return parseTimestampMs(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
 }
 

@@ -1,4 +1,4 @@
-/** Decides which new pods get the readiness gate. Only in-place updates need it, and it costs a write per pod. */
+/** Decides which new pods get the readiness gate. Only in-place updates and `leaveServices` need it, and it costs a write per pod. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';
@@ -20,7 +20,7 @@ function mayUpdateInPlace(workload: GameWorkload): boolean {
 /** Adds the readiness gate to a new pod, or records that it was omitted. A gate that the template lists is kept. */
 export function withReadinessGate(workload: GameWorkload, pod: Pod): Pod {
   if (workload.spec.disableReadinessGate === true || hasReadinessGate(pod)) return pod;
-  if (!mayUpdateInPlace(workload)) {
+  if (!mayUpdateInPlace(workload) && !workload.spec.players?.leaveServices) {
     const annotations = { ...pod.metadata.annotations, [GATE_OMITTED_ANNOTATION]: 'true' };
     return { ...pod, metadata: { ...pod.metadata, annotations } };
   }

@@ -1,7 +1,7 @@
 /** What `spec.players` adds to a preview. Nobody joins in it, and players leave only a server that waits for them. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
+import { mayBeOccupied, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
 import { truncateList } from '../util/truncate.ts';
 import type { PlanInput } from '../workload/plan/types.ts';
@@ -29,7 +29,7 @@ export function findAwaitedServers({ pods }: Input, steps: PreviewStep[]): Workl
   const guarded = new Set(steps.flatMap((step) => step.pods).flatMap((group) => (group.hookBefore ? group.pods : [])));
   const [occupied = [], silent = []] = ['occupied', 'silent'].map((state) =>
     pods
-      .filter((pod) => playerStateOf(pod) === state && guarded.has(pod.metadata.name))
+      .filter((pod) => playerStateOf(pod) === state && mayHavePlayers(pod) && guarded.has(pod.metadata.name))
       .map(({ metadata }) => metadata.name),
   );
   return occupied.length + silent.length === 0 ? undefined : { occupied, silent };

@@ -116,6 +116,13 @@ const EVENT_RULES: readonly EventRule[] = [
     prefix: 'Opened the readiness gate of',
   },
   {
+    name: 'leave-services',
+    matches: isAct('leave-services'),
+    reason: 'LeftServices',
+    prefix: 'Closed the readiness gate of',
+    suffix: ', so that new players go elsewhere',
+  },
+  {
     name: 'start-hook',
     matches: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
     reason: 'HookAsked',
@@ -198,6 +205,7 @@ function failureReason(move: Move): string {
       return 'FailedUpdatePodInPlace';
     case 'mark':
       return startsPostUpdateHook(move) ? 'FailedCreatePostHookRun' : 'MoveRefused';
+    case 'leave-services':
     case 'unmark':
     case 'end-hook':
     case 'fence':

@@ -134,6 +134,14 @@ spec:
                   message: The template cannot have the label holdfast.dev/state, which Holdfast and claimants set.
                   reason: FieldValueInvalid
                   fieldPath: .template.metadata.labels
+                - rule: "!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && has(self.disableReadinessGate) && self.disableReadinessGate)"
+                  message: leaveServices needs the readiness gate, so it cannot be used with disableReadinessGate.
+                  reason: FieldValueInvalid
+                  fieldPath: .players.leaveServices
+                - rule: "!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && has(self.fleet))"
+                  message: leaveServices cannot be used with fleet, whose players are sent to a pod and not to a Service.
+                  reason: FieldValueInvalid
+                  fieldPath: .players.leaveServices
               properties:
                 replicas:
                   default: 1

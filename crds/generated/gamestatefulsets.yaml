@@ -110,6 +110,10 @@ spec:
                   message: No claim template can be renamed or removed, because recreated pods would start without their existing volume.
                   reason: FieldValueInvalid
                   fieldPath: .volumeClaimTemplates
+                - rule: "!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && has(self.disableReadinessGate) && self.disableReadinessGate)"
+                  message: leaveServices needs the readiness gate, so it cannot be used with disableReadinessGate.
+                  reason: FieldValueInvalid
+                  fieldPath: .players.leaveServices
               properties:
                 replicas:
                   default: 1

@@ -3,18 +3,19 @@
  * change. It needs no Temporal. See docs/adr/0054-player-counts.md.
  */
 import pLimit from 'p-limit';
-import { askPod } from '../../activities/players/ask-pod.ts';
+import { askServer, recordQuery } from '../../activities/players/ask-server.ts';
 import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts';
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { isClaimed } from '../../core/claims/claim.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/players/game.ts';
-import { buildPlayerStatePatch, nextPlayerState } from '../../core/players/label.ts';
+import { buildPlayerStatePatch, isOnProbation, nextPlayerState, SILENT_AFTER_MS } from '../../core/players/label.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
-import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
+import { getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -48,12 +49,15 @@ interface Server {
   unansweredSinceMs?: number;
   /** It has taken the place of another run, and the label does not show that yet. */
   isRestarted: boolean;
+  /** The revision that was both its own and the stable one when it last answered, or when this record began. */
+  provenRevision?: string;
 }
 
 /** The changes of a pod that must not wait for its next query. */
 const podProjection = (pod: Pod): string =>
   JSON.stringify([
     playerStateOf(pod) === 'starting' && getReadinessGateState(pod),
+    playerStateOf(pod) === 'silent',
     pod.metadata.ownerReferences,
     [pod.status?.containerStatuses, pod.status?.initContainerStatuses].map((statuses) =>
       statuses?.map(({ containerID, state }) => state?.running && containerID),
@@ -157,18 +161,24 @@ export class PlayerPoller {
   }
 
   async #poll(pod: Pod, workload: GameWorkload, signal: AbortSignal): Promise<Requeue> {
-    const { queryPlayers, nowMs } = this.#ports;
+    const { nowMs } = this.#ports;
     const current = playerStateOf(pod);
     const isUpdating = current === 'starting' && isPatchPending(pod, nowMs());
     if (isUpdating && awaitsRestart(pod, workload)) return { afterMs: STARTING_INTERVAL_MS };
     const { possible, likely } = classifyContainers(pod, workload);
     const before = this.#servers.get(pod.metadata.uid)?.processes;
     const seemsStopped = !listProcesses(pod, likely).some((id) => before?.includes(id) ?? true);
-    const server = this.#track(pod, listProcesses(pod, possible));
-    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
+    const server = this.#track(pod, listProcesses(pod, possible), workload);
+    const isProven = server.provenRevision === revisionOf(pod) || isClaimed(pod);
+    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal, isProven);
     // A last check may have counted a player since the last answer here.
     if (current === 'occupied' && server.players === 0) server.players = undefined;
-    const answer = await askPod(queryPlayers, pod, workload);
+    const answer = await askServer(this.#ports, pod, workload);
+    if ('players' in answer) {
+      server.provenRevision = findStableRevision(pod, workload) ?? server.provenRevision;
+      if (!answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
+    }
+    const isWatched = isOnProbation(pod, workload, nowMs());
     const unansweredMs = recordAnswer(server, answer, nowMs());
     const state = nextPlayerState(current, {
       ...answer,
@@ -176,33 +186,36 @@ export class PlayerPoller {
       seemsStopped,
       wasEmpty: server.players === 0,
       unansweredMs,
+      isOnProbation: isWatched,
     });
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
-    await this.#label(pod, state, signal);
+    await this.#label(pod, state, signal, isProven);
     server.isRestarted = false;
-    const isOverdue = state === 'silent' || unansweredMs >= STUCK_AFTER_MS;
+    const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
     if ('players' in answer && answer.warning && !signal.aborted) this.#warnOutdated(pod, workload, answer.warning);
     // The jitter spreads the queries that a new leader starts together.
-    const intervalMs = state === 'starting' && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
+    const isAwaited = state === 'starting' || (state === 'silent' && isWatched);
+    const intervalMs = isAwaited && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
     const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
     return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };
   }
 
-  #track({ metadata: { uid } }: Pod, processes: string[]): Server {
+  #track(pod: Pod, processes: string[], workload: GameWorkload): Server {
+    const { uid } = pod.metadata;
     const known = this.#servers.get(uid);
     if (known?.processes.some((id) => processes.includes(id))) return Object.assign(known, { processes });
-    const server = { processes, isRestarted: known !== undefined };
+    const server = { processes, isRestarted: known !== undefined, provenRevision: findStableRevision(pod, workload) };
     this.#servers.set(uid, server);
     return server;
   }
 
   /** The precondition is the version from before the query, so an answer never outlives a restart. */
-  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal): Promise<undefined> {
+  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, isProven = false): Promise<undefined> {
     const { client, nowMs } = this.#ports;
-    const body = buildPlayerStatePatch(pod, state, nowMs()) as PatchBody | undefined;
+    const body = buildPlayerStatePatch(pod, state, nowMs(), isProven) as PatchBody | undefined;
     if (body !== undefined)
       await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
   }
@@ -232,6 +245,9 @@ function awaitsRestart(pod: Pod, workload: GameWorkload): boolean {
   const patchedId = lastContainerStatuses?.[name]?.containerID;
   return !pending?.includes(name) && patchedId === containerStatusOf(pod, name)?.containerID;
 }
+
+const findStableRevision = (pod: Pod, { status }: GameWorkload): string | undefined =>
+  revisionOf(pod) === status?.currentRevision ? status.currentRevision : undefined;
 
 /** A key lives as long as its pod, so it must not keep an old version's metadata. */
 const toKey = ({ metadata: { namespace, name, uid } }: Pod): Key => ({ namespace, name, uid });

@@ -25,6 +25,7 @@ import {
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
+import { EVICTION_REFUSED_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
@@ -41,6 +42,7 @@ const POD_ANNOTATIONS = [
   HOT_PATCH_STATE_ANNOTATION,
   NODE_LOST_ANNOTATION,
   REJECTION_ANNOTATION,
+  EVICTION_REFUSED_ANNOTATION,
 ];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE]);
 

@@ -1,8 +1,13 @@
 /** The `players` provider: counts the people on the hook's pod, as `spec.players` of its workload says. */
 
+import { describePlayers } from '../../../core/game-stop/last-check.ts';
 import { WAIT_NAME } from '../../../core/hooks/names.ts';
+import { hasWaitedTooLong } from '../../../core/players/deadline.ts';
+import { UNKNOWN_COUNT } from '../../../core/players/wait.ts';
+import { isUnplayed } from '../../../core/pods/player-state.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { askPod } from '../../players/ask-pod.ts';
+import { askServer } from '../../players/ask-server.ts';
+import { labelIfOccupied } from '../../players/count.ts';
 import { findOwner, readCachedPod, resolveTarget } from './target.ts';
 import { type MeasureProvider, ProviderError } from './types.ts';
 
@@ -17,8 +22,16 @@ export const measurePlayers: MeasureProvider<object> = async (_provider, context
     if (workload !== undefined && context.metricName === WAIT_NAME) return { phase: 'Successful' };
     throw new ProviderError(FIELD, `${target.title} does not belong to a workload with spec.players`);
   }
-  const answer = await askPod(context.ports.players.query, pod, workload);
+  const { client, stores, nowMs, players } = context.ports;
+  const answer = await askServer({ client, stores, queryPlayers: players.query }, pod, workload);
   context.signal.throwIfAborted();
+  const count = 'players' in answer ? answer.players : 'silent';
+  if (isUnplayed(pod)) await labelIfOccupied(context.ports, pod, count);
+  const { waitingSinceMs = Number.POSITIVE_INFINITY } = context.run;
+  if (count !== 0 && hasWaitedTooLong(pod, workload, waitingSinceMs, nowMs())) {
+    const message = `spec.players.maxWaitSeconds has passed, so the stop cuts off ${describePlayers(count)}`;
+    return { phase: 'Successful', message, displayValue: count === 'silent' ? UNKNOWN_COUNT : String(count) };
+  }
   if ('problem' in answer) throw new ProviderError(FIELD, `the server does not answer: ${answer.problem}`);
   return { value: answer.players };
 };

@@ -49,6 +49,8 @@ export interface MeasuredRun {
   uid: string;
   /** Set if the run is a lifecycle hook of a pod. */
   podUid: string | undefined;
+  /** Set if the run precedes a stop of that pod: since when the stop has been waiting. */
+  waitingSinceMs?: number;
 }
 
 /** Reads Secrets in the run's namespace and redacts their values from the measurement's output. */
@@ -74,7 +76,7 @@ export interface ProviderPorts {
   logins: Logins;
   players: { query: QueryPlayers };
   /** Without them, no pod has a workload. */
-  stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'>;
+  stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'> & Partial<Pick<Stores, 'controllerRevisions'>>;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;

@@ -7,6 +7,7 @@ import { lifecycleRunName } from '../../hooks/names.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import {
   GATE_CLOSED_REASON,
+  GATE_WAITING_REASON,
   HOT_PATCH_ANNOTATION,
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_GRACE_ANNOTATION,
@@ -35,12 +36,18 @@ export const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVer
  * The /status patch that sets the readiness gate False. The condition's message is the target revision, and its
  * lastTransitionTime starts the grace period.
  */
-export function buildReadinessGateOffPatch(pod: Pod, revision: string, nowMs: number): object {
+export const buildReadinessGateOffPatch = (pod: Pod, revision: string, nowMs: number): object =>
+  closeGate(pod, GATE_CLOSED_REASON, revision, nowMs);
+
+export const buildLeaveServicesPatch = (pod: Pod, nowMs: number): object =>
+  closeGate(pod, GATE_WAITING_REASON, 'The pod waits for its players to leave.', nowMs);
+
+function closeGate(pod: Pod, reason: string, message: string, nowMs: number): object {
   const condition = {
     type: READINESS_GATE,
     status: 'False',
-    reason: GATE_CLOSED_REASON,
-    message: revision,
+    reason,
+    message,
     lastTransitionTime: formatRfc3339(nowMs),
   };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };

@@ -7,6 +7,7 @@ import { CONFIG_ANNOTATION } from '../../config-maps/template.ts';
 import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
+  GATE_WAITING_REASON,
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_GRACE_ANNOTATION,
   IN_PLACE_STATE_ANNOTATION,
@@ -101,7 +102,7 @@ const NO_STAGE = { stage: 'none' } as const;
 
 function findClosedReadinessGate(pod: Pod): Condition | undefined {
   const condition = conditionOf(pod, READINESS_GATE);
-  return condition?.status === 'False' ? condition : undefined;
+  return condition?.status === 'False' && condition.reason !== GATE_WAITING_REASON ? condition : undefined;
 }
 
 /** Caches each updated pod's stage before and after its completion deadline. Stores replace a pod object when it changes. */

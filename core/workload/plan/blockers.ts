@@ -12,7 +12,7 @@ import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
-import { listUnreadyUpdates } from './unready-updates.ts';
+import { isBeingRolledOut, listUnreadyUpdates } from './unready-updates.ts';
 
 function describeCompletionWait({ stage, pod }: PodView): string | undefined {
   if (
@@ -57,7 +57,9 @@ const unreadySinceMs = ({ pod }: PodView): number =>
 
 /** Reports the pod that has been unavailable the longest. Updated pods come first. */
 export function getUnavailableBlockers(snapshot: PlanSnapshot): Blocker[] {
-  const { unavailable } = snapshot;
+  const { hold, target } = snapshot;
+  if (hold.blockers.length > 0 && isBeingRolledOut(snapshot, target)) return hold.blockers;
+  const unavailable = snapshot.unavailable.filter(({ hasLeftServices }) => !hasLeftServices);
   const updates = listUnreadyUpdates(snapshot);
   let first: { view: PodView; sinceMs: number } | undefined;
   for (const view of updates.length > 0 ? updates : unavailable) {

@@ -4,6 +4,12 @@ import { isOnlyWaiting } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
 import { isAwaitingPostUpdateHook, isRestartPending, isServingMidUpdate, isUndisrupted } from './pod-view.ts';
 
+interface BudgetOptions {
+  isWithdrawn?: (view: PodView) => boolean;
+  /** The pods that are not at the target revision. */
+  old?: readonly PodView[];
+}
+
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
   /** The slots left for newly chosen pods. */
@@ -18,10 +24,13 @@ export class Budget {
   #drainingAgain: number;
   /** The pods that count as disrupted, but are available until the restart for their new configuration. */
   readonly #beforeRestart: Set<PodView>;
+  /** The old pods that have never answered, and may serve all the same. Only their own moves can rely on that. */
+  readonly #unanswered: Set<PodView>;
   /** In a fleet a move's first write withdraws the offer. The rest costs nothing more, whatever claims have done since. */
   readonly #isWithdrawn: (view: PodView) => boolean;
 
-  constructor(views: PodView[], minAvailable: number, isWithdrawn = (_view: PodView) => false) {
+  constructor(views: PodView[], minAvailable: number, { isWithdrawn = () => false, old = [] }: BudgetOptions = {}) {
+    this.#unanswered = new Set(old.filter((view) => view.unanswered === 'starting' && !isRestartPending(view)));
     this.#isWithdrawn = isWithdrawn;
     const undisrupted = views.filter(isUndisrupted);
     this.#beforeRestart = new Set(
@@ -44,7 +53,7 @@ export class Budget {
    */
   take(view: PodView): boolean {
     if (this.#isWithdrawn(view)) return true;
-    if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
+    if (!view.isServing) return this.#takeWithoutSlot(view);
     if (view.unresolved !== undefined || isRestartPending(view)) return this.#takeAgain(view);
     if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free < 1) return false;
@@ -63,12 +72,17 @@ export class Budget {
   takeReserved(view: PodView): boolean {
     if (isOnlyWaiting(view)) return this.take(view);
     if (this.#isWithdrawn(view)) return true;
-    if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
+    if (!view.isServing) return this.#takeWithoutSlot(view);
     if (isRestartPending(view)) return this.#takeAgain(view);
     if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free + this.#reserved < 1) return false;
     this.#reserved -= 1;
     return true;
+  }
+
+  #takeWithoutSlot(view: PodView): boolean {
+    if (!this.#unanswered.has(view)) return view.isBroken || !this.#isOverdrawn();
+    return this.free + this.#awaitingHook + this.#unanswered.size >= 1 && this.#unanswered.delete(view);
   }
 
   /** For a pod that counts as disrupted already. Those that still serve must not wait for each other forever. */

@@ -30,6 +30,7 @@ function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<s
   if (view.stage.stage !== 'grace' || !snapshot.revisions.has(view.stage.revision)) return false;
   const { revision } = view.stage;
   if (revision === view.revision) return true;
+  if (snapshot.hold.isFailing) return false;
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 

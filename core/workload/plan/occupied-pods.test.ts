@@ -50,9 +50,9 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
     expect(movesOf(kind, [aGamePod(0, 'occupied'), draining], spec, observed)).toBe('');
   });
 
-  it('updates empty servers beside a silent one, if the budget allows', () => {
-    const observed = { hookRuns: [aCountingRun(1, 'Running')], budget: { maxUnavailable: 2, maxSurge: 0 } };
-    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'silent', WAITING)], {}, observed)).toBe('mark 0');
+  it('updates empty servers beside a silent one, which takes no slot of the budget', () => {
+    const observed = { hookRuns: [aCountingRun(1, 'Running')], budget: { maxUnavailable: 1, maxSurge: 0 } };
+    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'silent', WAITING)], {}, observed)).toMatch(/^mark 0/);
   });
 
   it('scales in the empty server first', () => {

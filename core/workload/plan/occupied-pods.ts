@@ -1,13 +1,16 @@
 /** How `spec.players` changes the order of moves. See docs/adr/0054-player-counts.md. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { PodView } from './pod-view.ts';
+import { isInService, type PodView } from './pod-view.ts';
 
 /**
  * Such a wait can take days, so the pod holds no slot of the budget, and gives way to an empty one. That excludes a pod
- * that its hook has taken out of service.
+ * that its hook or `leaveServices` has taken out of service.
  */
-export const isOnlyWaiting = ({ mark, mayBeOccupied, isAvailable, stage }: PodView): boolean =>
-  mayBeOccupied && mark?.untilEmpty === true && (isAvailable || mark.onlyWaits === true) && stage.stage === 'none';
+export function isOnlyWaiting(view: PodView): boolean {
+  const { mark, mayBeOccupied, hasLeftServices, stage } = view;
+  if (!mayBeOccupied || mark?.untilEmpty !== true || hasLeftServices) return false;
+  return (isInService(view) || mark.onlyWaits === true) && stage.stage === 'none';
+}
 
 /** Whether the pod goes after the empty ones. One that holds a slot of the budget keeps its turn. */
 export const yieldsToEmptyPods = (view: PodView): boolean =>

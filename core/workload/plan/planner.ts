@@ -26,7 +26,7 @@ import { isEmpty } from './failed-starts/history.ts';
 import { planReplacements, type Replacements } from './failed-starts/replace.ts';
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
-import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
+import { filterIdle, planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { addHostPorts, checkHostPorts, getHostPortBlockers } from './host-ports.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import {
@@ -36,6 +36,7 @@ import {
   planNextContainers,
 } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
+import { getDrainDeadlinesMs, planFrozenReturns, planLeavingServices } from './leave-services.ts';
 import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
@@ -133,7 +134,10 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...failingNodes.blockers,
     ]),
     inTransition:
-      unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting || snapshot.resizing.length > 0,
+      unavailable.length + snapshot.unavailable.length > 0 ||
+      hasPendingHooks ||
+      decision.extras.isWaiting ||
+      snapshot.resizing.length > 0,
     ...(!isEmpty(failures) && { startFailures: failures }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
@@ -144,6 +148,8 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
       ...getHookDeadlinesMs(snapshot),
+      ...getDrainDeadlinesMs(snapshot),
+      ...snapshot.hold.deadlinesMs,
       ...getResizeDeadlinesMs(snapshot),
       ...getHotPatchDeadlinesMs(snapshot),
       ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
@@ -193,7 +199,7 @@ function decideFrozen(snapshot: PlanSnapshot): Decision {
   const { moves, blockers } = planFrozenPostUpdateHooks(snapshot);
   return {
     ...SUSPENDED_DECISION,
-    moves: [...planFrozenUnmarks(snapshot), ...moves],
+    moves: appendMoves([...planFrozenUnmarks(snapshot), ...moves], planFrozenReturns(snapshot)),
     blockers: [...SUSPENDED_DECISION.blockers, ...blockers],
   };
 }
@@ -239,10 +245,17 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   });
   const withUnmarks = [...withProgress, ...unmarks];
   const postUpdate = planPostUpdateHooks(snapshot, uidsOf(withUnmarks));
-  const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planOrphaning(snapshot.input)];
+  const withHooks = [...withUnmarks, ...postUpdate.moves];
+  const idle = new Set(filterIdle({ toDelete, update }, snapshot.marked));
+  const leaving = planLeavingServices(
+    snapshot,
+    snapshot.marked.filter((view) => !idle.has(view)),
+    uidsOf(withHooks),
+  );
+  const existingPodMoves = [...withHooks, ...leaving.moves, ...planOrphaning(snapshot.input)];
   const fences = planFences(snapshot, uidsOf(existingPodMoves));
 
-  const blockers = [scaleIn, update, progress, creates, extras, postUpdate, snapshot.prewarm].flatMap(
+  const blockers = [scaleIn, update, progress, creates, extras, postUpdate, leaving, snapshot.prewarm].flatMap(
     (part) => part.blockers,
   );
   return {

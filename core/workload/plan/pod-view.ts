@@ -6,10 +6,13 @@ import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
-import { mayBeOccupied, playerStateOf } from '../../pods/player-state.ts';
+import { isUnanswered, isUnplayed, mayHavePlayers, playerStateOf } from '../../pods/player-state.ts';
 import {
   BROKEN_AFTER_MS,
+  conditionOf,
   describeContainerFailure,
+  getReadinessGateState,
+  hasLeftServices,
   isActive,
   isBroken,
   isScheduled,
@@ -49,6 +52,13 @@ export interface PodView {
   isNodeReady: boolean;
   /** Its game has players, or has gone silent. Always false without `spec.players`. */
   mayBeOccupied: boolean;
+  /**
+   * The label of a server that Kubernetes reports as Ready, and whose game may have players but does not answer. A `silent`
+   * one is taken to serve as it did. A `starting` one may also be starting indeed, so it makes no room for other moves.
+   */
+  unanswered?: 'silent' | 'starting';
+  /** See leave-services.ts. */
+  hasLeftServices: boolean;
   /** Epoch milliseconds, parsed once because sorting compares it repeatedly. */
   createdAtMs: number;
   /** Epoch milliseconds, or 0 if the pod is not ready. */
@@ -102,6 +112,7 @@ function buildPodView(
   const ready = readyConditionOf(pod);
   const readySince = readySinceMs(pod, ready);
   const servingSince = servingSinceMs(pod, readySince);
+  const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod) : undefined;
   return {
     pod,
     name: pod.metadata.name,
@@ -117,10 +128,12 @@ function buildPodView(
     isAvailable:
       meetsMinReadySeconds(servingSince, minReadySeconds, input.nowMs) &&
       (minReadySeconds === 0 || meetsMinReadySeconds(reloadedAtMs(pod), minReadySeconds, input.nowMs)),
-    isServing: servingSince !== undefined,
-    isBroken: isBroken(pod, isNodeReady, input.nowMs, ready),
+    isServing: servingSince !== undefined || unanswered === 'silent',
+    isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,
-    mayBeOccupied: mayBeOccupied(playerStateOf(pod)),
+    mayBeOccupied: mayHavePlayers(pod),
+    unanswered,
+    hasLeftServices: servingSince === undefined && hasLeftServices(pod),
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
     stage: inPlaceStageOf(pod, input.nowMs),
@@ -131,6 +144,16 @@ function buildPodView(
     unresolved,
   };
 }
+
+function findUnanswered(pod: Pod): PodView['unanswered'] {
+  const state = playerStateOf(pod);
+  if (!isUnanswered(state) || isUnplayed(pod)) return undefined;
+  const isReady = conditionOf(pod, 'Ready')?.status === 'True' && getReadinessGateState(pod) !== 'closed';
+  return isReady && isActive(pod) ? state : undefined;
+}
+
+/** For the budget and the order of moves. The status does not count a silent server as available. */
+export const isInService = ({ isAvailable, unanswered }: PodView): boolean => isAvailable || unanswered === 'silent';
 
 /** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
 export const isRestartPending = ({ stage }: PodView): boolean =>
@@ -147,9 +170,9 @@ export const isMidUpdateMark = ({ stage, revision }: PodView, mark: Mark | undef
 /** Such a pod counts against maxUnavailable even if it is Ready, because the hook may be what gives it traffic. */
 export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean => postUpdateMark !== undefined;
 
-/** Whether the pod is available, with no unresolved write and no pending restart. */
+/** Whether the pod is in service, with no unresolved write and no pending restart. */
 export const isUndisrupted = (view: PodView): boolean =>
-  view.isAvailable && view.unresolved === undefined && !isRestartPending(view);
+  isInService(view) && view.unresolved === undefined && !isRestartPending(view);
 
 /** Whether the pod shows that its revision can start. It was available when a matchmaker claimed it, but players can come sooner. */
 export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean =>

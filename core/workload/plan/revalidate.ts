@@ -55,6 +55,7 @@ export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?:
     case 'end-hook':
       return false;
     case 'delete':
+    case 'leave-services':
     case 'mark':
     case 'patch-metadata':
     case 'resize':

@@ -13,6 +13,7 @@ import { getPodIndex, isUnnumbered } from '../../pods/pod-index.ts';
 import { getBatchLimit } from './create-batch.ts';
 import { findUnschedulable } from './host-ports.ts';
 import type { KindPlanner, PodGroup } from './kind-planner.ts';
+import { listDrainedPods } from './leave-services.ts';
 import { type OmittedPod, OmittedPods } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -85,6 +86,7 @@ export function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(
   if (omitted === undefined || toDelete === undefined) return plan;
   // The order of moves changes with each server that empties.
   if (snapshot.input.workload.spec.players && snapshot.old.length + toDelete.length > 0) return plan;
+  if (listDrainedPods(snapshot).length > 0) return plan;
   if (!kind.canOmitPods(snapshot, toDelete) || !isRoutine(snapshot, plan, omitted)) return plan;
   const omitPods = (sampleSize: number) => omitPodsAtRest(snapshot, plan, kind.groupPods(snapshot), sampleSize);
   return { ...plan, routine: { omitPods } };

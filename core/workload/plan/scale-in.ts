@@ -2,7 +2,7 @@
 
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan, PodSelection } from './kind-planner.ts';
-import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, isInService, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { planStop, takeSlot } from './stops.ts';
 
@@ -12,7 +12,7 @@ function planDeletion(snapshot: PlanSnapshot, view: PodView, reason: string, isS
     cause: view.revision === snapshot.target ? 'scaleIn' : 'recreate',
     markReason: reason,
     isSpare,
-    takeBudget: () => isSpare || !view.isServing || takeSlot(snapshot, view),
+    takeBudget: () => isSpare || (!view.isServing && view.unanswered === undefined) || takeSlot(snapshot, view),
     move: (permit) => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, permit }),
   });
 }
@@ -22,7 +22,7 @@ function planDeletion(snapshot: PlanSnapshot, view: PodView, reason: string, isS
  * Deleting them leaves the available pods untouched, and at least `replicas - maxUnavailable` pods serving.
  */
 function findSparePods({ active, limits }: PlanSnapshot, chosen: PodView[]): ReadonlySet<PodView> {
-  const young = chosen.filter((view) => view.isServing && !view.isAvailable && !isRestartPending(view));
+  const young = chosen.filter((view) => view.isServing && !isInService(view) && !isRestartPending(view));
   if (young.length === 0) return new Set();
   const leaving = new Set(chosen);
   const holdsSlot = (view: PodView) => view.mark !== undefined || isAwaitingPostUpdateHook(view);

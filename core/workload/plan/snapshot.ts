@@ -14,6 +14,7 @@ import type { StartFailures } from './failed-starts/types.ts';
 import type { WorkloadLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
 import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
+import { assessRolloutHold, type RolloutHold } from './rollout-hold.ts';
 import type { Plan, PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
@@ -35,6 +36,7 @@ export interface PlanSnapshot extends PodGroups {
   /** No update starts. Scaling and pod replacement continue. */
   isPaused: boolean;
   prewarm: PrewarmHold;
+  hold: RolloutHold;
   /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
   isOnDelete: boolean;
   /**
@@ -100,6 +102,7 @@ export function buildPlanSnapshot(
   const groups = groupPodsByState(views, isSetAside);
   const { active } = groups;
   const { target, isPaused } = resolveTarget(input);
+  const old = active.filter(({ revision }) => revision !== target);
   const prewarm = assessPrewarm(input);
   return {
     input,
@@ -109,17 +112,18 @@ export function buildPlanSnapshot(
     views,
     startFailures: readFailures({ input, limits, views }),
     ...groups,
-    old: active.filter(({ revision }) => revision !== target),
+    old,
     target,
     stable: input.stableRevision,
     isPaused: isPaused || prewarm.isHolding,
     prewarm,
+    hold: assessRolloutHold(input, views, target),
     isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
     isPercentPartition: partition !== undefined && isPercent(partition) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
     hookRunsByPodUid: Map.groupBy(input.hookRuns, ({ metadata }) => metadata.labels?.[POD_UID_LABEL]),
-    budget: new Budget(active, limits.replicas - limits.maxUnavailable),
+    budget: new Budget(active, limits.replicas - limits.maxUnavailable, { old }),
   };
 }
 

@@ -5,10 +5,11 @@ import { decideStop } from '../../game-stop/decide.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
 import type { StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
+import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';
 import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { isWaitMark, type Mark } from '../../pods/marks.ts';
-import { parseTimestampMs } from '../../util/timestamps.ts';
+import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import {
   buildHookFailureBlocker,
   buildMarkMove,
@@ -22,7 +23,7 @@ import {
 } from './hooks/lifecycle-hooks.ts';
 import { getHookForMark } from './hooks/pod-hooks.ts';
 import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
-import type { PodView } from './pod-view.ts';
+import { isInService, type PodView } from './pod-view.ts';
 import { listRestarts } from './restarted-containers.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
@@ -133,10 +134,17 @@ export function planStop(snapshot: PlanSnapshot, view: PodView, plan: StopPlan):
     if (decision.afterHook === undefined) purpose.onlyWaits = true;
     else purpose.afterHook = decision.afterHook;
   } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
+  if (snapshot.input.workload.spec.players !== undefined) purpose.waitingSince = findWaitStart(snapshot, view);
   const blocker = findConfigurationError(snapshot, view, purpose);
   if (blocker !== undefined) return { blocker };
   const isGranted = plan.isSpare || takeSlotForRun(snapshot, view, purpose);
   return isGranted ? { move: buildMarkMove(snapshot, view, purpose, plan.markReason) } : {};
+}
+
+/** A hook that runs again and a last check that fails must not set the clock back. */
+function findWaitStart(snapshot: PlanSnapshot, view: PodView): string {
+  const run = view.mark && findHookRun(snapshot, view, view.mark);
+  return view.mark?.waitingSince ?? (run && waitingSinceOf(run)) ?? formatRfc3339(snapshot.input.nowMs);
 }
 
 export const takeSlot = ({ budget }: PlanSnapshot, view: PodView): boolean =>
@@ -152,11 +160,18 @@ function isFollowedByWait({ input: { workload, hookTemplates } }: PlanSnapshot, 
 /** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
 const MAX_WAITS = 10;
 
-function takeSlotForRun({ budget }: PlanSnapshot, view: PodView, { untilEmpty, onlyWaits }: MarkPurpose): boolean {
+function takeSlotForRun(
+  { budget, input }: PlanSnapshot,
+  view: PodView,
+  { untilEmpty, onlyWaits }: MarkPurpose,
+): boolean {
   const isWait = view.mayBeOccupied && untilEmpty === true;
   if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
-  return isWait && view.isAvailable && yieldsToEmptyPods(view)
-    ? budget.takeWait(onlyWaits ? MAX_WAITS : undefined)
+  // With a deadline or with `leaveServices`, a pod without a wait does lose something.
+  const { maxWaitSeconds, leaveServices } = input.workload.spec.players ?? {};
+  const isCapped = onlyWaits && maxWaitSeconds === undefined && !leaveServices;
+  return isWait && isInService(view) && yieldsToEmptyPods(view)
+    ? budget.takeWait(isCapped ? MAX_WAITS : undefined)
     : budget.take(view);
 }
 
@@ -176,5 +191,11 @@ function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string | undefi
   return mayBeOccupied ? 'after a skip, the pod still waits for its players' : undefined;
 }
 
-export const getHookDeadlinesMs = ({ marked, hookRunsByPodUid }: PlanSnapshot): number[] =>
-  marked.filter(({ isBroken }) => isBroken).flatMap(({ uid }) => hookRunsByPodUid.get(uid)?.map(getBypassTimeMs) ?? []);
+/** When a hook that gets no answer may be bypassed. */
+export function getHookDeadlinesMs({ marked, hookRunsByPodUid, input }: PlanSnapshot): number[] {
+  const { maxWaitSeconds = Number.POSITIVE_INFINITY } = input.workload.spec.players ?? {};
+  return marked
+    .filter(({ isBroken, unanswered }) => isBroken || unanswered)
+    .flatMap(({ uid }) => hookRunsByPodUid.get(uid) ?? [])
+    .flatMap((run) => [getBypassTimeMs(run), waitingSinceMsOf(run) + maxWaitSeconds * 1000]);
+}

@@ -3,7 +3,9 @@ import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { classifyContainers, isAnyRunning } from '../../players/game.ts';
-import { playerStateOf } from '../../pods/player-state.ts';
+import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
+import { isUnplayed, playerStateOf } from '../../pods/player-state.ts';
+import { revisionOf } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
@@ -45,28 +47,37 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
 }
 
 /** A pod that has never answered is an ordinary unready one, until a move waits for it. */
-function checkSilence({ input, unavailable, setAside }: PlanSnapshot): PodTrouble[] {
+function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
+  const { input, unavailable, setAside } = snapshot;
   const { workload, nowMs } = input;
   if (workload.spec.players === undefined) return [];
   const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
     isNodeReady &&
+    // It is about to be restarted, and must not make the fix look failed.
+    !(isUnplayed(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
     (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
     isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
-  return silent.map(({ pod, name, mayBeOccupied }) => {
-    const dueAtMs = mayBeOccupied ? 0 : examinePod(pod).dueAtMs;
+  return silent.map(({ pod, name }) => {
+    // An updated server can be labeled at its first missed query.
+    const earlyMs = revisionOf(pod) === input.stableRevision ? 0 : playersSinceMs(pod) + SILENT_AFTER_MS;
+    const dueAtMs = playerStateOf(pod) === 'silent' ? earlyMs : examinePod(pod).dueAtMs;
     const mayHaveStopped = !isAnyRunning(pod, classifyContainers(pod, workload).likely);
     const remedy = mayHaveStopped
       ? 'If its game has stopped, name only the game in spec.players.containers'
       : 'If its game hangs, delete the pod';
-    const message = `Pod ${name} does not answer the query of spec.players, so it may have players and is kept. ${remedy}`;
+    const consequence = isUnplayed(pod)
+      ? 'and has had no player since its update. An abort, a rollback or a fix restarts it'
+      : `so it may have players and is kept. ${remedy}`;
+    const message = `Pod ${name} does not answer the query of spec.players, ${consequence}`;
     return dueAtMs <= nowMs ? { trouble: { reason: 'ServerSilent', message } } : { recheckAtMs: dueAtMs };
   });
 }
 
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */
-const isTakenOut = ({ mark, stage: { stage }, pod }: PodView): boolean =>
+const isTakenOut = ({ mark, hasLeftServices, stage: { stage }, pod }: PodView): boolean =>
   mark !== undefined ||
+  hasLeftServices ||
   stage === 'grace' ||
   (stage !== 'none' && pod.status?.containerStatuses?.every(({ ready }) => ready) === true);
 

@@ -91,6 +91,8 @@ export type Move =
   | (PodItem & { act: 'patch-metadata'; revision: string })
   /** Changes CPU and memory to those of `revision`, without a restart. The pod's own revision undoes a resize. */
   | (PodItem & { act: 'resize'; revision: string })
+  /** Sets the readiness gate to False on a pod that waits for its players. */
+  | (PodItem & { act: 'leave-services'; spends: true })
   /** Sets the readiness gate to True on a new pod, or after an update completes or is canceled. */
   | (PodItem & { act: 'open-gate' })
   /** Writes the mark and creates its HookRun. If the mark exists, only creates the missing HookRun. */

@@ -9,7 +9,8 @@ function isUnreadyWithoutExcuse(view: PodView): boolean {
   const { pod, mark, postUpdateMark, stage } = view;
   // The hook before a deletion may stop the game.
   if (mark !== undefined && !isMidUpdateMark(view, mark)) return false;
-  const isWaiting = mark !== undefined || (postUpdateMark !== undefined && stage.stage === 'none');
+  const isWaiting =
+    mark !== undefined || view.hasLeftServices || (postUpdateMark !== undefined && stage.stage === 'none');
   return !isWaiting || isUnanswered(playerStateOf(pod)) || describeContainerFailure(pod) !== undefined;
 }
 

@@ -273,10 +273,10 @@ export function planUpdates(
     });
   const { moves, blockers } = collectDecisions(decisions);
   return {
-    moves,
+    moves: snapshot.hold.isHolding ? moves.filter(({ act }) => act === 'end-hook') : moves,
     blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
     chosen,
-    idle: getIdleUids(candidates),
+    idle: snapshot.hold.isLasting ? chosen : getIdleUids(candidates),
   };
 }
 

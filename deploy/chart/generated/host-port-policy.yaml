@@ -54,6 +54,9 @@ spec:
     - expression: size(variables.unknownContainers) == 0
       messageExpression: "'spec.players.containers: the template has no container or sidecar named \"' + string(variables.unknownContainers[0]) + '\".'"
       reason: Invalid
+    - expression: '!(dyn(object).spec.?players.?leaveServices.orValue(false) && (dyn(object).spec.template.spec.containers + (has(dyn(object).spec.template.spec.initContainers) && type(dyn(object).spec.template.spec.initContainers) == list ? dyn(object).spec.template.spec.initContainers : []).filter(each, each.?restartPolicy.orValue("") == "Always")).exists(container, (has(container.ports) && type(container.ports) == list ? container.ports : []).exists(port, port.?protocol.orValue("TCP") != "TCP"))) || (oldObject != null && dyn(oldObject).spec.?players.?leaveServices.orValue(false) && (dyn(oldObject).spec.template.spec.containers + (has(dyn(oldObject).spec.template.spec.initContainers) && type(dyn(oldObject).spec.template.spec.initContainers) == list ? dyn(oldObject).spec.template.spec.initContainers : []).filter(each, each.?restartPolicy.orValue("") == "Always")).exists(container, (has(container.ports) && type(container.ports) == list ? container.ports : []).exists(port, port.?protocol.orValue("TCP") != "TCP")))'
+      message: "spec.players.leaveServices: the template may have only TCP ports, because kube-proxy moves the UDP flows of an unready pod to another, which cuts its players off."
+      reason: Invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -157,6 +157,8 @@ rules:
   # For the password of a query in spec.players.
   - { apiGroups: [""], resources: [secrets], verbs: [get] }
   {{- end }}
+  # A revision records the query that its pods answer.
+  - { apiGroups: [apps], resources: [controllerrevisions], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -4,8 +4,8 @@ import { seeds } from '../../support/tier.ts';
 import { collectFailures } from '../run-seeds.ts';
 import { runBusyRollout, runWithFaults } from './runs.ts';
 
-/** A new kind of move does not compile until it is listed here. */
-const MOVES: Record<MoveAction, true> = {
+/** A new kind of move does not compile until it is listed here. A fleet cannot have `leaveServices`. */
+const MOVES: Record<Exclude<MoveAction, 'leave-services'>, true> = {
   ...{ create: true, delete: true, 'close-gate': true, 'patch-images': true, 'patch-metadata': true, resize: true },
   ...{ 'open-gate': true, mark: true, unmark: true, 'end-hook': true, fence: true, adopt: true, release: true },
 };

@@ -30,6 +30,7 @@ export class Holdfast {
   workload: GameWorkload;
   target = 'r1';
   isAborted = false;
+  partition = 0;
   plan?: Plan;
   /** What is being carried out. */
   acting?: Move | 'eviction';
@@ -50,11 +51,12 @@ export class Holdfast {
       const metadata = { name, namespace: 'default', ownerReferences: [ownerReference(this.workload)] };
       api.update({ kind: 'ControllerRevision', metadata });
     }
-    const controllerRevisions = { get: ({ name }: { name: string }) => api.objects.get(name) };
+
     const workloads = { get: () => this.workload, getByUid: () => this.workload };
+    const byName = { get: ({ name }: { name: string }) => api.objects.get(name) };
     const pods = {
       getByUid: (uid?: string) => api.pods.find(({ metadata }) => metadata.uid === uid),
-      get: ({ name }: { name: string }) => api.objects.get(name),
+      ...byName,
       byIndex: () => api.pods,
       whenReached() {},
     };
@@ -63,7 +65,13 @@ export class Holdfast {
     };
     this.#ports = {
       client: api.client,
-      stores: { pods, controllerRevisions, gameDeployments: workloads, gameStatefulSets: workloads },
+      stores: {
+        pods,
+        controllerRevisions: byName,
+        nodes: byName,
+        gameDeployments: workloads,
+        gameStatefulSets: workloads,
+      },
       log: { warn },
       recorder: { record() {} },
       nowMs: () => api.nowMs,
@@ -144,7 +152,7 @@ export class Holdfast {
       revisions: this.revisions,
       updateRevision: this.target,
       stableRevision: stable,
-      allowance: { revision: this.wanted, partition: 0, paused: false },
+      allowance: { revision: this.wanted, partition: this.partition, paused: false },
       pods: api.pods,
       nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
       hookRuns: api.list<HookRun>('HookRun').filter((run) => !isRemovalRun(run)),
@@ -155,7 +163,7 @@ export class Holdfast {
       ...(isOutage && { isOutage }),
     });
     this.plan = planByKind(input);
-    if (this.plan.reached) this.#world.stable = this.wanted;
+    if (this.plan.reached && this.partition === 0) this.#world.stable = this.wanted;
     this.onWave();
     const context = {
       ports: this.#ports,

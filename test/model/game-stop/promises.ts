@@ -61,7 +61,8 @@ function checkHook(world: World, stop: Stop): string | undefined {
   const { draw, api } = world;
   const { hooks, isWaived, isUnproven, lastCheck } = world.serverOf(pod);
   // Its hook is tried, but cannot be expected to work.
-  if (isUnproven && lastCheck !== 0 && hooks.size > 0 && isUnanswered(playerStateOf(pod))) return undefined;
+  if ((isUnproven || isOverdue(world, pod)) && lastCheck !== 0 && hooks.size > 0 && isUnanswered(playerStateOf(pod)))
+    return undefined;
   const hook = findDueHook(world, stop);
   if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
   // The hook has preceded the first patch of this update.

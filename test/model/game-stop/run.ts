@@ -85,9 +85,14 @@ export class Run {
     for (const pod of world.api.pods.filter((each) => world.serverOf(each).isFrozen)) {
       const isWanted = revisionOf(pod) === holdfast.wanted;
       if (isWanted && holdfast.wanted !== world.stable) holdfast.isAborted = true;
-      else if (isWanted || !(world.serverOf(pod).isUnproven || world.draw.maxWait))
+      else if ((isWanted && !isPatchPending(pod, world.api.nowMs)) || !this.#goesByItself(pod))
         world.api.objects.delete(pod.metadata.name);
     }
+  }
+
+  #goesByItself(pod: Pod): boolean {
+    const { isUnproven, hadMatch } = this.world.serverOf(pod);
+    return (isUnproven && !hadMatch) || this.world.draw.maxWait;
   }
 
   async #step(): Promise<void> {
@@ -136,7 +141,8 @@ export class Run {
       );
     if (isOpen && runs.some(isWaiting) && random.chance(0.02)) send('abortedAtMs');
     const failed = runs.filter(hasFailed);
-    const needsNobody = !isOpen && server.isFrozen && server.isUnproven;
+    const isUnanswered = failed.every(({ status }) => status?.phase === 'Error');
+    const needsNobody = !isOpen && server.isFrozen && isUnanswered && this.#goesByItself(pod);
     if (failed.length === 0 || needsNobody || !random.chance(0.3)) return;
     if (random.chance(0.3)) send('retriedAtMs');
     else {
@@ -151,7 +157,7 @@ export class Run {
     const server = this.world.serverOf(pod);
     if (isOpen && isFree(pod) && random.chance(0.05)) {
       api.update(pod, buildClaimPatch(pod, 'match', api.nowMs));
-      Object.assign(server, { hasMatch: true, isUnproven: false });
+      Object.assign(server, { hasMatch: true, hadMatch: true });
     } else if (isClaimed(pod) && !isClaimedForPlayers(pod) && random.chance(isOpen ? 0.04 : 1)) {
       api.update(pod, buildUnclaimPatch(pod));
       server.hasMatch = false;

@@ -20,6 +20,7 @@ export interface Server {
   lastCheck?: number | 'silent';
   /** A matchmaker has been given the server, and has not given it back. */
   hasMatch?: boolean;
+  hadMatch?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
   /** Since when somebody has wanted to stop the server. */
@@ -28,7 +29,7 @@ export interface Server {
   isFrozen?: boolean;
   /** It has not answered since its pod was created, or an update restarted its game. */
   isUnheard: boolean;
-  /** Since its update it has had no counted player and no match, and has not answered a poll after its rollout's end. */
+  /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
   isUnproven: boolean;
   /** How far the user's hooks have come, by the kind that owns the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
@@ -99,14 +100,16 @@ export class World {
   noteWrite(before: Pod, after?: Pod): void {
     if (after === undefined) return;
     const server = this.serverOf(before);
-    const isRestarted = before.spec.containers.some(({ name }) => isUp(before, name) && !isUp(after, name));
+    const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
+    const isRestarted = needed.some((name) => isUp(before, name) && !isUp(after, name));
     if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
     if (!isRestarted && revisionOf(after) === revisionOf(before)) return;
     // The manual promises it only for an update that has found the server empty, or has restarted its game.
     const isEmpty = !server.players.some(({ isCounted }) => isCounted);
-    const isKnown = playerStateOf(after) === 'empty' || playerStateOf(after) === 'starting';
-    if (revisionOf(after) === this.stable) server.isUnproven = false;
-    else server.isUnproven ||= isEmpty && isKnown;
+    const isKnown =
+      playerStateOf(after) === 'empty' ||
+      (playerStateOf(after) === 'starting' && (isRestarted || !isUp(after, 'game')));
+    if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
   answers(pod: Pod): boolean {
@@ -116,11 +119,11 @@ export class World {
   tick(): void {
     this.api.nowMs += 2_000;
     for (const pod of this.api.pods) {
-      this.#freeze(pod);
       if (this.isOpen && this.random.chance(0.08)) this.serverOf(pod).players = [];
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8)) this.#sync(pod);
     }
+    for (const pod of this.api.pods) this.#freeze(pod);
   }
 
   #freeze(pod: Pod): void {
@@ -168,6 +171,7 @@ export class World {
       return down({ terminated: { exitCode: 1, finishedAt: now } });
     if (before?.containerID && this.has(name === 'side' ? 'sidecarCrash' : 'gameCrash', pod))
       return down({ waiting: { reason: 'CrashLoopBackOff' } });
+    const { startedAt = now } = before?.state?.running ?? {};
     if (before && isUp(pod, name)) return { ...before, ready: true };
     return {
       name,
@@ -177,7 +181,7 @@ export class World {
       restartCount: before?.containerID ? before.restartCount + 1 : 0,
       ready: false,
       state: { running: { startedAt: now } },
-      ...(before?.containerID && { lastState: { terminated: { exitCode: 137, finishedAt: now } } }),
+      ...(before?.containerID && { lastState: { terminated: { exitCode: 137, startedAt, finishedAt: now } } }),
     };
   }
 }

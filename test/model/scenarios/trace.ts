@@ -23,6 +23,8 @@ function formatAction(move: Move): string {
       return move.isHot ? 'hot patch' : 'patch images';
     case 'patch-metadata':
       return 'patch metadata';
+    case 'leave-services':
+      return 'leave Services';
     case 'open-gate':
       return 'readiness gate on';
     case 'mark':

@@ -35,6 +35,7 @@ const ACTIVITY_OF: Record<MoveAction, MoveActivity> = {
   'patch-images': 'updatePodsInPlace',
   'patch-metadata': 'updatePodsInPlace',
   resize: 'updatePodsInPlace',
+  'leave-services': 'updatePodsInPlace',
   'open-gate': 'updatePodsInPlace',
   mark: 'markPods',
   unmark: 'markPods',

@@ -30,9 +30,10 @@ export function resolveFleetLimits(
   aside: SetAside,
 ): WorkloadLimits {
   const { spec } = input.workload;
-  const { claimed, spent, dead, leaving, lost } = aside;
+  const { claimed, spent, dead, leaving, lost, silent } = aside;
   const limits = resolveDeploymentLimits(spec, partition);
-  const room = Math.max(0, countUnclaimedRoom(input, aside) - spent.size - dead.size - leaving.size - lost.size);
+  const taken = spent.size + dead.size + leaving.size + lost.size + silent.size;
+  const room = Math.max(0, countUnclaimedRoom(input, aside) - taken);
   if (room >= limits.replicas + limits.maxSurge) return limits;
   const replicas = Math.min(limits.replicas, room);
   const budgets = resolveBudgets({ ...spec.updateStrategy, maxSurge: room - replicas }, replicas);
@@ -74,7 +75,7 @@ export function getGuardedPartition(snapshot: PlanSnapshot, surge: number): numb
 export function isContained(snapshot: PlanSnapshot): boolean {
   const { workload, isOutage } = snapshot.input;
   if (fleetOf(workload) === undefined) return false;
-  if (areUpdatesHalted({ ...snapshot, isPaused: false })) return true;
+  if (snapshot.hold.isLasting || areUpdatesHalted({ ...snapshot, isPaused: false })) return true;
   const { reason } = findCondition(workload.status?.conditions, 'Paused', 'True') ?? {};
   // Unlike a pause step, the other halts mean that somebody doubts the target revision.
   const isDoubted = factsOf(reason).isHalt === true && reason !== 'PausedByCanaryPauseStep';
@@ -115,7 +116,9 @@ export function createFleetBudget(snapshot: PlanSnapshot): Budget {
   const maxCredit = Math.max(0, Math.floor((allReplicas - limits.maxUnavailable) / 2));
   const credit = Math.min(countOpenClaims(snapshot), maxCredit);
   const offered = active.filter(({ pod }) => isOffered(pod));
-  return new Budget(offered, minFree - credit, (view) => !isOffered(view.pod) && isWithdrawnByMove(view));
+  return new Budget(offered, minFree - credit, {
+    isWithdrawn: (view) => !isOffered(view.pod) && isWithdrawnByMove(view),
+  });
 }
 
 /** Chooses the spent pods, and the claimed ones that are listed or expired, each with the reason. */

@@ -33,10 +33,10 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   getRetiredNames,
   isAllowanceReached: (snapshot, moves) => {
     if (snapshot.input.workload.spec.fleet !== undefined) return isFleetAllowanceReached(snapshot, moves);
-    const { active, limits, surge, misnumbered } = snapshot;
+    const { active, limits, surge, drained, misnumbered } = snapshot;
     // A pause that overtook this delete would remove a surge pod instead, and leave the canary one pod short.
     const isReplacing = active.length > limits.replicas && moves.some(({ act }) => act === 'delete');
-    const hasSurplus = isReplacing || active.length > limits.replicas + surge || misnumbered.size > 0;
+    const hasSurplus = isReplacing || active.length > limits.replicas + surge + drained || misnumbered.size > 0;
     return isAllowanceReached(snapshot, moves, { counted: active, hasSurplus });
   },
   planExtras: reportIndexWait,

@@ -4,7 +4,7 @@ import { hasReleaseLabel } from '../../../release-label.ts';
 import { findCostlyPods } from '../deletion-cost.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isOnlyWaiting } from '../occupied-pods.ts';
-import { isDown, isStuck, type PodView } from '../pod-view.ts';
+import { isDown, isInService, isStuck, type PodView } from '../pod-view.ts';
 import { sortForScaleIn } from '../scale-in-order.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { claimedViewsOf } from './fleet.ts';
@@ -30,8 +30,10 @@ function getCandidates(snapshot: DeploymentSnapshot): Candidates {
 }
 
 /** A paused update gets no surge, so scale-in then goes all the way down to `replicas`. */
-const countSurplus = ({ limits, surge, isPaused }: DeploymentSnapshot, { old, updated }: Candidates): number =>
-  Math.max(0, old.length + updated.length - limits.replicas - (isPaused ? 0 : surge));
+function countSurplus({ limits, surge, drained, isPaused }: DeploymentSnapshot, { old, updated }: Candidates): number {
+  const extra = Math.min(limits.maxSurge, (isPaused ? 0 : surge) + drained);
+  return Math.max(0, old.length + updated.length - limits.replicas - extra);
+}
 
 /**
  * Counts the updated surge pods to delete while paused. Deleting old pods instead would advance the update, so only
@@ -59,7 +61,7 @@ function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candi
 
 /** Whether the pod is empty, or the hook of a scale-in has already taken it out of service. */
 const goesFirst = (view: PodView): boolean =>
-  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !view.isAvailable && !isOnlyWaiting(view));
+  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !isInService(view) && !isOnlyWaiting(view));
 
 /** Counts the empty updated pods to delete in place of occupied old ones. A canary's pods stay. */
 function countEmptyDeletes(

@@ -11,7 +11,9 @@ import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { hasExited } from '../../../game-stop/evidence.ts';
 import { resolveReplicas } from '../../../kinds.ts';
+import { inPlaceStageOf } from '../../../pods/in-place/state.ts';
 import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
+import { isUnplayed, playerStateOf } from '../../../pods/player-state.ts';
 import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
@@ -31,10 +33,12 @@ export interface SetAside {
   leaving: Set<Pod>;
   /** Idle pods on nodes that are gone or not Ready. Kubernetes deletes them only after a while, and a node may come back. */
   lost: Set<Pod>;
+  /** Unclaimed pods whose game has stopped answering. They are kept, because somebody may have joined. */
+  silent: Set<Pod>;
 }
 
-export const isSetAside = (pod: Pod, { spent, dead, leaving, lost }: SetAside): boolean =>
-  isClaimed(pod) || spent.has(pod) || dead.has(pod) || leaving.has(pod) || lost.has(pod);
+export const isSetAside = (pod: Pod, { spent, dead, leaving, lost, silent }: SetAside): boolean =>
+  isClaimed(pod) || spent.has(pod) || dead.has(pod) || leaving.has(pod) || lost.has(pod) || silent.has(pod);
 
 /** The room below `maxPods` that the claims leave. */
 export function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): number {
@@ -43,7 +47,13 @@ export function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): num
 }
 
 /** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
-function findAborted({ workload, allowance, isOutage, stableRevision, updateRevision }: PlanInput): string | undefined {
+export function findAborted({
+  workload,
+  allowance,
+  isOutage,
+  stableRevision,
+  updateRevision,
+}: PlanInput): string | undefined {
   if (isOutage) return findAbortedRevision(workload);
   const isReturning = allowance?.revision === stableRevision && !allowance.paused;
   return isReturning && updateRevision !== stableRevision ? updateRevision : undefined;
@@ -69,13 +79,26 @@ const LOST_TAINTS = ['not-ready', 'unreachable'].map((name) => ({
   effect: 'NoSchedule',
 }));
 
+/** One that its own rollout has silenced keeps its place, so that an abort or a fix updates it. */
+const isKeptSilent = (pod: Pod, { stableRevision, nowMs }: PlanInput): boolean =>
+  playerStateOf(pod) === 'silent' &&
+  (!isUnplayed(pod) || revisionOf(pod) === stableRevision) &&
+  inPlaceStageOf(pod, nowMs).stage === 'none';
+
 const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
 
 function classify(input: PlanInput): SetAside {
   const { workload, pods, nowMs } = input;
   const abortedRevision = findAborted(input);
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
-  const aside: SetAside = { claimed: [], spent: new Map(), dead: new Map(), leaving: new Set(), lost: new Set() };
+  const aside: SetAside = {
+    claimed: [],
+    spent: new Map(),
+    dead: new Map(),
+    leaving: new Set(),
+    lost: new Set(),
+    silent: new Set(),
+  };
   const addIdle = (pod: Pod): void => {
     const unwanted = findWhySpent(pod, { workload, abortedRevision, isListed: listed.has(pod.metadata.name) });
     const mustLeave = isLeaving(pod, input);
@@ -86,7 +109,7 @@ function classify(input: PlanInput): SetAside {
       if (findExitedContainers(pod).length > 0 && permitCleanup(input, pod)) aside.dead.set(pod, unwanted ?? LEAVING);
       else if (unwanted !== undefined || isBeingMoved(pod, nowMs)) aside.spent.set(pod, unwanted ?? LEAVING);
       else aside.leaving.add(pod);
-    }
+    } else if (isKeptSilent(pod, input)) aside.silent.add(pod);
   };
   for (const pod of pods.filter(isActive)) {
     if (isClaimed(pod) && hasExited({ pod, workload }) && permitCleanup(input, pod))

@@ -2,6 +2,7 @@
 
 import { parseIndexRequest } from '../../../pods/pod-index.ts';
 import { getBatchLimit } from '../create-batch.ts';
+import { listDrainedPods } from '../leave-services.ts';
 import { getActivePartition, resolveDeploymentLimits } from '../limits.ts';
 import { isDown, isOnUnreachableNode, isServingMidUpdate, type PodView } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
@@ -9,6 +10,7 @@ import type { PlanInput } from '../types.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { createFleetBudget, findPodsToRemove, getGuardedPartition, resolveFleetLimits } from './fleet.ts';
 import { findMisnumberedPods, findPodsToRenumber } from './indexes.ts';
+import { findOutdatedServers } from './outdated-servers.ts';
 import { isSetAside, setPodsAside } from './set-aside.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
@@ -23,8 +25,15 @@ export const countBeyondPartition = ({ old, limits }: PlanSnapshot): number =>
   Math.max(0, old.length - limits.partition);
 
 /** Counts the surge pods allowed now: those for the update, unless it is paused, and one for each pod to replace. */
-export const countUsableSurge = ({ isPaused, surge, listed, misnumbered, limits }: DeploymentSnapshot): number =>
-  Math.min(limits.maxSurge, (isPaused ? 0 : surge) + listed.size + misnumbered.size);
+export const countUsableSurge = ({
+  isPaused,
+  surge,
+  drained,
+  listed,
+  misnumbered,
+  limits,
+}: DeploymentSnapshot): number =>
+  Math.min(limits.maxSurge, (isPaused ? 0 : surge) + drained + listed.size + misnumbered.size);
 
 function findListedPods({ active }: PlanSnapshot, podsToDelete: readonly string[] = []): ReadonlySet<PodView> {
   const names = new Set(podsToDelete);
@@ -58,7 +67,10 @@ function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
   });
   const snapshot = { ...base, limits: { ...base.limits, partition: getEffectivePartition(base) }, asked };
   if (aside === undefined) return { ...snapshot, toRemove: new Map() };
-  const claims = { ...snapshot, aside, toRemove: findPodsToRemove(snapshot, input, aside) };
+  const outdated = findOutdatedServers(snapshot, input, aside).map(
+    (view) => [view, `${view.revision} is outdated`] as const,
+  );
+  const claims = { ...snapshot, aside, toRemove: new Map([...outdated, ...findPodsToRemove(snapshot, input, aside)]) };
   return spec.fleet === undefined ? claims : { ...claims, budget: createFleetBudget(snapshot) };
 }
 
@@ -87,6 +99,7 @@ export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
     listed,
     indexing,
     surge,
+    drained: Math.min(limits.maxSurge, listDrainedPods(snapshot).length),
   };
   return { ...indexed, misnumbered: findMisnumberedPods(indexed) };
 }

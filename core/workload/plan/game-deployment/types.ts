@@ -14,6 +14,8 @@ export interface DeploymentSnapshot extends PlanSnapshot {
   misnumbered: ReadonlySet<PodView>;
   /** The number of surge pods that the update may use now. Pods that are deleted for another reason add none. */
   surge: number;
+  /** The pods that get their replacement before a drain evicts them. */
+  drained: number;
   /** Set for a fleet, and for a former one that still has claimed pods. */
   aside?: SetAside;
   /** The set-aside pods to delete, each with the reason. */

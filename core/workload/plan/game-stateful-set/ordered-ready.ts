@@ -3,7 +3,14 @@ import { ordinalOf } from '../../../pods/ordinals.ts';
 import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
 import { sortEmptyFirst, yieldsToEmptyPods } from '../occupied-pods.ts';
-import { isAwaitingPostUpdateHook, isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
+import {
+  isAwaitingPostUpdateHook,
+  isDown,
+  isInService,
+  isOnUnreachableNode,
+  isRestartPending,
+  type PodView,
+} from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
@@ -19,7 +26,9 @@ function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodVi
   return new Set(broken.filter((view) => isRestartedOrRecreated(snapshot, diffOf(view))));
 }
 
-const isInService = (view: PodView): boolean => view.isActive && view.isAvailable && !isRestartPending(view);
+/** A pod that waits for its players outside its Services may do so for hours, and runs as before. */
+const isUp = (view: PodView): boolean =>
+  view.isActive && (isInService(view) || view.hasLeftServices) && !isRestartPending(view);
 
 /**
  * Returns a predicate for slots that block scale-in: the pod is unavailable or about to restart. A broken pod that the
@@ -27,12 +36,12 @@ const isInService = (view: PodView): boolean => view.isActive && view.isAvailabl
  */
 function blocksScaleIn(snapshot: StatefulSetSnapshot): (slot: Slot) => boolean {
   const beingRepaired = findPodsBeingRepaired(snapshot);
-  return ({ view }) => view?.isActive === true && !isInService(view) && !beingRepaired.has(view);
+  return ({ view }) => view?.isActive === true && !isUp(view) && !beingRepaired.has(view);
 }
 
 /** Finds the lowest slot without a pod in service. OrderedReady creates no pod above it. */
 export const findFirstUnavailableSlot = ({ slots }: StatefulSetSnapshot): Slot | undefined =>
-  slots.find(({ view }) => view === undefined || !isInService(view));
+  slots.find(({ view }) => view === undefined || !isUp(view));
 
 /** Returns the Failed and Succeeded pods to delete. Under OrderedReady, a pod that has a slot must be next in order. */
 export function chooseTerminalPods(snapshot: StatefulSetSnapshot): PodView[] {

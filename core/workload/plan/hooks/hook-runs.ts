@@ -5,6 +5,7 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { Metric } from '../../../../crds/metric.ts';
 import { resolveMetricRules } from '../../../hooks/metric-defaults.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
+import { withWaitingSince } from '../../../players/deadline.ts';
 import { getMoveMark, type Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
@@ -64,5 +65,6 @@ export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSource
   });
   if ('unresolved' in built) return built;
   const { hookRun, dropped } = built;
-  return { hookRun: { ...hookRun, metadata: { ...hookRun.metadata, name: mark.hookRun } }, dropped };
+  const named = { ...hookRun, metadata: { ...hookRun.metadata, name: mark.hookRun } };
+  return { hookRun: withWaitingSince(named, mark.waitingSince), dropped };
 }

@@ -2,7 +2,14 @@
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isOnlyWaiting } from '../occupied-pods.ts';
-import { isMidUpdateMark, isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
+import {
+  isInService,
+  isMidUpdateMark,
+  isOnUnreachableNode,
+  isServingMidUpdate,
+  isStuck,
+  type PodView,
+} from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
 import { areUpdatesHalted, isInGracePeriodFor, type UpdatePlan } from '../updates.ts';
@@ -34,7 +41,7 @@ function countWaitingContainers({ updating, revisions }: PlanSnapshot, { toDelet
 }
 
 /** Returns the pods that are chosen, but may not start in this plan. */
-function filterIdle({ toDelete, update }: PlanSoFar, views: PodView[]): PodView[] {
+export function filterIdle({ toDelete, update }: Pick<PlanSoFar, 'toDelete' | 'update'>, views: PodView[]): PodView[] {
   const [chosen, now] = [new Set(toDelete.chosen), new Set(toDelete.now)];
   return views.filter((view) => update.idle.has(view.uid) || (chosen.has(view) && !now.has(view)));
 }
@@ -46,7 +53,7 @@ function filterIdle({ toDelete, update }: PlanSoFar, views: PodView[]): PodView[
  */
 function findPodsYieldingBudget(snapshot: PlanSnapshot, plan: PlanSoFar): PodView[] {
   const { budget } = snapshot;
-  const marked = filterIdle(plan, snapshot.marked).filter((view) => view.isAvailable && !isOnlyWaiting(view));
+  const marked = filterIdle(plan, snapshot.marked).filter((view) => isInService(view) && !isOnlyWaiting(view));
   if (marked.length === 0 || marked.length + budget.free < 1) return [];
   const waitingForBudget = plan.waitingForBudget + countWaitingContainers(snapshot, plan);
   return waitingForBudget === 0 ? [] : marked.slice(0, Math.max(0, waitingForBudget - budget.free));
@@ -62,7 +69,7 @@ const filterHookSucceeded = (snapshot: PlanSnapshot, views = snapshot.marked) =>
  */
 function findStaleHookResults(snapshot: PlanSnapshot, { update, toDelete }: PlanSoFar): PodView[] {
   const isBlocking = (view: PodView) => isOnUnreachableNode(view) || isStuck(view, snapshot.input.nowMs);
-  if (!areUpdatesHalted(snapshot) && !snapshot.active.some(isBlocking)) return [];
+  if (!areUpdatesHalted(snapshot) && !snapshot.hold.isLasting && !snapshot.active.some(isBlocking)) return [];
   const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
   const deleting = new Set(toDelete.chosen);
   // Such an update is about to finish, and its last check needs the result.

@@ -1,0 +1,67 @@
+/** Asks a server in the way that its revision understands. */
+import { formatQuery, mayPredateQuery, recordedQueryOf } from '../../core/players/recorded-query.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
+import { PLAYERS_QUERY_ANNOTATION } from '../../crds/api.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
+import { parsePlayers } from '../../crds/players.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { controllerRevisions } from '../../kubernetes/resource-types.ts';
+import type { Stores } from '../ports.ts';
+import { askPod } from './ask-pod.ts';
+import type { PlayerAnswer, QueryPlayers } from './types.ts';
+
+export interface RevisionPorts {
+  client: Pick<KubernetesClient, 'get' | 'patch'>;
+  /** The admission server has no caches. */
+  stores?: Partial<Pick<Stores, 'controllerRevisions'>>;
+}
+
+export type ServerAnswer = PlayerAnswer & { isToEarlierQuery?: true };
+
+/** The spec comes first, because an edit may correct a query that gave a wrong count. */
+export async function askServer(
+  ports: RevisionPorts & { queryPlayers: QueryPlayers },
+  pod: Pod,
+  workload: GameWorkload,
+): Promise<ServerAnswer> {
+  const { spec } = workload;
+  const answer = await askPod(ports.queryPlayers, pod, workload);
+  if ('players' in answer || spec.players === undefined || !mayPredateQuery(pod, workload)) return answer;
+  const revision = await findRevision(ports, pod, workload);
+  const players = parsePlayers(revision && recordedQueryOf(revision));
+  if (players === undefined || formatQuery(players) === formatQuery(spec.players)) return answer;
+  const earlier = await askPod(ports.queryPlayers, pod, { ...workload, spec: { ...spec, players } } as GameWorkload);
+  return { ...earlier, isToEarlierQuery: true };
+}
+
+/** Call after the pod has answered the query of the spec. A write that fails is left to the next answer. */
+export async function recordQuery(ports: RevisionPorts, pod: Pod, workload: GameWorkload): Promise<void> {
+  const revision = await findRevision(ports, pod, workload);
+  const query = workload.spec.players && formatQuery(workload.spec.players);
+  if (revision === undefined || recordedQueryOf(revision) === query || RECORDING.has(revision)) return;
+  RECORDING.add(revision);
+  // Without a resourceVersion, because the pods of a revision all write the same.
+  const patch = mergePatch(
+    { uid: revision.metadata.uid },
+    { metadata: { annotations: { [PLAYERS_QUERY_ANNOTATION]: query } } },
+  );
+  await ports.client.patch(controllerRevisions, revision.metadata, patch).catch(() => RECORDING.delete(revision));
+}
+
+/** The cached versions that have been written. Thousands of pods may answer before the cache shows the write. */
+const RECORDING = new WeakSet<ControllerRevision>();
+
+async function findRevision(
+  { client, stores }: RevisionPorts,
+  pod: Pod,
+  { metadata }: GameWorkload,
+): Promise<ControllerRevision | undefined> {
+  const ref = { namespace: metadata.namespace, name: revisionOf(pod) };
+  const revision = stores
+    ? stores.controllerRevisions?.get(ref)
+    : await client.get(controllerRevisions, ref).catch(() => undefined);
+  return revision && isControlledBy(revision, metadata.uid) ? revision : undefined;
+}

@@ -1,0 +1,48 @@
+/** Asks the updated servers just before a rollout takes a further one. See core/workload/plan/rollout-hold.ts. */
+
+import { isNodeReady } from '../../core/pods/predicates.ts';
+import { listWitnesses } from '../../core/workload/plan/rollout-hold.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { countPlayers, labelIfOccupied, tryLabel } from '../players/count.ts';
+import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
+import type { MoveSources } from '../workload/plan-input.ts';
+import type { MoveResultCollector } from './move-results.ts';
+import type { WriteTools } from './writes.ts';
+
+export interface CheckContext {
+  ports: Ports;
+  tools: WriteTools;
+  namespace: string;
+  observed: MoveSources;
+  results: MoveResultCollector;
+}
+
+/** The moves of a wave share one round of queries. */
+const ROUNDS = new WeakMap<MoveSources, Promise<boolean>>();
+
+export function doWitnessesAnswer(context: CheckContext): Promise<boolean> {
+  const round = ROUNDS.get(context.observed) ?? askWitnesses(context);
+  ROUNDS.set(context.observed, round);
+  return round;
+}
+
+/** The label `silent` holds the next plan, until the leader gets an answer again. */
+async function askWitnesses({ ports, tools, observed, results }: CheckContext): Promise<boolean> {
+  const { allowance, stableRevision } = observed.input;
+  if (allowance === null || allowance.revision === stableRevision) return true;
+  const pods = ports.stores.pods.byIndex(CONTROLLER_INDEX, observed.workload.metadata.uid ?? '');
+  const hasReadyNode = ({ spec }: Pod): boolean => {
+    const node = ports.stores.nodes.get({ name: spec.nodeName ?? '' });
+    return node !== undefined && isNodeReady(node);
+  };
+  const answers = listWitnesses(pods, allowance.revision, hasReadyNode).map(async (pod) => {
+    const count = await countPlayers(ports, pod, observed.workload);
+    if (tools.fence.isOpen(false))
+      results.recordVersion(
+        'pods',
+        await (count === 'silent' ? tryLabel(ports, pod, count) : labelIfOccupied(ports, pod, count)),
+      );
+    return count !== 'silent';
+  });
+  return (await Promise.all(answers)).every(Boolean);
+}

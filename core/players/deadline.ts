@@ -1,0 +1,29 @@
+/**
+ * Implements `spec.players.maxWaitSeconds`. A stop can take several HookRuns, and each hands the start of the wait to the
+ * next. The limit is read from the workload, so an edit applies to the waits in progress.
+ */
+import { WAITING_SINCE_ANNOTATION } from '../../crds/api.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { isClaimed, isClaimedForPlayers, isListedForDeletion } from '../claims/claim.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+
+/** RFC 3339. The first run of a stop, and one of 0.6.0, has no annotation. */
+export const waitingSinceOf = ({ metadata }: HookRun): string | undefined =>
+  metadata.annotations?.[WAITING_SINCE_ANNOTATION] ?? metadata.creationTimestamp;
+
+export const waitingSinceMsOf = (run: HookRun): number => parseTimestampMs(waitingSinceOf(run));
+
+export function withWaitingSince(run: HookRun, since: string | undefined): HookRun {
+  if (since === undefined) return run;
+  const annotations = { ...run.metadata.annotations, [WAITING_SINCE_ANNOTATION]: since };
+  return { ...run, metadata: { ...run.metadata, annotations } };
+}
+
+/** Never true during a matchmaker's claim, even an expired one. */
+export function hasWaitedTooLong(pod: Pod, workload: GameWorkload, sinceMs: number, nowMs: number): boolean {
+  const { maxWaitSeconds = Number.POSITIVE_INFINITY } = workload.spec.players ?? {};
+  const isMatch = isClaimed(pod) && !isClaimedForPlayers(pod) && !isListedForDeletion(pod, workload);
+  return !isMatch && sinceMs + maxWaitSeconds * 1000 <= nowMs;
+}

@@ -1,0 +1,56 @@
+/**
+ * Chooses the outdated servers of a fleet that only players, or a silence, keep alive. No match will end on them, so they
+ * get the hook and the wait of an ordinary update.
+ */
+import { isClaimedForPlayers } from '../../../claims/claim.ts';
+import { resolveDeploymentLimits } from '../limits.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import { decidePodStop } from '../stops.ts';
+import type { PlanInput } from '../types.ts';
+import { areUpdatesHalted, createDiffLookup, isRecreated } from '../updates.ts';
+import { findAborted, type SetAside } from './set-aside.ts';
+
+/** Nobody is cut off for a change that would not have stopped their game. */
+function filterStoppedByUpdate(snapshot: PlanSnapshot, views: PodView[]): PodView[] {
+  const diffOf = createDiffLookup(snapshot);
+  return views.filter((view) => {
+    const diff = diffOf(view);
+    if (diff.kind !== 'images') return isRecreated(snapshot, diff);
+    const decision = decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target });
+    return isRecreated(snapshot, diff) || decision.next !== 'stop' || decision.permit !== 'none';
+  });
+}
+
+/** Such a fleet has no room for the first pod of a new revision, and so could never finish its rollout. */
+const needsRoom = (snapshot: PlanSnapshot, asked: { replicas: number; partition: number }): boolean =>
+  snapshot.allReplicas === 0 &&
+  asked.partition < asked.replicas &&
+  !areUpdatesHalted(snapshot) &&
+  !snapshot.views.some(({ revision }) => revision === snapshot.target);
+
+/** The stable revision is not outdated until its successor's rollout has finished. */
+export function findOutdatedServers(
+  snapshot: PlanSnapshot & { asked: { replicas: number; partition: number } },
+  input: PlanInput,
+  { dead, silent }: SetAside,
+): PodView[] {
+  const { setAside, stable, target, isOnDelete, asked } = snapshot;
+  const { spec } = input.workload;
+  if (spec.fleet === undefined || spec.players === undefined || spec.updateStrategy?.paused || isOnDelete) return [];
+  const kept = setAside.filter(({ pod }) => (isClaimedForPlayers(pod) && !dead.has(pod)) || silent.has(pod));
+  const choose = (isOutdated: (revision: string) => boolean, count: number): PodView[] => {
+    const outdated = kept.filter(({ revision, isNodeReady }) => isNodeReady && isOutdated(revision));
+    return filterStoppedByUpdate(snapshot, outdated).sort(byTurn).slice(0, count);
+  };
+  // These servers are not in the buffer, so a percentage of that alone would let hundreds go one at a time.
+  const { maxUnavailable } = resolveDeploymentLimits({ ...spec, replicas: asked.replicas + kept.length }, 0);
+  const wanted = findAborted(input) === undefined ? [stable, target, input.updateRevision] : [stable];
+  const outdated = choose((revision) => !wanted.includes(revision), Math.max(1, maxUnavailable));
+  return outdated.length === 0 && needsRoom(snapshot, asked) ? choose((revision) => revision === stable, 1) : outdated;
+}
+
+const byTurn = (a: PodView, b: PodView): number =>
+  Number(b.mark !== undefined) - Number(a.mark !== undefined) ||
+  Number(a.mayBeOccupied) - Number(b.mayBeOccupied) ||
+  (a.name < b.name ? -1 : 1);

@@ -1,0 +1,124 @@
+/**
+ * With `spec.players`, no further server is updated while an updated one fails or has yet to answer. The budget alone
+ * would let a bad version reach `maxUnavailable` servers, and any number that are down already.
+ */
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
+import { examinePod, FAILING_AFTER_MS, findLastExit } from '../../outcome/pod-trouble.ts';
+import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
+import { imagePatchOf } from '../../pods/in-place/state.ts';
+import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
+import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
+import type { PodView } from './pod-view.ts';
+import type { Blocker, Move, PlanInput } from './types.ts';
+
+/** What one updated server says against its revision. */
+interface Doubt {
+  view: PodView;
+  /** Completes "Pod NAME". Absent while the pod is merely starting. */
+  failure?: string;
+  /** From then on, the doubt is not expected to pass soon. */
+  lastsFromMs?: number;
+  /** When the doubt ends by itself. */
+  endsAtMs?: number;
+}
+
+export interface RolloutHold {
+  /** No update begins, and no hook of one. */
+  isHolding: boolean;
+  /** Updates in their grace period are canceled too. */
+  isFailing: boolean;
+  /** Hooks lose their results, pods return to their Services, and a fleet refills with the stable revision. */
+  isLasting: boolean;
+  blockers: Blocker[];
+  deadlinesMs: number[];
+}
+
+/** A game in a crash loop answers between its crashes. */
+const CALM_AFTER_MS = 60_000;
+/** Short enough that the save of a hook that has already run is still worth something. */
+const MAX_START_MS = 300_000;
+
+function findCrash({ pod }: PodView): { endsAtMs: number } | undefined {
+  const restartsMs = (pod.status?.containerStatuses ?? []).flatMap((status) =>
+    findLastExit(pod, status)?.exitCode ? parseTimestampMs(status.state?.running?.startedAt) || [] : [],
+  );
+  return restartsMs.length === 0 ? undefined : { endsAtMs: Math.max(...restartsMs) + CALM_AFTER_MS };
+}
+
+/** Some games exit after each match. */
+const hasFinishedMatch = (pod: Pod): boolean =>
+  (pod.status?.containerStatuses ?? []).some((status) => findLastExit(pod, status)?.exitCode === 0);
+
+function examine(view: PodView, nowMs: number, isRefilling: boolean): Doubt | undefined {
+  const { pod, stage } = view;
+  const state = playerStateOf(pod);
+  if (state === 'silent')
+    return { view, failure: 'has stopped answering', lastsFromMs: playersSinceMs(pod) + SILENT_AFTER_MS };
+  const error = hasFinishedMatch(pod)
+    ? undefined
+    : (describeContainerFailure(pod) ?? describeInitContainerFailure(pod));
+  // Right after a patch, the status still shows the failure of the revision before.
+  const failsAtMs = changedAtMs(pod) + FAILING_AFTER_MS;
+  if (error !== undefined)
+    return { view, lastsFromMs: failsAtMs, ...(failsAtMs <= nowMs && { failure: `fails in container ${error}` }) };
+  const crash = findCrash(view);
+  if (crash !== undefined && crash.endsAtMs > nowMs) return { view, failure: 'has crashed', ...crash };
+  const isNew = isRefilling && imagePatchOf(pod) === undefined;
+  const isStarting = (state === 'starting' && !hasFinishedMatch(pod)) || view.isPending || stage.stage === 'restarting';
+  if (!isStarting || (isNew && examinePod(pod).dueAtMs > nowMs)) return undefined;
+  return { view, lastsFromMs: Math.max(changedAtMs(pod), playersSinceMs(pod)) + MAX_START_MS };
+}
+
+/** A return to the stable revision is never held. */
+export function assessRolloutHold(
+  input: PlanInput<GameWorkload>,
+  views: readonly PodView[],
+  target: string,
+): RolloutHold {
+  const { workload, stableRevision, nowMs } = input;
+  const active =
+    workload.spec.players !== undefined && target !== stableRevision ? views.filter(({ isActive }) => isActive) : [];
+  // A fleet with matches always has new pods that are starting.
+  const isRefilling = active.some(({ pod }) => isClaimed(pod) && !isClaimedForPlayers(pod));
+  // A pod without a working node says nothing about its revision. It may even need the room of an old pod.
+  const updated = active.filter(({ revision, isNodeReady }) => revision === target && isNodeReady);
+  const doubts = updated.flatMap((view) => examine(view, nowMs, isRefilling) ?? []);
+  // The hook before a deletion may stop the game, which must not abort the rollout.
+  const failing = doubts.find(({ failure, view }) => failure !== undefined && view.mark?.kind !== 'scale-in');
+  const hasOld = active.some(({ revision }) => revision !== target);
+  return {
+    isHolding: doubts.length > 0,
+    isFailing: failing !== undefined,
+    isLasting: doubts.some(({ lastsFromMs = Number.POSITIVE_INFINITY }) => lastsFromMs <= nowMs),
+    blockers: failing !== undefined && hasOld ? [toBlocker(failing)] : [],
+    deadlinesMs: doubts.flatMap(({ lastsFromMs, endsAtMs }) => lastsFromMs ?? endsAtMs ?? []),
+  };
+}
+
+function toBlocker({ view: { name }, failure }: Doubt): Blocker {
+  const message = `Pod ${name} ${failure} since its update, so no further server is updated.`;
+  return { reason: 'PodsNotReady', message, pod: name, runsClock: true };
+}
+
+/** A version that hangs after some time shows it first on the servers that have run it the longest. */
+const MAX_WITNESSES = 10;
+
+/** The updated servers that must answer just before a further one is updated, because their labels can be much older than a failure. */
+export const listWitnesses = (pods: readonly Pod[], target: string, isNodeReady: (pod: Pod) => boolean): Pod[] =>
+  pods
+    .filter(
+      (pod) => revisionOf(pod) === target && isActive(pod) && !isUnanswered(playerStateOf(pod)) && isNodeReady(pod),
+    )
+    .map((pod) => ({ pod, atMs: changedAtMs(pod) }))
+    .sort((a, b) => a.atMs - b.atMs)
+    .slice(0, MAX_WITNESSES)
+    .map(({ pod }) => pod);
+
+/** Whether the move brings a further server to the target revision. */
+export function updatesFurtherServer(move: Move, pod: Pod | undefined): boolean {
+  if (move.act === 'delete') return move.cause === 'update';
+  return (move.act === 'close-gate' || move.act === 'patch-images') && (pod && revisionOf(pod)) !== move.revision;
+}

@@ -1,0 +1,277 @@
+/** A bad version stops early, and every wait can end. */
+import { describe, expect, it } from 'vitest';
+import { buildClaimPatch, isFree } from '../../../core/claims/claim.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { hasLeftServices, revisionOf } from '../../../core/pods/predicates.ts';
+import type { Draw } from './draw.ts';
+import { MAX_WAIT_SECONDS } from './manifests.ts';
+import { Script } from './script.ts';
+
+const ONE_AT_A_TIME = { updateStrategy: { maxUnavailable: 1 } };
+
+async function start(features: Partial<Draw>, replicas: number, spec: object = ONE_AT_A_TIME): Promise<Script> {
+  const script = new Script(features, replicas);
+  script.edit(spec);
+  await script.run();
+  return script;
+}
+
+function freeze({ world, pods }: Script, revision: string, count = pods.length): void {
+  for (const pod of pods.filter((each) => revisionOf(each) === revision).slice(0, count))
+    world.serverOf(pod).isFrozen = true;
+}
+
+/** One of three servers gets r2, and answers. */
+async function reachCanary(features: Partial<Draw>): Promise<Script> {
+  const script = await start(features, 3, {});
+  Object.assign(script.holdfast, { target: 'r2', partition: 2 });
+  await script.run(() => script.holdfast.plan?.reached === true && script.revisions.includes('r2'));
+  return script;
+}
+
+describe('a bad version', () => {
+  it.each<Partial<Draw>>([{}, { preUpdate: 'timed' }, { kind: 'GameStatefulSet' }, { kind: 'fleet' }])(
+    'that never answers is undone by an abort (%j)',
+    async (features) => {
+      const script = await start(features, 1);
+      script.world.faults.add('versionMute');
+      script.holdfast.target = 'r2';
+      await script.run();
+      expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r2'], 'starting']);
+      script.holdfast.isAborted = true;
+      await script.run();
+      expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r1'], 'empty']);
+    },
+  );
+
+  it('in a ConfigMap is undone by an abort, which takes several patches', async () => {
+    const script = await start({ config: 'restart' }, 1);
+    script.world.faults.add('versionMute');
+    script.holdfast.target = 'r5';
+    await script.run();
+    script.holdfast.isAborted = true;
+    await script.run();
+    expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r1'], 'empty']);
+  });
+
+  it.each(['r1', 'r6'])('that freezes as its canary step ends goes no further, and gives way to %s', async (next) => {
+    const script = await reachCanary({ strategy: 'RollingUpdate' });
+    freeze(script, 'r2');
+    script.holdfast.partition = 0;
+    await script.run();
+    expect(script.revisions).toEqual(['r1', 'r1', 'r2']);
+    expect(script.status).toContain('has stopped answering since its update, so no further server is updated');
+    script.holdfast.target = next;
+    await script.run();
+    expect(script.revisions).toEqual([next, next, next]);
+  });
+
+  it('that has had a player stays protected', async () => {
+    const script = await (await reachCanary({})).occupyAll();
+    for (const pod of script.pods) script.setPlayers(0, pod);
+    await script.run();
+    freeze(script, 'r2');
+    Object.assign(script.holdfast, { target: 'r1', partition: 0 });
+    await script.run();
+    expect([script.revisions, script.holdfast.plan?.trouble?.reason]).toEqual([['r1', 'r1', 'r2'], 'ServerSilent']);
+  });
+
+  it.each([
+    ['before', 'r1'],
+    ['after', 'r2'],
+  ])('that freezes %s its rollout has finished ends at %s after a rollback', async (when, revision) => {
+    const script = await start({}, 1);
+    Object.assign(script.holdfast, { target: 'r2' });
+    await script.run(() => script.world.stable === 'r2');
+    if (when === 'after') await script.run();
+    freeze(script, 'r2');
+    await script.run();
+    script.holdfast.target = 'r1';
+    await script.run();
+    expect(script.revisions).toEqual([revision]);
+  });
+
+  it('that answers between its crashes goes no further', async () => {
+    const script = await reachCanary({});
+    const canary = script.pods.find((pod) => revisionOf(pod) === 'r2')!;
+    const { api } = script.world;
+    api.nowMs += 6_000;
+    api.update(canary, {
+      status: {
+        containerStatuses: canary.status!.containerStatuses!.map((status) => ({ ...status, image: 'crashed' })),
+      },
+    });
+    const untilMs = api.nowMs + 50_000;
+    script.holdfast.partition = 0;
+    await script.run(() => api.nowMs >= untilMs);
+    expect([script.revisions, script.status]).toEqual([['r1', 'r1', 'r2'], expect.stringContaining('has crashed')]);
+    await script.run();
+    expect(script.revisions).toEqual(['r2', 'r2', 'r2']);
+  });
+});
+
+describe('a silent server', () => {
+  it('is replaced in the buffer of a fleet, and kept', async () => {
+    const script = await start({ kind: 'fleet' }, 1);
+    freeze(script, 'r1');
+    await script.run();
+    expect(script.pods.map((pod) => [playerStateOf(pod), isFree(pod)])).toEqual([
+      ['silent', false],
+      ['empty', true],
+    ]);
+  });
+
+  it('keeps no other ordinal from its update or its return', async () => {
+    const script = await start({ kind: 'GameStatefulSet' }, 3, {
+      updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },
+    });
+    freeze(script, 'r1', 1);
+    await script.run();
+    script.world.api.objects.delete('lobby-2');
+    await script.run();
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect(script.revisions).toEqual(['r1', 'r2', 'r2']);
+  });
+
+  it.each<[string, Partial<Draw>]>([
+    ["a hook's deadline", { preDelete: 'deadline' }],
+    ['maxWaitSeconds', { maxWait: true }],
+  ])('counts against the budget at %s', async (_, features) => {
+    const script = await (await start(features, 3)).occupyAll();
+    // The query fails, as after a new NetworkPolicy, and works again in a new process.
+    const { answers } = script.world;
+    script.world.answers = (pod) => revisionOf(pod) === 'r2' && answers.call(script.world, pod);
+    await script.run();
+    script.holdfast.target = 'r2';
+    await script.run();
+    await script.run();
+    expect([script.revisions, new Set(script.cutsMs).size]).toEqual([['r2', 'r2', 'r2'], 3]);
+  });
+});
+
+it('each revision is asked at its own path, also after an abort', async () => {
+  const script = await (await start({ query: 'moves', strategy: 'RollingUpdate' }, 2)).occupyAll();
+  script.holdfast.target = 'r2';
+  await script.run();
+  expect(script.pods.map(playerStateOf)).toEqual(['occupied', 'occupied']);
+  script.setPlayers(0);
+  await script.run();
+  expect(script.revisions).toEqual(['r1', 'r2']);
+  script.holdfast.isAborted = true;
+  await script.run();
+  expect([script.revisions, script.holdfast.plan?.reached, script.cutOff]).toEqual([['r1', 'r1'], true, 0]);
+});
+
+describe('maxWaitSeconds', () => {
+  it('ends the wait after the hook has saved once more', async () => {
+    const script = await (await start({ maxWait: true, preDelete: 'timed' }, 1)).occupyAll();
+    const startMs = script.world.api.nowMs;
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect([script.revisions, script.saves]).toEqual([['r2'], 2]);
+    expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
+  });
+
+  it('ends the wait for a game that answers neither its query nor its hook', async () => {
+    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
+    freeze(script, 'r1');
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect(script.revisions).toEqual(['r2']);
+  });
+
+  it('applies to a wait that began without it', async () => {
+    const script = await new Script({}).updateOccupied('r2');
+    const editedMs = script.world.api.nowMs;
+    script.edit({ players: { maxWaitSeconds: 100 } });
+    await script.run();
+    expect(script.cutsMs[0]! - editedMs).toBeLessThan(10_000);
+  });
+
+  it.each([false, true])('ends a drain (controller down: %s)', async (isDown) => {
+    const script = await (await start({ maxWait: true }, 1)).occupyAll();
+    const { pod, world } = script;
+    if (isDown) world.faults.add('controllerOutage');
+    const startMs = world.api.nowMs;
+    while (script.cutOff === 0 && world.api.nowMs < startMs + 60_000) {
+      await script.holdfast.evict(pod);
+      world.tick();
+      await script.holdfast.step();
+    }
+    expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
+  });
+
+  it.each<[string, Partial<Draw>]>([
+    ["a hook's deadline", { preDelete: 'deadline' }],
+    ['maxWaitSeconds', { maxWait: true }],
+  ])("%s applies to a fleet's outdated servers, within the budget", async (_, features) => {
+    const script = await (await start({ kind: 'fleet', ...features }, 2)).occupyAll();
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect([script.revisions, new Set(script.cutsMs).size]).toEqual([['r2', 'r2'], 2]);
+  });
+
+  it('makes room in a fleet that is full of players', async () => {
+    const script = await (await start({ kind: 'fleet', maxWait: true }, 2, { fleet: { maxPods: 2 } })).occupyAll();
+    script.holdfast.target = 'r2';
+    await script.run();
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r2', 'r2'], 2]);
+  });
+
+  it("leaves a fleet's server alone if the update would not stop its game", async () => {
+    const script = await (await start({ kind: 'fleet', maxWait: true, players: 'named' }, 1)).occupyAll();
+    script.holdfast.target = 'r3';
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r3'], 0]);
+  });
+
+  it("does not end a matchmaker's claim, even an expired one", async () => {
+    const script = await start({ kind: 'fleet', maxWait: true }, 1, { fleet: { claimSeconds: 10 } });
+    const { api } = script.world;
+    api.update(script.pod, buildClaimPatch(script.pod, 'match', api.nowMs));
+    script.setPlayers(1);
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r2'], 0]);
+  });
+});
+
+describe('leaveServices', () => {
+  const SURGE: Partial<Draw> = { leaveServices: true, strategy: 'RollingUpdate', surge: 1 };
+  const NONE_UNAVAILABLE = { updateStrategy: { maxUnavailable: 0 } };
+  const countAbsent = ({ pods }: Script) => pods.filter(hasLeftServices).length;
+
+  it('takes out as many waiting pods as the budget allows, and returns them at a revert', async () => {
+    const script = await (await start({ leaveServices: true }, 3)).occupyAll();
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect([countAbsent(script), script.holdfast.plan?.trouble]).toEqual([1, undefined]);
+    script.holdfast.target = 'r1';
+    await script.run();
+    expect([countAbsent(script), script.cutOff]).toEqual([0, 0]);
+  });
+
+  it('returns a pod to service if its replacement fails', async () => {
+    const script = await (await start(SURGE, 1, NONE_UNAVAILABLE)).occupyAll();
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect(countAbsent(script)).toBe(1);
+    freeze(script, 'r2');
+    await script.run();
+    expect(countAbsent(script)).toBe(0);
+  });
+
+  it('gives a drained pod its replacement first, and undoes both if the drain is given up', async () => {
+    const script = await (await start(SURGE, 1, {})).occupyAll();
+    await script.holdfast.evict(script.pod);
+    await script.run(() => countAbsent(script) > 0);
+    expect(script.pods.map(playerStateOf)).toEqual(['occupied', 'empty']);
+    await script.run();
+    expect([countAbsent(script), script.status]).toEqual([1, expect.stringMatching(/^GateWaiting: .* being drained/)]);
+    script.world.api.nowMs += 600_000;
+    await script.run();
+    expect([script.pods.map(playerStateOf), countAbsent(script)]).toEqual([['occupied'], 0]);
+  });
+});
