@@ -3,7 +3,7 @@ import type { Server } from '../client/workload/view.ts';
 import { PLAYERS_CLAIM } from '../crds/api.ts';
 import { iso, NOW } from '../test/support/fixtures/pods.ts';
 import { renderClaims } from './claims-table.ts';
-import { renderPlayers, renderServers, toServerData } from './players.ts';
+import { renderPlayers, renderServers, renderWaits, toServerData } from './players.ts';
 
 const inState = (state: Server['state'], names: string, players?: number): Server[] =>
   [...names].map((name) => ({ name, key: name, state, players }));
@@ -42,4 +42,21 @@ test('each server has its count, and the occupied ones are not crowded out', () 
 
 test('there is no table while no count is known', () => {
   expect(renderServers(inState('starting', 'ab'), 100)).toBe('');
+});
+
+test.each([
+  [
+    'update',
+    {},
+    /update of b has waited 3h .*and 1 more.*\n {2}holdfast abort gamedeployment\/lobby -n games --pod b\n/s,
+  ],
+  ['drain', {}, /\n {2}kubectl annotate pod b -n games holdfast.dev\/allow-removal=true$/],
+  ['removal', { maxWaitSeconds: 14_400 }, /ends each wait after 14400 s\.$/],
+] as const)('the longest wait is named with its way out (%s)', (cause, players, expected) => {
+  const workload = { kind: 'GameDeployment', metadata: { name: 'lobby', namespace: 'games' }, spec: { players } };
+  const servers = inState('occupied', 'ab').map((server, index) => ({
+    ...server,
+    wait: { cause, since: iso(NOW - (2 + index) * 3_600_000) },
+  }));
+  expect(renderWaits({ workload: workload as never, servers }, NOW, 200)).toMatch(expected);
 });

@@ -1,10 +1,14 @@
 /** What `holdfast get` says about the players of a workload. */
 import type { PlayerCount } from '../client/overview/types.ts';
 import type { RolloutOverview } from '../client/rollout/overview.ts';
-import type { Server } from '../client/workload/view.ts';
+import type { Server, WorkloadView } from '../client/workload/view.ts';
+import { overrideCommand } from '../core/admission/pod-removal.ts';
 import type { PlayerState } from '../core/pods/player-state.ts';
+import { holdfastCommand } from '../core/rollout/command-text.ts';
+import { formatAge } from '../core/util/age.ts';
 import { truncateList } from '../core/util/truncate.ts';
 import { formatTable } from './table.ts';
+import { wrapText } from './terminal.ts';
 
 const MAX_NAMED_PODS = 3;
 const MAX_ROWS = 20;
@@ -26,6 +30,35 @@ export function renderPlayers({ players, servers }: Pick<RolloutOverview, 'playe
   return [`Players: ${formatPlayerCount(players)}`, ...(groups.length > 0 ? [`Servers: ${groups.join(', ')}`] : [])];
 }
 
+function describeWaysOut(workload: WorkloadView, { name, wait }: Server): string[] {
+  const limit = workload.spec.players?.maxWaitSeconds;
+  if (limit !== undefined) return [`spec.players.maxWaitSeconds ends each wait after ${limit} s.`];
+  const commands =
+    wait?.cause === 'drain'
+      ? [overrideCommand({ metadata: { name, namespace: workload.metadata.namespace } })]
+      : ['abort', 'skip'].map((verb) => holdfastCommand(verb, workload, `--pod ${name}`));
+  return [
+    'Nothing limits the wait. Set spec.players.maxWaitSeconds, or cut off the players of this server with:',
+    ...commands.map((command) => `  ${command}`),
+  ];
+}
+
+/** Names the longest wait for players, and how it ends. Commands are not wrapped, so that they can be copied. */
+export function renderWaits(
+  { workload, servers = [] }: Pick<RolloutOverview, 'workload' | 'servers'>,
+  nowMs: number,
+  width: number,
+): string {
+  const sinceMs = ({ wait }: Server): number => Date.parse(wait?.since ?? '');
+  const waiting = servers.filter(({ wait }) => wait !== undefined).sort((a, b) => sinceMs(a) - sinceMs(b));
+  const [first] = waiting;
+  if (first === undefined) return '';
+  const others = waiting.length === 1 ? '' : ` (and ${waiting.length - 1} more)`;
+  const summary = `The ${first.wait?.cause} of ${first.name} has waited ${formatAge(sinceMs(first), nowMs)} for its players${others}.`;
+  const [advice, ...commands] = describeWaysOut(workload, first);
+  return [wrapText(`${summary} ${advice}`, width, '', ''), ...commands].join('\n');
+}
+
 /** The names of the pods in each state. */
 const groupByState = (servers: readonly Server[]): Record<string, string[]> =>
   Object.fromEntries(
@@ -44,7 +77,10 @@ export function renderServers(servers: readonly Server[], width: number): string
 }
 
 /** For `-o json`, so the names must not change. */
-export const toServerData = (servers: readonly Server[]): { servers: object; serverPlayers: object } => ({
+export const toServerData = (
+  servers: readonly Server[],
+): { servers: object; serverPlayers: object; serverWaits: object } => ({
   servers: groupByState(servers),
   serverPlayers: Object.fromEntries(servers.map(({ name, players }) => [name, players ?? null])),
+  serverWaits: Object.fromEntries(servers.flatMap(({ name, wait }) => (wait ? [[name, wait]] : []))),
 });

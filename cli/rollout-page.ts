@@ -26,7 +26,7 @@ import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
-import { renderPlayers, renderServers } from './players.ts';
+import { renderPlayers, renderServers, renderWaits } from './players.ts';
 import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
@@ -63,6 +63,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
     renderServers(overview.servers ?? [], width),
+    renderWaits(overview, nowMs, width),
     renderClaims(overview.claims ?? [], nowMs, width),
     renderConditions(overview, width),
     renderSuggestions(overview, width),

@@ -66,7 +66,7 @@ export async function readMemberHistories(
       const entries =
         object.kind === 'Deployment'
           ? sets.map(toHistoryEntry)
-          : toHistoryEntries(revisions.get(uid) ?? [], countByRevision(gamePods.get(uid) ?? []));
+          : toHistoryEntries(revisions.get(uid) ?? [], countByRevision(gamePods.get(uid) ?? []), gamePods.get(uid));
       const member = toMember(cluster, { object, replicaSets: sets });
       const live = await readLiveContents(readConfigMap, object, entries);
       return { client, object: withLiveConfig(object, live, entries), member, entries, live };

@@ -10,11 +10,12 @@ import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isConfigured, isUnsettled } from '../config-maps/live.ts';
-import { planRestoration, type Restoration, UNSETTLED } from '../config-maps/restore.ts';
+import { type Restoration, UNSETTLED } from '../config-maps/restore.ts';
 import { OperationError } from '../errors.ts';
 import { isHelmManaged } from '../plan/applier.ts';
 import { TRACKING_KEY } from '../plan/dry-run.ts';
 import { isArgoManaged } from '../plan/owners.ts';
+import { restoreRevision } from '../revisions/restore.ts';
 import type { MemberHistory } from './member-histories.ts';
 import type { VersionChoice } from './rollback-version.ts';
 
@@ -143,7 +144,7 @@ function findReturn(
   const isRestoredByUser = template === undefined && member.version === to;
   if (isLater && !isRestoredByUser)
     return `its recorded revision is newer than version ${to}, as when Holdfast 0.3.0 has updated it`;
-  const restoration = template && planRestoration(object, template, live);
+  const restoration = template && restoreRevision(object, entry, { entries, live });
   return typeof restoration === 'string' ? restoration : { template, pods, ...restoration };
 }
 

@@ -10,12 +10,13 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { JsonPatchOperation, Patch } from '../../kubernetes/patches.ts';
 import { isUnsettled } from '../config-maps/live.ts';
-import { planRestoration, UNSETTLED } from '../config-maps/restore.ts';
+import { UNSETTLED } from '../config-maps/restore.ts';
 import { adapterOf, readWorkload } from '../workload/adapters.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 import { formatWorkloadName, type HistoryEntry, type WorkloadKey } from '../workload/view.ts';
 import { removeChangeCause } from './change-cause.ts';
 import { type History, readLiveHistory } from './history.ts';
+import { restoreRevision } from './restore.ts';
 import { chooseRollbackTarget, describeRollback, warnAboutTarget } from './rollback-choice.ts';
 import { readTemplateDiff } from './template-diff.ts';
 
@@ -33,7 +34,7 @@ export interface RollbackResult {
   target: HistoryEntry;
   /** What happens to the pods, one effect per line. */
   effects: string[];
-  /** What happens to the ConfigMaps. */
+  /** What happens to the ConfigMaps and to `spec.players`. */
   notes: string[];
   /** Only for a dry run. */
   diff?: string;
@@ -51,7 +52,7 @@ export async function rollBack(
     new UserFacingError(`${formatWorkloadName(history.workload)} was not rolled back: ${cause}`);
   if (isUnsettled(history.workload)) throw refuse(UNSETTLED);
   const target = chooseRollbackTarget(history, toRevision);
-  const restoration = planRestoration(history.workload, target.template, history.live);
+  const restoration = restoreRevision(history.workload, target, history);
   if (typeof restoration === 'string') throw refuse(restoration);
   const effects = describeRollback(history, target);
   const { operations, notes } = restoration;

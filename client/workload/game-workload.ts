@@ -1,8 +1,8 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
-import { doubtKeyOf } from '../../core/outcome/doubts.ts';
-import { playerStateOf } from '../../core/pods/player-state.ts';
+import { recordedQueryOf } from '../../core/players/recorded-query.ts';
+import { mayHavePlayers } from '../../core/pods/player-state.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
@@ -17,7 +17,8 @@ import { controllerRevisions, pods as podType, type ResourceType } from '../../k
 import { toClaim } from '../claims/describe.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
-import type { HistoryEntry, RevisionCount, Server } from './view.ts';
+import { readServers } from './servers.ts';
+import type { HistoryEntry, RevisionCount } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
@@ -36,8 +37,9 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
           const claims = (await listOnce()).filter((pod) => isClaimed(pod) && isActive(pod)).map(toClaim);
           return claims.sort((left, right) => left.claimedAt.localeCompare(right.claimedAt));
         },
-        listServers: async () => toServers(await listOnce()),
-        listRevisions: async () => toHistoryEntries(await listRevisions(client, workload), await countPods()),
+        listServers: async () => await readServers(client, await listOnce()),
+        listRevisions: async () =>
+          toHistoryEntries(await listRevisions(client, workload), await countPods(), await listOnce()),
       };
     },
   };
@@ -48,12 +50,6 @@ async function listPods(client: KubernetesClient, { metadata }: GameWorkload): P
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
   return items.filter((each) => isControlledBy(each, uid));
 }
-
-const toServers = (pods: Pod[]): Server[] =>
-  pods.filter(isActive).flatMap((pod) => {
-    const state = playerStateOf(pod);
-    return state === undefined ? [] : { name: pod.metadata.name, key: doubtKeyOf(pod), state };
-  });
 
 /** Counts the active pods of each revision. The result is sorted by revision name. */
 export function countByRevision(pods: Pod[]): RevisionCount[] {
@@ -73,7 +69,13 @@ async function listRevisions(client: KubernetesClient, workload: GameWorkload): 
   return items.filter((revision) => isControlledBy(revision, uid));
 }
 
-export function toHistoryEntries(revisions: ControllerRevision[], counts: RevisionCount[]): HistoryEntry[] {
+export function toHistoryEntries(
+  revisions: ControllerRevision[],
+  counts: RevisionCount[],
+  pods: Pod[] = [],
+): HistoryEntry[] {
+  const occupied = new Set(pods.filter((pod) => isActive(pod) && mayHavePlayers(pod)).map(revisionOf));
+  const queries = new Map(revisions.map((revision) => [revision.metadata.name, recordedQueryOf(revision)]));
   const summaries = new Map(revisions.map((revision) => [revision.metadata.name, parseRolloutResult(revision)]));
   const causes = new Map(revisions.map((revision) => [revision.metadata.name, readChangeCause(revision)]));
   return toRevisions(revisions).map((revision): HistoryEntry => {
@@ -84,6 +86,8 @@ export function toHistoryEntries(revisions: ControllerRevision[], counts: Revisi
       ...revision,
       ...count,
       changeCause,
+      playersQuery: queries.get(revision.name),
+      ...(occupied.has(revision.name) && { isOccupied: true }),
       ...(result === undefined ? {} : { outcome: result.outcome, result }),
     };
   });

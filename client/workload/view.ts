@@ -75,6 +75,8 @@ export interface Server {
   key: string;
   state: PlayerState;
   players?: number;
+  /** Since when a stop has been waiting for the server, in RFC 3339. */
+  wait?: { since: string; cause: 'update' | 'removal' | 'drain' };
 }
 
 export interface HistoryEntry extends RecordedRevision, RevisionCount {
@@ -84,6 +86,10 @@ export interface HistoryEntry extends RecordedRevision, RevisionCount {
   outcome?: RolloutResult['outcome'];
   /** The details of that rollout. Deployments do not store them. */
   result?: RolloutResult;
+  /** The query of `spec.players` that its pods have last answered, as JSON. */
+  playersQuery?: string;
+  /** One of its pods may have players. */
+  isOccupied?: true;
 }
 
 export const describeTraffic = ({ weight, isHandingOver }: TrafficView): string =>
