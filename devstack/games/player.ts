@@ -30,9 +30,12 @@ export class DdnetPlayer {
 
   /** Joins at the pod's host port `game`. @throws Error if the server refuses or stays silent. */
   static async join(stack: Devstack, pod: Pod, silenceLimitMs: number = SILENCE_LIMIT_MS): Promise<DdnetPlayer> {
-    const cluster = stack.realCluster();
-    const { ip } = cluster.node(pod.spec.nodeName ?? '').addresses;
-    const player = new DdnetPlayer(cluster.network.enter, [ip, String(getHostPorts(pod).game), String(silenceLimitMs)]);
+    const { ip } = stack.realCluster().node(pod.spec.nodeName ?? '').addresses;
+    return await DdnetPlayer.joinAt(stack, ip, Number(getHostPorts(pod).game), silenceLimitMs);
+  }
+
+  static async joinAt(stack: Devstack, ip: string, port: number, silenceLimitMs: number): Promise<DdnetPlayer> {
+    const player = new DdnetPlayer(stack.realCluster().network.enter, [ip, String(port), String(silenceLimitMs)]);
     await player.#joined.promise;
     return player;
   }

@@ -2,6 +2,8 @@
 import { describe } from 'vitest';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { testBadVersions } from './games/bad-versions.suite.ts';
+import { testDeadlines, testDrainDeadline } from './games/deadlines.suite.ts';
 import { useGames } from './games/fixture.ts';
 import { testPasswords } from './games/passwords.suite.ts';
 import { testDrain, testPlayerCounts } from './games/players.suite.ts';
@@ -21,5 +23,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'games that were not written for Holdfast'
   describe('a second fault', () => testSecondFaults(games));
   describe('beside a wait for players', () => testWaits(games));
   describe('passwords', () => testPasswords(games));
-  describe('a drain', () => testDrain(games));
+  describe('a bad version', () => testBadVersions(games));
+  describe('a deadline', () => testDeadlines(games));
+  describe('a drain', () => {
+    testDrain(games);
+    testDrainDeadline(games);
+  });
 });

@@ -23,10 +23,10 @@ export interface Games {
 }
 
 /** Call in a `describe` block. */
-export function useGames(images: readonly CachedImage[] = IMAGES): Games {
+export function useGames(images: readonly CachedImage[] = IMAGES, realNodes = 1): Games {
   const games = {} as Games;
   beforeAll(async () => {
-    const stack = await startDevstack({ realNodes: 1, components: [] });
+    const stack = await startDevstack({ realNodes, components: [] });
     Object.assign(games, { stack, admin: commandsFor(stack.env) });
     await Promise.all([publishChartImages(stack), publishCachedImages(stack.env.DEVSTACK_REGISTRY, images)]);
     const values = { ...CHART_IMAGE_VALUES, execHooks: { enabled: true } };

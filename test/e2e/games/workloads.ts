@@ -1,6 +1,7 @@
 /** Manifests of the games. A namespace has one workload, named `game`. */
 import { API_VERSION } from '../../../crds/api.ts';
 import { ddnetImage } from '../../../devstack/games/images.ts';
+import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
 
 export const DEPLOYMENT = 'GameDeployment/game';
 export const SET = 'GameStatefulSet/game';
@@ -26,6 +27,31 @@ export const AS_FLEET: Fields = {
 };
 
 export const gamePort = (containerPort: number) => ({ name: 'game', containerPort, protocol: 'UDP' });
+
+/** A TCP server on port 7000 that echoes, and reports the number of its connections over HTTP. */
+export const echoServer = (script = 'players', fields: object = {}): Fields => ({
+  spec: {
+    hostPorts: undefined,
+    players: { protocol: 'HTTP', port: 'query', path: `/cgi-bin/${script}`, ...fields },
+    updateStrategy: { type: 'RollingUpdate', maxSurge: 1, maxUnavailable: 0 },
+  },
+  podSpec: { volumes: [{ name: 'www', emptyDir: {} }] },
+  container: {
+    image: BUSYBOX_IMAGE,
+    ports: [
+      { name: 'game', containerPort: 7000 },
+      { name: 'query', containerPort: 8080 },
+    ],
+    command: [
+      'sh',
+      '-c',
+      `trap exit TERM; mkdir -p /www/cgi-bin; cd /www
+      printf '%s\\n' '#!/bin/sh' 'printf "Content-Type: text/plain\\r\\n\\r\\n"' 'netstat -tn | grep -c ":7000 .*ESTABLISHED"' > cgi-bin/${script}
+      chmod +x cgi-bin/${script}; httpd -p 8080; nc -ll -p 7000 -e sh -c 'hostname; exec cat' & wait`,
+    ],
+    volumeMounts: [{ name: 'www', mountPath: '/www' }],
+  },
+});
 
 export const hookTemplate = (spec: object) => ({
   apiVersion: API_VERSION,
