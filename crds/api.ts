@@ -76,7 +76,7 @@ export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
 export const UNPLAYED_ANNOTATION = 'holdfast.dev/unplayed';
 /** On a HookRun: when its pod began to wait for the stop. `spec.players.maxWaitSeconds` counts from then. */
 export const WAITING_SINCE_ANNOTATION = 'holdfast.dev/waiting-since';
-/** On a pod with `spec.players.leaveServices`: about when its eviction was last refused. */
+/** On a pod with `leaveServices` or `maxWaitSeconds`: about when its eviction was last refused. */
 export const EVICTION_REFUSED_ANNOTATION = 'holdfast.dev/eviction-refused-at';
 /** On a ControllerRevision: the query of `spec.players` that its pods have last answered, as JSON. */
 export const PLAYERS_QUERY_ANNOTATION = 'holdfast.dev/players-query';

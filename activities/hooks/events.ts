@@ -1,10 +1,12 @@
 /** Builds the activity result, progress reports and Kubernetes events for a HookRun. */
 
+import { describePlayers } from '../../core/game-stop/last-check.ts';
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import { describeMeasured } from '../../core/hooks/measured.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { DROPPED_ARGUMENTS_ANNOTATION } from '../../core/hooks/new-hook-run.ts';
 import { recordedMessage, recordedStatus } from '../../core/hooks/recorded-status.ts';
+import { hasGivenUp, lastCountOf } from '../../core/players/wait.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { truncateText } from '../../core/util/truncate.ts';
@@ -35,6 +37,7 @@ export function buildHookRunResult(run: HookRun): FinishedHookRun {
     ...(owner !== undefined && { workload: { kind: owner.kind, name: owner.name } }),
     metrics: buildMetricProgress(run),
     measured: describeMeasured(run),
+    ...(status?.phase === 'Successful' && hasGivenUp(run) && { cutOff: describePlayers(lastCountOf(run)) }),
     ...(status?.finishedAt && { finishedAtMs: Date.parse(status.finishedAt) }),
     ...(expiresAt !== undefined && { deleteAt: new Date(expiresAt).toISOString() }),
   };

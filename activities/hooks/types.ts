@@ -64,6 +64,8 @@ export interface FinishedHookRun {
   /** From `describeMeasured`. Absent in the histories of 0.5.0 and earlier. */
   measured?: string[];
   finishedAtMs?: number;
+  /** Such as "3 players", if the run has stopped waiting for them. */
+  cutOff?: string;
   /** When the run's TTL expires, in ISO 8601. */
   deleteAt?: string;
 }

@@ -9,6 +9,7 @@ import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
+import { hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE } from '../players/wait.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
@@ -41,7 +42,8 @@ export type RemovalDecision =
   | { action: 'start'; reason: string; hookRun: HookRun };
 
 /** Reasons quote no measurement or error, because the requester may not be allowed to read HookRuns. */
-export function decideRemoval(input: RemovalInput): RemovalDecision {
+export function decideRemoval(observed: RemovalInput): RemovalDecision {
+  const input = withoutAbandonedRun(observed);
   const { stop } = input;
   const { pod, count = 'silent' } = stop;
   const options = [...listRuns(input), undefined].map((run) => ({ run, decision: decideStop({ ...stop, run }) }));
@@ -51,7 +53,8 @@ export function decideRemoval(input: RemovalInput): RemovalDecision {
     return { action: 'allow', ...(isCutOff && { warning: describeCutOff(pod.metadata.name, count).message }) };
   }
   // Without a controller, a run serves only to record since when the drain has waited.
-  const needsClock = stop.workload.spec.players?.maxWaitSeconds !== undefined && input.removalRun === undefined;
+  const hasClock = options.some(({ run }) => run !== undefined && run.hookRun === input.removalRun);
+  const needsClock = stop.workload.spec.players?.maxWaitSeconds !== undefined && !hasClock;
   if (stop.isUnattended)
     return needsClock ? startRun(input, false) : refuse('Repeat the request when its server is empty.');
 
@@ -66,6 +69,14 @@ export function decideRemoval(input: RemovalInput): RemovalDecision {
     input,
     options.some(({ decision }) => decision.next === 'players'),
   );
+}
+
+/** The time that an earlier drain has waited must not count against the players of today. */
+function withoutAbandonedRun(input: RemovalInput): RemovalInput {
+  const { stop, removalRun } = input;
+  if (removalRun === undefined || stop.workload.spec.players?.maxWaitSeconds === undefined) return input;
+  const endedMs = parseTimestampMs(removalRun.status?.finishedAt) || stop.nowMs;
+  return hasDrainEnded(stop.pod, endedMs, stop.nowMs) ? { ...input, removalRun: undefined } : input;
 }
 
 const remainingMs = ({ resultValidMs, stop }: RemovalInput, { status }: HookRun): number =>

@@ -37,9 +37,7 @@ function describeMetric(metric: Metric, result: MetricResult): string {
 
 function describeMeasurement({ name, provider }: Metric, { phase, value, message = '' }: Measurement): string {
   const detail = quote(message, MAX_MESSAGE_LENGTH);
-  const { job, exec, kubernetes, players } = provider;
-  // Only at its deadline does this provider pass a measurement with a message.
-  if (players && phase === 'Successful' && message !== '') return detail;
+  const { job, exec, kubernetes } = provider;
   if (phase === 'Error') return value === undefined ? `error ${detail}` : `measured ${quote(value)}, error ${detail}`;
   if (job) return phase === 'Successful' ? 'its Job completed' : `its Job failed: ${detail}`;
   if (kubernetes) {

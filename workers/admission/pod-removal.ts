@@ -20,7 +20,7 @@ import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
-import { buildRefusalPatch } from '../../core/players/services.ts';
+import { buildRefusalPatch } from '../../core/players/drain.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
@@ -200,9 +200,9 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, 
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
   await labelIfOccupied(ports, pod, count);
+  if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   const refusal = buildRefusalPatch(pod, workload, nowMs()) as PatchBody | undefined;
   if (refusal !== undefined) await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal });
-  if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
 }
 

@@ -57,7 +57,6 @@ interface Server {
 const podProjection = (pod: Pod): string =>
   JSON.stringify([
     playerStateOf(pod) === 'starting' && getReadinessGateState(pod),
-    playerStateOf(pod) === 'silent',
     pod.metadata.ownerReferences,
     [pod.status?.containerStatuses, pod.status?.initContainerStatuses].map((statuses) =>
       statuses?.map(({ containerID, state }) => state?.running && containerID),

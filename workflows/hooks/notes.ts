@@ -5,9 +5,10 @@ import { formatAge } from '../../core/util/age.ts';
 import type { HookRunInput } from './start.ts';
 
 export function listResultNotes(input: HookRunInput, result: FinishedHookRun): string[] {
-  const { phase, message, measured = [], finishedAtMs } = result;
+  const { phase, message, measured = [], finishedAtMs, cutOff } = result;
   const why = phase === 'Successful' || message === '' ? '' : `: ${quote(message)}`;
-  return [...listCause(input), ...measured, `${describeEnd(input, phase, finishedAtMs)}${why}`];
+  const deadline = cutOff === undefined ? '' : `: its deadline cuts off ${cutOff}`;
+  return [...listCause(input), ...measured, `${describeEnd(input, phase, finishedAtMs)}${why}${deadline}`];
 }
 
 /** `measured` is from the last progress report, so later measurements may be missing. */

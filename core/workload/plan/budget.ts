@@ -26,11 +26,13 @@ export class Budget {
   readonly #beforeRestart: Set<PodView>;
   /** The old pods that have never answered, and may serve all the same. Only their own moves can rely on that. */
   readonly #unanswered: Set<PodView>;
+  #unansweredMarks: number;
   /** In a fleet a move's first write withdraws the offer. The rest costs nothing more, whatever claims have done since. */
   readonly #isWithdrawn: (view: PodView) => boolean;
 
   constructor(views: PodView[], minAvailable: number, { isWithdrawn = () => false, old = [] }: BudgetOptions = {}) {
     this.#unanswered = new Set(old.filter((view) => view.unanswered === 'starting' && !isRestartPending(view)));
+    this.#unansweredMarks = [...this.#unanswered].filter(({ mark }) => mark !== undefined).length;
     this.#isWithdrawn = isWithdrawn;
     const undisrupted = views.filter(isUndisrupted);
     this.#beforeRestart = new Set(
@@ -82,7 +84,11 @@ export class Budget {
 
   #takeWithoutSlot(view: PodView): boolean {
     if (!this.#unanswered.has(view)) return view.isBroken || !this.#isOverdrawn();
-    return this.free + this.#awaitingHook + this.#unanswered.size >= 1 && this.#unanswered.delete(view);
+    // A hook may send the players away, so a marked pod holds its slot.
+    const reserved = view.mark === undefined ? this.#unansweredMarks : 0;
+    if (this.free + this.#awaitingHook + this.#unanswered.size - reserved < 1) return false;
+    if (view.mark !== undefined) this.#unansweredMarks -= 1;
+    return this.#unanswered.delete(view);
   }
 
   /** For a pod that counts as disrupted already. Those that still serve must not wait for each other forever. */

@@ -4,7 +4,7 @@
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
-import { drainEndsAtMs } from '../../players/services.ts';
+import { drainEndsAtMs } from '../../players/drain.ts';
 import { runningContainers } from '../../pods/containers.ts';
 import { hasUntoleratedTaint } from '../../pods/node-taints.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
@@ -46,10 +46,13 @@ const buildReturn = (view: PodView, reason: string): Move => ({ act: 'open-gate'
 export const planFrozenReturns = (snapshot: PlanSnapshot): Move[] =>
   listAbsentPods(snapshot).map((view) => buildReturn(view, 'the workload is suspended'));
 
+const getsReplacement = ({ limits, input }: PlanSnapshot): boolean =>
+  limits.maxSurge > 0 && !isGameStatefulSet(input.workload);
+
 function takeBudget(snapshot: PlanSnapshot, view: PodView, isAwaited: boolean): boolean {
-  const { budget, limits, input } = snapshot;
-  const getsReplacement = !isAwaited && limits.maxSurge > 0 && !isGameStatefulSet(input.workload);
-  return budget.free >= (getsReplacement ? limits.maxUnavailable + 1 : 0) && takeSlot(snapshot, view);
+  const { budget, limits } = snapshot;
+  const needsReplacement = !isAwaited && getsReplacement(snapshot);
+  return budget.free >= (needsReplacement ? limits.maxUnavailable + 1 : 0) && takeSlot(snapshot, view);
 }
 
 /** `awaited` are the marked pods whose move is due, and `moving` has the UIDs of the pods that other moves write to. */
@@ -70,10 +73,14 @@ export function planLeavingServices(
     else continue;
     deficit -= 1;
   }
+  // A PodDisruptionBudget can refuse to evict each of two unready pods because of the other.
+  let isTurnTaken = drained.some((view) => view.hasLeftServices && !marked.has(view));
   for (const view of waiting) {
+    const takesTurn = !marked.has(view) && !getsReplacement(snapshot);
     const mayLeave = isIdle(view) && view.isAvailable && playerStateOf(view.pod) === 'occupied' && canLeave(view);
-    if (mayLeave && takeBudget(snapshot, view, marked.has(view)))
-      moves.push({ act: 'leave-services', ...buildMoveBase(view, 'it waits for its players'), spends: true });
+    if (!mayLeave || (takesTurn && isTurnTaken) || !takeBudget(snapshot, view, marked.has(view))) continue;
+    moves.push({ act: 'leave-services', ...buildMoveBase(view, 'it waits for its players'), spends: true });
+    isTurnTaken ||= takesTurn;
   }
   return { moves, blockers: drained.filter((view) => view.hasLeftServices && !marked.has(view)).map(toBlocker) };
 }

@@ -13,6 +13,8 @@ function isAtRest(snapshot: PlanSnapshot): boolean {
   const isExcused = (view: PodView): boolean =>
     view.mark?.kind === 'scale-in' || (view.revision !== input.updateRevision && yieldsToEmptyPods(view));
   const busy = [updating, resizing, awaitingPostUpdateHook, withUnresolvedWrite];
+  // An updated pod can be available between its crashes.
+  if (snapshot.hold.isHolding) return false;
   return active.length >= limits.replicas && busy.every(({ length }) => length === 0) && unavailable.every(isExcused);
 }
 

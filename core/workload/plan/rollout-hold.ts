@@ -3,12 +3,13 @@
  * would let a bad version reach `maxUnavailable` servers, and any number that are down already.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
-import { examinePod, FAILING_AFTER_MS, findLastExit } from '../../outcome/pod-trouble.ts';
+import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
+import { classifyContainers } from '../../players/game.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
-import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
+import { isUnanswered, isUnplayed, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
@@ -41,35 +42,64 @@ const CALM_AFTER_MS = 60_000;
 /** Short enough that the save of a hook that has already run is still worth something. */
 const MAX_START_MS = 300_000;
 
-function findCrash({ pod }: PodView): { endsAtMs: number } | undefined {
-  const restartsMs = (pod.status?.containerStatuses ?? []).flatMap((status) =>
-    findLastExit(pod, status)?.exitCode ? parseTimestampMs(status.state?.running?.startedAt) || [] : [],
-  );
-  return restartsMs.length === 0 ? undefined : { endsAtMs: Math.max(...restartsMs) + CALM_AFTER_MS };
+/** Some games exit after each match. A wrapper script can also hide a crash behind the code 0. */
+function hasExitedInOrder(pod: Pod, status: ContainerStatus): boolean {
+  const exit = findLastExit(pod, status);
+  const lastedMs = parseTimestampMs(exit?.finishedAt) - parseTimestampMs(exit?.startedAt);
+  return exit?.exitCode === 0 && (lastedMs >= CALM_AFTER_MS || !isUnplayed(pod));
 }
 
-/** Some games exit after each match. */
-const hasFinishedMatch = (pod: Pod): boolean =>
-  (pod.status?.containerStatuses ?? []).some((status) => findLastExit(pod, status)?.exitCode === 0);
+/** Returns 0 if no container has restarted after a crash. */
+function getCalmAtMs(pod: Pod, statuses: readonly ContainerStatus[]): number {
+  const restartsMs = statuses.flatMap((status) =>
+    findLastExit(pod, status) ? parseTimestampMs(status.state?.running?.startedAt) || [] : [],
+  );
+  return restartsMs.length === 0 ? 0 : Math.max(...restartsMs) + CALM_AFTER_MS;
+}
 
-function examine(view: PodView, nowMs: number, isRefilling: boolean): Doubt | undefined {
-  const { pod, stage } = view;
-  const state = playerStateOf(pod);
-  if (state === 'silent')
+/** An update that does not restart the game is not to blame for an earlier silence. */
+export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
+  playerStateOf(pod) === 'silent' &&
+  playersSinceMs(pod) > 0 &&
+  playersSinceMs(pod) < changedAtMs(pod) &&
+  !isUnplayed(pod);
+
+function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Doubt | undefined {
+  const { pod } = view;
+  if (playerStateOf(pod) === 'silent' && !wasSilentBeforeUpdate(pod))
     return { view, failure: 'has stopped answering', lastsFromMs: playersSinceMs(pod) + SILENT_AFTER_MS };
-  const error = hasFinishedMatch(pod)
-    ? undefined
-    : (describeContainerFailure(pod) ?? describeInitContainerFailure(pod));
+  const containerStatuses = statuses.filter(({ state }) => state?.terminated?.exitCode !== 0);
+  const error =
+    describeContainerFailure({ ...pod, status: { containerStatuses } }) ?? describeInitContainerFailure(pod);
   // Right after a patch, the status still shows the failure of the revision before.
   const failsAtMs = changedAtMs(pod) + FAILING_AFTER_MS;
   if (error !== undefined)
     return { view, lastsFromMs: failsAtMs, ...(failsAtMs <= nowMs && { failure: `fails in container ${error}` }) };
-  const crash = findCrash(view);
-  if (crash !== undefined && crash.endsAtMs > nowMs) return { view, failure: 'has crashed', ...crash };
+  const endsAtMs = getCalmAtMs(pod, statuses);
+  return endsAtMs > nowMs ? { view, failure: 'has crashed', endsAtMs } : undefined;
+}
+
+function examine(view: PodView, { workload, nowMs }: PlanInput<GameWorkload>, isRefilling: boolean): Doubt | undefined {
+  const { pod, stage } = view;
+  const all = pod.status?.containerStatuses ?? [];
+  const finished = all.filter((status) => hasExitedInOrder(pod, status));
+  const failure = examineFailure(
+    view,
+    all.filter((status) => !finished.includes(status)),
+    nowMs,
+  );
+  if (failure !== undefined) return failure;
+  const isBetweenMatches = finished.some(({ name }) => classifyContainers(pod, workload).likely.includes(name));
+  const isStarting =
+    (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || stage.stage === 'restarting';
   const isNew = isRefilling && imagePatchOf(pod) === undefined;
-  const isStarting = (state === 'starting' && !hasFinishedMatch(pod)) || view.isPending || stage.stage === 'restarting';
   if (!isStarting || (isNew && examinePod(pod).dueAtMs > nowMs)) return undefined;
-  return { view, lastsFromMs: Math.max(changedAtMs(pod), playersSinceMs(pod)) + MAX_START_MS };
+  // A surge pod whose containers cannot be created may be waiting for the volume of an old one.
+  const endsAtMs = view.createdAtMs + STUCK_AFTER_MS;
+  if (view.isPending && all.every(({ state }) => state?.running === undefined))
+    return endsAtMs > nowMs ? { view, endsAtMs } : undefined;
+  const lastsFromMs = Math.max(changedAtMs(pod), playersSinceMs(pod)) + MAX_START_MS;
+  return { view, lastsFromMs, ...(lastsFromMs <= nowMs && { failure: 'has not become available' }) };
 }
 
 /** A return to the stable revision is never held. */
@@ -85,7 +115,7 @@ export function assessRolloutHold(
   const isRefilling = active.some(({ pod }) => isClaimed(pod) && !isClaimedForPlayers(pod));
   // A pod without a working node says nothing about its revision. It may even need the room of an old pod.
   const updated = active.filter(({ revision, isNodeReady }) => revision === target && isNodeReady);
-  const doubts = updated.flatMap((view) => examine(view, nowMs, isRefilling) ?? []);
+  const doubts = updated.flatMap((view) => examine(view, input, isRefilling) ?? []);
   // The hook before a deletion may stop the game, which must not abort the rollout.
   const failing = doubts.find(({ failure, view }) => failure !== undefined && view.mark?.kind !== 'scale-in');
   const hasOld = active.some(({ revision }) => revision !== target);

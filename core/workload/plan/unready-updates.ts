@@ -1,7 +1,8 @@
 /** Finds the updated pods that the progress deadline is about, whatever other pods wait for. */
 import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure } from '../../pods/predicates.ts';
-import { isMidUpdateMark, type PodView } from './pod-view.ts';
+import { isMidUpdateMark, isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { wasSilentBeforeUpdate } from './rollout-hold.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 
 /** A pod may be out of service for its own hook or its own players. That is a wait too, unless the pod also fails. */
@@ -18,10 +19,19 @@ function isUnreadyWithoutExcuse(view: PodView): boolean {
 export const isBeingRolledOut = ({ input, isFrozen, prewarm, target }: PlanSnapshot, revision: string): boolean =>
   revision === target && input.allowance !== null && !isFrozen && !prewarm.isHolding;
 
+/** The hook of a drain leaves no mark. */
+function hasOutsideCause({ input }: PlanSnapshot, view: PodView): boolean {
+  const { pod } = view;
+  const isDrained = input.nodes[pod.spec.nodeName ?? '']?.leavingTaints !== undefined;
+  const isFailing = isUnanswered(playerStateOf(pod)) || describeContainerFailure(pod) !== undefined;
+  return isOnUnreachableNode(view) || (isDrained && !isFailing) || wasSilentBeforeUpdate(pod);
+}
+
 export function listUnreadyUpdates(snapshot: PlanSnapshot): PodView[] {
   // A fleet's other pods also stop when their match is over.
   const silent = snapshot.setAside.filter(({ pod }) => playerStateOf(pod) === 'silent');
   return [...snapshot.unavailable, ...silent].filter(
-    (view) => isBeingRolledOut(snapshot, view.revision) && isUnreadyWithoutExcuse(view),
+    (view) =>
+      isBeingRolledOut(snapshot, view.revision) && isUnreadyWithoutExcuse(view) && !hasOutsideCause(snapshot, view),
   );
 }

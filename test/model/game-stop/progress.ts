@@ -1,5 +1,6 @@
 /** The invariants about how far and how fast a rollout goes. Like those about stops, they share no rule with the planner. */
 import { isClaimed, isClaimedForPlayers } from '../../../core/claims/claim.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -15,7 +16,10 @@ export function listDoubtfulServers(world: World, wanted: string): string[] {
     const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name));
     // A fleet with matches always has pods that are starting.
     if (hasMatches && pod.metadata.generation === 1 && world.serverOf(pod).isUnheard) return false;
-    return isDown || !world.answers(pod);
+    // The update may not have restarted a game that was silent before.
+    return (
+      isDown || (!world.answers(pod) && !(playerStateOf(pod) === 'silent' && world.serverOf(pod).wasSilentAtUpdate))
+    );
   };
   return pods
     .filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName && isDoubtful(pod))

@@ -91,8 +91,9 @@ describe('a bad version', () => {
     expect(script.revisions).toEqual([revision]);
   });
 
-  it('that answers between its crashes goes no further', async () => {
+  it.each([137, 0])('that answers between its exits with code %i goes no further', async (exitCode) => {
     const script = await reachCanary({});
+    script.world.exitCode = exitCode;
     const canary = script.pods.find((pod) => revisionOf(pod) === 'r2')!;
     const { api } = script.world;
     api.nowMs += 6_000;
@@ -111,6 +112,37 @@ describe('a bad version', () => {
 });
 
 describe('a silent server', () => {
+  it('holds up no update of a sidecar that it has got', async () => {
+    const script = await (await start({ players: 'named' }, 3, {})).occupyAll();
+    freeze(script, 'r1', 1);
+    await script.run();
+    script.holdfast.target = 'r3';
+    await script.run();
+    expect(script.revisions).toEqual(['r3', 'r3', 'r3']);
+  });
+
+  it('that has never answered gets its hook within the budget', async () => {
+    const script = new Script({ preDelete: 'kick' }, 3);
+    script.edit(ONE_AT_A_TIME);
+    script.world.faults.add('silence');
+    await script.run();
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect(script.saves).toBe(1);
+  });
+
+  it('leaves room for a rollback in a fleet whose servers all hang', async () => {
+    const script = await start({ kind: 'fleet' }, 1, { fleet: { maxPods: 4 } });
+    for (let round = 0; round < 5; round += 1) {
+      freeze(script, 'r1');
+      await script.run();
+    }
+    expect(script.pods.map(playerStateOf)).toEqual(['silent', 'silent', 'silent']);
+    script.holdfast.target = 'r2';
+    await script.run();
+    expect(script.pods.filter(isFree).map(revisionOf)).toEqual(['r2']);
+  });
+
   it('is replaced in the buffer of a fleet, and kept', async () => {
     const script = await start({ kind: 'fleet' }, 1);
     freeze(script, 'r1');
@@ -189,18 +221,30 @@ describe('maxWaitSeconds', () => {
     expect(script.cutsMs[0]! - editedMs).toBeLessThan(10_000);
   });
 
-  it.each([false, true])('ends a drain (controller down: %s)', async (isDown) => {
-    const script = await (await start({ maxWait: true }, 1)).occupyAll();
-    const { pod, world } = script;
-    if (isDown) world.faults.add('controllerOutage');
-    const startMs = world.api.nowMs;
-    while (script.cutOff === 0 && world.api.nowMs < startMs + 60_000) {
-      await script.holdfast.evict(pod);
-      world.tick();
-      await script.holdfast.step();
-    }
-    expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
-  });
+  it.each(['nothing', 'an abandoned drain', 'an outage', 'its hook and an outage'])(
+    'ends a drain after %s',
+    async (before) => {
+      const script = await (await start({ maxWait: true, preDelete: 'timed' }, 1)).occupyAll();
+      const { pod, world } = script;
+      if (before === 'an abandoned drain') {
+        await script.holdfast.evict(pod);
+        await script.run();
+        world.api.nowMs += 600_000;
+      }
+      const startMs = world.api.nowMs;
+      if (before === 'its hook and an outage') {
+        await script.holdfast.evict(pod);
+        await script.run();
+      }
+      if (before.endsWith('outage')) world.faults.add('controllerOutage');
+      while (script.cutOff === 0 && world.api.nowMs < startMs + 200_000) {
+        await script.holdfast.evict(pod);
+        world.tick();
+        await script.holdfast.step();
+      }
+      expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
+    },
+  );
 
   it.each<[string, Partial<Draw>]>([
     ["a hook's deadline", { preDelete: 'deadline' }],
@@ -261,6 +305,13 @@ describe('leaveServices', () => {
     freeze(script, 'r2');
     await script.run();
     expect(countAbsent(script)).toBe(0);
+  });
+
+  it('takes out one drained pod at a time if none gets a replacement', async () => {
+    const script = await (await start({ leaveServices: true }, 4, {})).occupyAll();
+    for (const pod of script.pods) await script.holdfast.evict(pod);
+    await script.run();
+    expect(countAbsent(script)).toBe(1);
   });
 
   it('gives a drained pod its replacement first, and undoes both if the drain is given up', async () => {

@@ -21,6 +21,7 @@ export interface Server {
   /** A matchmaker has been given the server, and has not given it back. */
   hasMatch?: boolean;
   hadMatch?: boolean;
+  wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
   /** Since when somebody has wanted to stop the server. */
@@ -56,6 +57,7 @@ export class World {
   isOpen = false;
   stable = 'r1';
   isPolling = false;
+  exitCode = 137;
   readonly #servers = new Map<string | undefined, Server>();
 
   constructor(draw: Draw, random: Random) {
@@ -104,6 +106,7 @@ export class World {
     const isRestarted = needed.some((name) => isUp(before, name) && !isUp(after, name));
     if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
     if (!isRestarted && revisionOf(after) === revisionOf(before)) return;
+    server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
     // The manual promises it only for an update that has found the server empty, or has restarted its game.
     const isEmpty = !server.players.some(({ isCounted }) => isCounted);
     const isKnown =
@@ -181,7 +184,9 @@ export class World {
       restartCount: before?.containerID ? before.restartCount + 1 : 0,
       ready: false,
       state: { running: { startedAt: now } },
-      ...(before?.containerID && { lastState: { terminated: { exitCode: 137, startedAt, finishedAt: now } } }),
+      ...(before?.containerID && {
+        lastState: { terminated: { exitCode: this.exitCode, startedAt, finishedAt: now } },
+      }),
     };
   }
 }

@@ -3,6 +3,7 @@
  * get the hook and the wait of an ordinary update.
  */
 import { isClaimedForPlayers } from '../../../claims/claim.ts';
+import { playerStateOf } from '../../../pods/player-state.ts';
 import { resolveDeploymentLimits } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -46,7 +47,13 @@ export function findOutdatedServers(
   // These servers are not in the buffer, so a percentage of that alone would let hundreds go one at a time.
   const { maxUnavailable } = resolveDeploymentLimits({ ...spec, replicas: asked.replicas + kept.length }, 0);
   const wanted = findAborted(input) === undefined ? [stable, target, input.updateRevision] : [stable];
-  const outdated = choose((revision) => !wanted.includes(revision), Math.max(1, maxUnavailable));
+  const successors = snapshot.views.filter(({ revision, isActive }) => isActive && wanted.includes(revision));
+  // Working servers do not give way to a version of which none works.
+  const isProven = successors.length === 0 || successors.some(({ isAvailable }) => isAvailable);
+  const isHanging = successors.some(({ pod }) => playerStateOf(pod) === 'silent');
+  const outdated = choose((revision) => !wanted.includes(revision), Math.max(1, maxUnavailable)).filter(
+    ({ mark, isAvailable }) => isProven || !isAvailable || (mark !== undefined && !isHanging),
+  );
   return outdated.length === 0 && needsRoom(snapshot, asked) ? choose((revision) => revision === stable, 1) : outdated;
 }
 

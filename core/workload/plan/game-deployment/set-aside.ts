@@ -164,12 +164,23 @@ function giveUpSurplus(input: PlanInput, aside: SetAside): void {
   }
 }
 
+/** If each replacement of a silent pod hangs in turn, a rollback must still find room for one pod below `maxPods`. */
+function limitSilent(input: PlanInput, aside: SetAside): void {
+  const { allowance, updateRevision, workload } = input;
+  const { spent, dead, leaving, lost, silent } = aside;
+  const taken = spent.size + dead.size + leaving.size + lost.size + silent.size + resolveReplicas(workload.spec);
+  const excess = taken + 1 - countUnclaimedRoom(input, aside);
+  const wanted = [...silent].filter((pod) => revisionOf(pod) === (allowance?.revision ?? updateRevision));
+  for (const pod of wanted.sort(byName).slice(1, 1 + Math.max(0, excess))) silent.delete(pod);
+}
+
 /** Returns undefined for an ordinary workload. One that is no longer a fleet keeps its claimed pods. */
 export function setPodsAside(input: PlanInput): SetAside | undefined {
   const { workload, pods } = input;
   if (workload.spec.fleet === undefined && !pods.some((pod) => isClaimed(pod) || isRetired(pod))) return undefined;
   const aside = classify(input);
   if (aside.leaving.size + aside.lost.size > 0) giveUpSurplus(input, aside);
+  if (aside.silent.size > 1) limitSilent(input, aside);
   return aside;
 }
 

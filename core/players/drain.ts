@@ -1,4 +1,4 @@
-/** What the planner and the admission server share about `spec.players.leaveServices`. */
+/** What the planner and the admission server share about drains, whose requests are their only sign. */
 import { EVICTION_REFUSED_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -13,8 +13,13 @@ const refusedAtMs = ({ metadata }: Pod): number =>
 
 export const drainEndsAtMs = (pod: Pod): number => refusedAtMs(pod) + DRAIN_ENDS_AFTER_MS;
 
-/** The merge patch that tells the planner of a drain, if one is due. A cordon alone does not mean that the pod must go. */
+/** Whether an earlier drain was given up. `fallbackMs` is its last sign if the pod has no annotation. */
+export const hasDrainEnded = (pod: Pod, fallbackMs: number, nowMs: number): boolean =>
+  (refusedAtMs(pod) || fallbackMs) + DRAIN_ENDS_AFTER_MS <= nowMs;
+
+/** The merge patch that tells the planner and the next review of a drain, if one is due. A cordon alone does not mean that the pod must go. */
 export function buildRefusalPatch(pod: Pod, { spec }: GameWorkload, nowMs: number): object | undefined {
-  if (!spec.players?.leaveServices || nowMs < refusedAtMs(pod) + RENEW_AFTER_MS) return undefined;
+  const { leaveServices, maxWaitSeconds } = spec.players ?? {};
+  if (!(leaveServices || maxWaitSeconds) || nowMs < refusedAtMs(pod) + RENEW_AFTER_MS) return undefined;
   return { metadata: { uid: pod.metadata.uid, annotations: { [EVICTION_REFUSED_ANNOTATION]: formatRfc3339(nowMs) } } };
 }
