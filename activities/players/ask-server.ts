@@ -1,8 +1,7 @@
 /** Asks a server in the way that its revision understands. */
-import { formatQuery, mayPredateQuery, recordedQueryOf } from '../../core/players/recorded-query.ts';
+import { formatQuery, mayPredateQuery, queryAnnotation, recordedQueryOf } from '../../core/players/recorded-query.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { PLAYERS_QUERY_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { parsePlayers } from '../../crds/players.ts';
@@ -46,7 +45,7 @@ export async function recordQuery(ports: RevisionPorts, pod: Pod, workload: Game
   // Without a resourceVersion, because the pods of a revision all write the same.
   const patch = mergePatch(
     { uid: revision.metadata.uid },
-    { metadata: { annotations: { [PLAYERS_QUERY_ANNOTATION]: query } } },
+    { metadata: { annotations: queryAnnotation(workload.spec.players) } },
   );
   await ports.client.patch(controllerRevisions, revision.metadata, patch).catch(() => RECORDING.delete(revision));
 }

@@ -10,6 +10,10 @@ import { canonicalJson } from '../util/canonical-json.ts';
 export const formatQuery = ({ maxWaitSeconds: _, leaveServices: __, ...query }: PlayersSpec): string =>
   canonicalJson(query);
 
+/** A new revision starts with the query of its spec, which may change again before any of its pods is asked. */
+export const queryAnnotation = (players: PlayersSpec | undefined): Record<string, string> =>
+  players === undefined ? {} : { [PLAYERS_QUERY_ANNOTATION]: formatQuery(players) };
+
 export const recordedQueryOf = ({ metadata }: ControllerRevision): string | undefined =>
   metadata.annotations?.[PLAYERS_QUERY_ANNOTATION];
 

@@ -4,8 +4,10 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import type { PlayersSpec } from '../../crds/players.ts';
 import { isConfigUnread, revisionTemplateOf } from '../config-maps/template.ts';
 import type { Attention } from '../outcome/attention.ts';
+import { queryAnnotation } from '../players/recorded-query.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate } from '../pods/normalize-template.ts';
 import { shortHash } from '../util/hash.ts';
@@ -31,7 +33,7 @@ export interface RecordedRevision extends Revision {
 
 /** An object with a pod template. */
 export interface Templated extends KubernetesObject {
-  spec: { template: PodTemplateSpec };
+  spec: { template: PodTemplateSpec; players?: PlayersSpec };
 }
 
 /** Returning the same object for the same revision lets comparisons of templates be cached too. */
@@ -207,6 +209,7 @@ export function newControllerRevision(workload: Templated, number: number, name:
       annotations: {
         ...revisionAnnotations(workload.metadata.annotations),
         [REVISION_KIND_ANNOTATION]: workload.kind ?? '',
+        ...queryAnnotation(workload.spec.players),
       },
       ownerReferences: [buildOwnerReference(workload, owner, uid)],
     },

@@ -4,7 +4,6 @@ import { describePlayers } from '../../../core/game-stop/last-check.ts';
 import { WAIT_NAME } from '../../../core/hooks/names.ts';
 import { hasWaitedTooLong } from '../../../core/players/deadline.ts';
 import { UNKNOWN_COUNT } from '../../../core/players/wait.ts';
-import { isUnplayed } from '../../../core/pods/player-state.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { askServer } from '../../players/ask-server.ts';
 import { labelIfOccupied } from '../../players/count.ts';
@@ -26,7 +25,7 @@ export const measurePlayers: MeasureProvider<object> = async (_provider, context
   const answer = await askServer({ client, stores, queryPlayers: players.query }, pod, workload);
   context.signal.throwIfAborted();
   const count = 'players' in answer ? answer.players : 'silent';
-  if (isUnplayed(pod)) await labelIfOccupied(context.ports, pod, count);
+  await labelIfOccupied(context.ports, pod, count);
   const { waitingSinceMs = Number.POSITIVE_INFINITY } = context.run;
   if (count !== 0 && hasWaitedTooLong(pod, workload, waitingSinceMs, nowMs())) {
     const message = `spec.players.maxWaitSeconds has passed, so the stop cuts off ${describePlayers(count)}`;

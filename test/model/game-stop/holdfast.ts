@@ -5,8 +5,8 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
-import { ownerReference } from '../../../core/pods/new-pod.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import type { HookCommandState, Move, Plan } from '../../../core/workload/plan/types.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
@@ -47,10 +47,6 @@ export class Holdfast {
     for (const each of [{ metadata: { name: 'default' } }, ...Object.values(HOOK_TEMPLATES)]) api.update(each);
     for (const source of SETTINGS)
       api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
-    for (const { name } of this.revisions) {
-      const metadata = { name, namespace: 'default', ownerReferences: [ownerReference(this.workload)] };
-      api.update({ kind: 'ControllerRevision', metadata });
-    }
 
     const workloads = { get: () => this.workload, getByUid: () => this.workload };
     const byName = { get: ({ name }: { name: string }) => api.objects.get(name) };
@@ -144,6 +140,7 @@ export class Holdfast {
     const status = { currentRevision: stable, updateRevision: this.target, conditions };
     const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
     this.workload = api.update(this.workload, { spec, status });
+    if (!api.objects.has(this.target)) api.update(newControllerRevision(this.workload, 0, this.target));
     const leavingTaints = this.workload.spec.players?.leaveServices
       ? [{ key: 'cordon', effect: 'NoSchedule' }]
       : undefined;
@@ -163,7 +160,6 @@ export class Holdfast {
       ...(isOutage && { isOutage }),
     });
     this.plan = planByKind(input);
-    if (this.plan.reached && this.partition === 0) this.#world.stable = this.wanted;
     this.onWave();
     const context = {
       ports: this.#ports,
@@ -177,9 +173,13 @@ export class Holdfast {
       const { outcome } = await tryPerform(move, context);
       this.#world.log(`${move.act} ${move.pod}, because ${move.reason}: ${outcome.result}`);
     }
+    this.#begin(undefined);
+    if (!this.plan.reached || this.partition > 0) return;
+    this.#world.stable = this.wanted;
+    this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });
   }
 
-  #begin(acting: Move | 'eviction'): void {
+  #begin(acting: Move | 'eviction' | undefined): void {
     this.acting = acting;
     for (const pod of this.#world.api.pods) this.#world.serverOf(pod).lastCheck = undefined;
   }

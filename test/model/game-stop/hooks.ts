@@ -3,12 +3,12 @@
 import { measuredRun } from '../../../activities/hooks/measure-run.ts';
 import { measurePlayers } from '../../../activities/hooks/providers/players.ts';
 import { type ProviderContext, ProviderError } from '../../../activities/hooks/providers/types.ts';
+import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
 import { getReadinessGateState } from '../../../core/pods/predicates.ts';
-import { controllerOf } from '../../../core/util/ownership.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -16,7 +16,8 @@ import type { Metric } from '../../../crds/metric.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { isUp, type World } from './world.ts';
 
-export const hookKeyOf = (run: HookRun) => `${controllerOf(run)?.kind}/${getLifecycleHookType(run)}`;
+export const hookKeyOf = (run: HookRun) =>
+  `${isRemovalRun(run) ? run.metadata.name : 'workload'}/${getLifecycleHookType(run)}`;
 
 async function countPlayers(context: ProviderContext) {
   try {

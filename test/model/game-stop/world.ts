@@ -32,7 +32,7 @@ export interface Server {
   isUnheard: boolean;
   /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
   isUnproven: boolean;
-  /** How far the user's hooks have come, by the kind that owns the run and the hook's type. */
+  /** How far the user's hooks have come, by what has started the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
   /** Faults of single pods spare the others. */
   isUnlucky: boolean;
