@@ -6,7 +6,7 @@ import { config } from './config.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { fleetRules, fleetSchema, fleetStatusSchema } from './fleet.ts';
 import { hostPorts } from './host-ports.ts';
-import { leavingExcludesFleet, leavingNeedsGate } from './leave-services.ts';
+import { leaveServicesRules, leavingExcludesFleet } from './leave-services.ts';
 import { players } from './players.ts';
 import { count, intOrCappedPercent, podsOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
@@ -98,7 +98,7 @@ const gameDeploymentSpecSchema = withRules(
       ),
     disableReadinessGate,
   }),
-  [...selectorMatchesTemplate, deadlineExceedsMinReady, ...fleetRules, leavingNeedsGate, leavingExcludesFleet],
+  [...selectorMatchesTemplate, deadlineExceedsMinReady, ...fleetRules, ...leaveServicesRules, leavingExcludesFleet],
 );
 
 export const gameDeploymentStatusSchema = z.object({

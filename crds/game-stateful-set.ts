@@ -5,7 +5,7 @@ import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
 import { config } from './config.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hostPorts, movedHostPorts } from './host-ports.ts';
-import { leavingNeedsGate } from './leave-services.ts';
+import { leaveServicesRules } from './leave-services.ts';
 import { players } from './players.ts';
 import { count, intOrCappedPercent, isDnsLabel, isDnsLabelInCel, podsOrPercent } from './primitives.ts';
 import { withRules } from './rule.ts';
@@ -116,7 +116,7 @@ const gameStatefulSetSpecSchema = withRules(
       .optional()
       .describe('Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.'),
   }),
-  [...selectorMatchesTemplate, volumeClaimTemplateNamesImmutable, leavingNeedsGate],
+  [...selectorMatchesTemplate, volumeClaimTemplateNamesImmutable, ...leaveServicesRules],
 );
 
 const gameStatefulSetStatusSchema = z.object({

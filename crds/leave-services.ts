@@ -2,7 +2,7 @@
 import type { Rule } from './rule.ts';
 
 interface Spec {
-  players?: { leaveServices?: boolean };
+  players?: { leaveServices?: boolean; protocol: string };
   disableReadinessGate?: boolean;
   fleet?: object;
 }
@@ -17,11 +17,22 @@ const refuse = (cel: string, isWrong: (spec: Spec) => boolean, message: string):
   isValid: (spec) => !(spec.players?.leaveServices && isWrong(spec)),
 });
 
-export const leavingNeedsGate = refuse(
+const UDP_PROTOCOLS = ['A2S', 'Bedrock', 'Quake3', 'Teeworlds'];
+
+/** manifests/host-port-policy.ts checks the declared ports, but a UDP port works without its `protocol`. */
+const needsTcp = refuse(
+  `self.players.protocol in ${JSON.stringify(UDP_PROTOCOLS)}`,
+  ({ players }) => UDP_PROTOCOLS.includes(players?.protocol ?? ''),
+  'leaveServices cannot be used with a game on UDP, because kube-proxy would move its players to another pod.',
+);
+
+const needsGate = refuse(
   'has(self.disableReadinessGate) && self.disableReadinessGate',
   ({ disableReadinessGate }) => disableReadinessGate === true,
   'leaveServices needs the readiness gate, so it cannot be used with disableReadinessGate.',
 );
+
+export const leaveServicesRules = [needsTcp, needsGate];
 
 export const leavingExcludesFleet = refuse(
   'has(self.fleet)',

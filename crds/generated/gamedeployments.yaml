@@ -134,6 +134,10 @@ spec:
                   message: The template cannot have the label holdfast.dev/state, which Holdfast and claimants set.
                   reason: FieldValueInvalid
                   fieldPath: .template.metadata.labels
+                - rule: '!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && self.players.protocol in ["A2S","Bedrock","Quake3","Teeworlds"])'
+                  message: leaveServices cannot be used with a game on UDP, because kube-proxy would move its players to another pod.
+                  reason: FieldValueInvalid
+                  fieldPath: .players.leaveServices
                 - rule: "!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && has(self.disableReadinessGate) && self.disableReadinessGate)"
                   message: leaveServices needs the readiness gate, so it cannot be used with disableReadinessGate.
                   reason: FieldValueInvalid

@@ -110,6 +110,10 @@ spec:
                   message: No claim template can be renamed or removed, because recreated pods would start without their existing volume.
                   reason: FieldValueInvalid
                   fieldPath: .volumeClaimTemplates
+                - rule: '!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && self.players.protocol in ["A2S","Bedrock","Quake3","Teeworlds"])'
+                  message: leaveServices cannot be used with a game on UDP, because kube-proxy would move its players to another pod.
+                  reason: FieldValueInvalid
+                  fieldPath: .players.leaveServices
                 - rule: "!(has(self.players) && has(self.players.leaveServices) && self.players.leaveServices && has(self.disableReadinessGate) && self.disableReadinessGate)"
                   message: leaveServices needs the readiness gate, so it cannot be used with disableReadinessGate.
                   reason: FieldValueInvalid

@@ -91,7 +91,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a pod that leaves its Services', () => {
     await developer.kubectl('exec', pod.metadata.name, '--', 'touch', '/dev/shm/out');
     await expect.poll(() => player.cutOff).toBeDefined();
 
-    const patch = JSON.stringify({ spec: { players: { leaveServices: true } } });
+    const patch = JSON.stringify({ spec: { players: { leaveServices: true, protocol: 'Minecraft' } } });
     await expect(developer.kubectl('patch', DEPLOYMENT, '--type=merge', '--patch', patch)).rejects.toThrow(
       'spec.players.leaveServices: the template may have only TCP ports',
     );

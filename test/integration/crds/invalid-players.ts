@@ -25,4 +25,12 @@ export const INVALID_PLAYERS: InvalidCase[] = [
   players('a header without a value', withHeader({ key: 'A' }), '.headers[0]', 'either a value or valueFrom'),
   players('a colon in the name of a header', withHeader({ key: 'A: b', value: '' }), '.headers[0].key'),
   players('a line break in a header', withHeader({ key: 'A', value: 'a\r\nB: b' }), '.headers[0].value'),
+  players('leaveServices and a game on UDP', { protocol: 'A2S', leaveServices: true }, '.leaveServices', 'on UDP'),
+  ...Object.entries({ disableReadinessGate: true, fleet: { maxPods: 10 } }).map(([field, value]) => ({
+    name: `players with leaveServices and ${field}`,
+    object: makeGameDeployment,
+    set: { 'spec.players': { protocol: 'HTTP', port: 80, leaveServices: true }, [`spec.${field}`]: value },
+    wantPath: 'spec.players.leaveServices',
+    wantMessage: `cannot be used with ${field}`,
+  })),
 ];

@@ -63,6 +63,7 @@ export async function advanceRun(
       : act(world, pod, metric);
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
+    if (!metric.provider.players) server.isHookUnanswered = result.phase === 'Error';
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.

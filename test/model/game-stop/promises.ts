@@ -59,10 +59,10 @@ function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | und
 function checkHook(world: World, stop: Stop): string | undefined {
   const { pod, cause } = stop;
   const { draw, api } = world;
-  const { hooks, isWaived, isUnproven, lastCheck } = world.serverOf(pod);
+  const { hooks, isWaived, isUnproven, lastCheck, isHookUnanswered } = world.serverOf(pod);
+  const seemsDown = (lastCheck !== 0 || isHookUnanswered) && isUnanswered(playerStateOf(pod));
   // Its hook is tried, but cannot be expected to work.
-  if ((isUnproven || isOverdue(world, pod)) && lastCheck !== 0 && hooks.size > 0 && isUnanswered(playerStateOf(pod)))
-    return undefined;
+  if ((isUnproven || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
   const hook = findDueHook(world, stop);
   if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
   // The hook has preceded the first patch of this update.

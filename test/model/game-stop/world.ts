@@ -21,6 +21,8 @@ export interface Server {
   /** A matchmaker has been given the server, and has not given it back. */
   hasMatch?: boolean;
   hadMatch?: boolean;
+  /** The last attempt of a user's hook got no answer. */
+  isHookUnanswered?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;

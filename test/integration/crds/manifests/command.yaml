@@ -84,3 +84,15 @@ spec:
   stage: test
   waitingFor: PausedByStage
   notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: lobby-withdraw
+spec:
+  target: { kind: GameDeployment, name: lobby }
+  verb: admit
+  user: ana
+  revision: lobby-7d9f
+  withdraw: true
+  notAfter: "2026-01-01T10:01:00Z"

@@ -133,7 +133,7 @@ status:
     pauseStartTime: "2026-01-02T03:04:05Z"
     backgroundHookRun: background-lobby-65bb57b6b5-errors
     currentStepHookRun: canary-lobby-65bb57b6b5-3-drained
-  release: { name: shards, gate: Waiting, deletionTime: "2026-01-02T03:04:05Z" }
+  release: { name: shards, gate: Waiting, waitsForPlayers: true, withdrawn: true, deletionTime: "2026-01-02T03:04:05Z" }
   sequences: { rollout: 1767225600000, command: 1767225500000 }
   consumedResume: [lobby-65bb57b6b5/0]
   preDeleteHookCondition:

@@ -140,7 +140,7 @@ status:
     pauseStartTime: "2026-01-02T03:04:05Z"
     backgroundHookRun: background-world-65bb57b6b5-errors
     currentStepHookRun: canary-world-65bb57b6b5-step2-drained
-  release: { name: shards, gate: Waiting, deletionTime: "2026-01-02T03:04:05Z" }
+  release: { name: shards, gate: Waiting, waitsForPlayers: true, withdrawn: true, deletionTime: "2026-01-02T03:04:05Z" }
   sequences: { rollout: 1767225600000, command: 1767225500000 }
   consumedResume: [world-65bb57b6b5/0, world-65bb57b6b5/1]
   preDeleteHookCondition:

@@ -79,7 +79,18 @@ status:
   leftOut: [{ object: statefulset/chat, reason: UnsupportedKind, message: A StatefulSet cannot be a member }]
   resuming: [{ member: gamedeployment/test-1, revision: test-1-65bb57b6b5, step: 1 }]
   unavailableClusters: [{ name: eu, reason: ClusterUnreachable, message: It does not respond }]
-  admitted: [{ member: gamedeployment/test-1, cluster: local, uid: 7c1d, generation: 2, revision: test-1-65bb57b6b5 }]
+  admitted:
+    [
+      {
+        member: gamedeployment/test-1,
+        cluster: local,
+        uid: 7c1d,
+        generation: 2,
+        revision: test-1-65bb57b6b5,
+        sequence: 4,
+        withdrawing: true,
+      },
+    ]
   outages: [{ member: gamedeployment/test-3, since: "2026-01-02T03:04:05Z", upSince: "2026-01-02T03:04:35Z" }]
   retrying: [{ member: gamedeployment/test-2, afterCommand: 5f0c }]
   skipped: ["cluster:eu"]
