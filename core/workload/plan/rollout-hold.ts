@@ -9,6 +9,7 @@ import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../.
 import { classifyContainers } from '../../players/game.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
+import { getMoveMark } from '../../pods/marks.ts';
 import { isUnanswered, isUnplayed, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -136,12 +137,20 @@ function toBlocker({ view: { name }, failure }: Doubt): Blocker {
 /** A version that hangs after some time shows it first on the servers that have run it the longest. */
 const MAX_WITNESSES = 10;
 
+/**
+ * A server that has fallen silent since its update holds the next plan, but its label can be newer than the current one.
+ * The hook before a scale-in may stop the game, so that silence says nothing about the revision.
+ */
+function mustAnswer(pod: Pod): boolean {
+  const state = playerStateOf(pod);
+  if (state !== 'silent') return !isUnanswered(state);
+  return !wasSilentBeforeUpdate(pod) && getMoveMark(pod)?.kind !== 'scale-in';
+}
+
 /** The updated servers that must answer just before a further one is updated, because their labels can be much older than a failure. */
 export const listWitnesses = (pods: readonly Pod[], target: string, isNodeReady: (pod: Pod) => boolean): Pod[] =>
   pods
-    .filter(
-      (pod) => revisionOf(pod) === target && isActive(pod) && !isUnanswered(playerStateOf(pod)) && isNodeReady(pod),
-    )
+    .filter((pod) => revisionOf(pod) === target && isActive(pod) && mustAnswer(pod) && isNodeReady(pod))
     .map((pod) => ({ pod, atMs: changedAtMs(pod) }))
     .sort((a, b) => a.atMs - b.atMs)
     .slice(0, MAX_WITNESSES)
