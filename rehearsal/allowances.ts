@@ -97,6 +97,7 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
     },
   },
   'bad-config': NOTHING,
+  'frozen-version': NOTHING,
   'leader-killed': NOTHING,
   'temporal-away': NOTHING,
   'temporal-moves': NOTHING,

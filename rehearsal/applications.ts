@@ -63,7 +63,8 @@ export async function prepareApplications(cluster: Cluster): Promise<Application
   await publishShop(cluster.stack, Object.values(VERSIONS).map(String));
   for (const version of Object.values(VERSIONS))
     await publishGameServer(cluster.stack, version, version === VERSIONS.bad ? { rules: 'invalid' } : {});
-  await publishCachedImages(cluster.stack.env.DEVSTACK_REGISTRY, [VERSIONS.first, VERSIONS.good].map(ddnetImage));
+  const ddnetVersions = [VERSIONS.first, VERSIONS.good, 'frozen'] as const;
+  await publishCachedImages(cluster.stack.env.DEVSTACK_REGISTRY, ddnetVersions.map(ddnetImage));
   return {
     fleet: new Application(cluster, 'gamedeployment', FLEET, buildFleet),
     shards: new Application(cluster, 'release', RELEASE, buildShards),

@@ -11,8 +11,9 @@ import type { GameDeployment } from '../crds/game-deployment.ts';
 import { DEPLOYMENT_LABEL } from '../crds/gateway.ts';
 import { GAME_PORTS } from '../devstack/arena/client.ts';
 import { gameImage } from '../devstack/arena/image.ts';
-import { ddnetImage } from '../devstack/games/images.ts';
+import { ddnetImage, FREEZES_AFTER_SECONDS } from '../devstack/games/images.ts';
 import { shopImage } from '../devstack/gateway/shop.ts';
+import { BUSYBOX_IMAGE } from '../devstack/real-nodes/node-config.ts';
 import { REPOSITORY } from '../devstack/vm/backups.ts';
 import { ROOT } from '../test/support/commands.ts';
 
@@ -20,6 +21,7 @@ export const FLEET = 'arena-match';
 export const DDNET = 'ddnet';
 export const SHOP = 'shop';
 export const LOBBY = 'lobby';
+export const RACE = 'race';
 export const RELEASE = 'shards';
 /** The first is the Release's test stage. */
 export const SHARDS = ['shard-1', 'shard-2', 'shard-3'] as const;
@@ -135,6 +137,33 @@ export function buildLobby(version: number, replicas: number): object {
   const template = { metadata: { labels }, spec: { containers: [{ name: 'game', image: gameImage(version) }] } };
   const spec = { replicas, selector: { matchLabels: labels }, updateStrategy: { type: 'RollingUpdate' }, template };
   return { apiVersion: API_VERSION, kind: 'GameDeployment', metadata: { name: LOBBY }, spec };
+}
+
+/** A pod's containers share this folder, and it outlasts their restarts. So the sidecar keeps crashing once the file exists. */
+export const SIDECAR_CRASH_FILE = '/dev/shm/crash';
+
+/** DDNet servers with a sidecar, a canary of one server, and a progress deadline that aborts. */
+export function buildRace(version: number | 'frozen'): object {
+  const labels = { app: RACE };
+  const ports = [{ name: 'game', containerPort: 8303, protocol: 'UDP' }];
+  const script = `trap exit TERM; until [ -e ${SIDECAR_CRASH_FILE} ]; do sleep 1; done; exit 1`;
+  const containers = [
+    { name: 'game', image: ddnetImage(version).name, ports },
+    { name: 'sidecar', image: BUSYBOX_IMAGE, command: ['sh', '-c', script] },
+  ];
+  // The pause ends by itself after the freeze, and before the next regular query. So the canary still looks healthy.
+  const steps = [{ partition: 3 }, { pause: { duration: FREEZES_AFTER_SECONDS + 3 } }];
+  const spec = {
+    replicas: 4,
+    players: { protocol: 'Teeworlds', port: 'game' },
+    hostPorts: [{ name: 'game', from: 8400, to: 8499 }],
+    progressDeadlineSeconds: 45,
+    // The broken sidecar and the frozen canary take two slots. Without a third, the budget alone would stop the rollout.
+    updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 3, canary: { progressDeadlineAbort: true, steps } },
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers } },
+  };
+  return { apiVersion: API_VERSION, kind: 'GameDeployment', metadata: { name: RACE }, spec };
 }
 
 /** Minutes stand for nights. */

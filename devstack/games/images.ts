@@ -32,8 +32,16 @@ const PLAYERS_SCRIPT = String.raw`#!/bin/bash
 } <>/dev/udp/127.0.0.1/8303
 `;
 
-/** Players get the version as the message of the day. The `damaged` one cannot load its map, and exits. */
-export const ddnetImage = (version: number | 'damaged'): CachedImage =>
+/** How long the version `frozen` answers after its start. It freezes just after one of Holdfast's queries, which are 10 s apart. */
+export const FREEZES_AFTER_SECONDS = 13;
+/** The server runs as a child, because PID 1 ignores a SIGSTOP from its own container. */
+const FREEZE_SCRIPT = `DDNet-Server & sleep ${FREEZES_AFTER_SECONDS}; kill -STOP $!; exec sleep infinity`;
+
+/**
+ * Players get the version as the message of the day. The `damaged` one cannot load its map, and exits.
+ * The `frozen` one stops answering and keeps running, unless its container has a `command`.
+ */
+export const ddnetImage = (version: number | 'damaged' | 'frozen'): CachedImage =>
   gameImage(`ddnet:${version}`, {
     async addFiles(root, signal) {
       await addDebianPrograms(root, DDNET_FILES, signal);
@@ -48,7 +56,7 @@ export const ddnetImage = (version: number | 'damaged'): CachedImage =>
       writeFileSync(join(root, 'usr/bin/players'), PLAYERS_SCRIPT, { mode: 0o755 });
       if (version === 'damaged') truncateSync(join(root, DDNET_MAP), 10);
     },
-    entrypoint: ['DDNet-Server'],
+    entrypoint: version === 'frozen' ? ['sh', '-c', FREEZE_SCRIPT] : ['DDNet-Server'],
   });
 
 const MINETEST_FILES: ProgramSelection = {

@@ -52,6 +52,19 @@ export class DdnetPlayers implements Client {
     return this.#join(await waitFor(find, { what: 'the start of a DDNet server', intervalMs: 1_000 }));
   }
 
+  /** Connects a player to a server of any workload. It counts as harm if that player is cut off. */
+  async connect(server: Pod): Promise<DdnetPlayer> {
+    const player = await DdnetPlayer.join(this.#cluster.stack, server, PATIENCE_MS);
+    this.#ledger.totals.ddnet++;
+    this.#players.add(player);
+    void player.ended.then(() => {
+      this.#players.delete(player);
+      if (player.cutOff !== undefined)
+        this.#ledger.record('ddnet', `${server.metadata.name}: ${player.cutOff}`, { node: server.spec.nodeName });
+    });
+    return player;
+  }
+
   async #replaceServer(): Promise<void> {
     const { developer } = this.#cluster;
     const { items }: { items: Pod[] } = await developer.get('pods', `--selector=app=${DDNET}`);
@@ -72,15 +85,8 @@ export class DdnetPlayers implements Client {
 
   async #join(server: Pod): Promise<HeldSession> {
     const pod = server.metadata.name;
-    const player = await DdnetPlayer.join(this.#cluster.stack, server, PATIENCE_MS);
-    this.#ledger.totals.ddnet++;
-    this.#players.add(player);
+    const player = await this.connect(server);
     [this.#problem, this.#version] = [undefined, player.version];
-    void player.ended.then(() => {
-      this.#players.delete(player);
-      if (player.cutOff !== undefined)
-        this.#ledger.record('ddnet', `${pod}: ${player.cutOff}`, { node: server.spec.nodeName });
-    });
     return { pod, endIn: (milliseconds) => void setTimeout(() => void player.leave(), milliseconds).unref() };
   }
 

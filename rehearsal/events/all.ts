@@ -3,6 +3,7 @@ import { badConfig } from './bad-config.ts';
 import { databaseRefuses } from './database-refuses.ts';
 import { databaseRestored } from './database-restored.ts';
 import type { RehearsalEvent } from './event.ts';
+import { frozenVersion } from './frozen-version.ts';
 import { autoscaler, nodeDies, nodePool } from './nodes.ts';
 import {
   apiServerRestarts,
@@ -23,6 +24,7 @@ export const EVENTS: readonly RehearsalEvent[] = [
   goodVersion,
   badVersion,
   badConfig,
+  frozenVersion,
   leaderKilled,
   temporalAway,
   temporalMoves,
