@@ -83,6 +83,10 @@ function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: numbe
 function examine(view: PodView, { workload, nowMs }: PlanInput<GameWorkload>, isRefilling: boolean): Doubt | undefined {
   const { pod, stage } = view;
   const all = pod.status?.containerStatuses ?? [];
+  const isCalm = ({ state }: ContainerStatus): boolean =>
+    parseTimestampMs(state?.running?.startedAt) + CALM_AFTER_MS <= nowMs;
+  // True for most pods, and spares reading the record of their update.
+  if (view.isAvailable && stage.stage === 'none' && all.every(isCalm)) return undefined;
   const finished = all.filter((status) => hasExitedInOrder(pod, status));
   const failure = examineFailure(
     view,
