@@ -27,3 +27,24 @@ test('an update and a scale-in take the empty servers, and the occupied one foll
   await cluster.waitFor('gamedeployment/lobby', 'Ready');
   expect((await node.read(busy)).spec.containers[0]?.image).toBe('game:2');
 });
+
+test('maxWaitSeconds ends the wait for a server that never empties', async () => {
+  const [busy] = await node.create('GameDeployment', 'arena', {
+    replicas: 1,
+    updateStrategy: { type: 'InplaceUpdate' },
+  });
+  await node.join(busy!);
+  await cluster.setImage('gamedeployment/arena', 'game:2');
+  await node.untilRun(busy!, 'Running');
+  await cluster.kubectl(
+    'patch',
+    'gamedeployment/arena',
+    '--type=merge',
+    '-p',
+    '{"spec":{"players":{"maxWaitSeconds":1}}}',
+  );
+  await expect.poll(() => node.imagesOf('arena')).toEqual(['game:2']);
+  await expect
+    .poll(async () => (await cluster.get('events', '--field-selector=reason=PlayersCutOff')).items)
+    .toMatchObject([{ message: expect.stringContaining(`${busy!.metadata.name} cuts off`) }]);
+});

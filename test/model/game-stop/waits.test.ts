@@ -256,6 +256,18 @@ describe('maxWaitSeconds', () => {
     expect([script.revisions, new Set(script.cutsMs).size]).toEqual([['r2', 'r2'], 2]);
   });
 
+  it("takes back a fleet's occupied canary after a revert", async () => {
+    const script = await reachCanary({ kind: 'fleet', maxWait: true });
+    script.setPlayers(
+      1,
+      script.pods.find((pod) => revisionOf(pod) === 'r2'),
+    );
+    await script.run();
+    Object.assign(script.holdfast, { target: 'r1', partition: 0 });
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r1', 'r1'], 1]);
+  });
+
   it('makes room in a fleet that is full of players', async () => {
     const script = await (await start({ kind: 'fleet', maxWait: true }, 2, { fleet: { maxPods: 2 } })).occupyAll();
     script.holdfast.target = 'r2';
