@@ -106,8 +106,13 @@ describe.each<[string, MetricProvider]>([
 test('players reads only the caches, and only the workload that controls the pod', async () => {
   const { game, api, workload, measure } = await setUp();
   const get = vi.spyOn(api.client, 'get');
+  const patch = vi.fn().mockResolvedValue({});
+  Object.assign(api.client, { patch });
   game.players = 3;
   expect(await measure({ players: {} })).toBe('no problem: {"value":3}');
+  expect(patch.mock.calls[0]?.[2]).toMatchObject({
+    body: { metadata: { labels: { 'holdfast.dev/players': 'occupied' } } },
+  });
   workload.metadata.uid = 'successor';
   expect(await measure({ players: {} })).toContain('does not belong to a workload with spec.players');
   expect(get).not.toHaveBeenCalled();
