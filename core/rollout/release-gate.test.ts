@@ -207,7 +207,7 @@ describe('a withdrawn admission', () => {
       expect(withdraw(rollout)).toMatch(/^rejected/);
   });
 
-  test('does not hold up an abort, and a retry begins anew', () => {
+  test('does not hold up an abort, and a retry starts over', () => {
     const rollout = admitted();
     withdraw(rollout);
     rollout.send('abort');
