@@ -28,6 +28,9 @@ export const isClaimed = (pod: Pod): boolean => stateOf(pod) === 'claimed';
 export const isClaimedForPlayers = (pod: Pod): boolean =>
   isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === PLAYERS_CLAIM;
 
+/** Whether a matchmaker holds the claim. */
+export const isClaimedForMatch = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayers(pod);
+
 /** Whether the pod has the label that matchmakers watch. It can lag behind the pod's state. */
 export const isOffered = (pod: Pod): boolean => stateOf(pod) === 'free';
 

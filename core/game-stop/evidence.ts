@@ -1,5 +1,5 @@
 /** What a pod shows about its game. A counted player outranks what only seems so, but not `isStopped`. */
-import { isClaimed, isClaimedForPlayers } from '../claims/claim.ts';
+import { isClaimedForMatch } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.ts';
@@ -30,8 +30,7 @@ export const hasExitedCleanly = (stop: Stop): boolean =>
   );
 
 /** A match survives the crashes of a proxy, so in its pod any container may be the game. */
-export const hasMatch = (stop: Stop): boolean =>
-  isClaimed(stop.pod) && !isClaimedForPlayers(stop.pod) && isActive(stop.pod) && !hasExited(stop);
+export const hasMatch = (stop: Stop): boolean => isClaimedForMatch(stop.pod) && isActive(stop.pod) && !hasExited(stop);
 
 /** True for most pods of a plan, and much cheaper to find out than which container is the game. */
 const isAllRunning = ({ pod }: Stop): boolean =>

@@ -6,10 +6,10 @@ import { WAITING_SINCE_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isClaimed, isClaimedForPlayers, isListedForDeletion } from '../claims/claim.ts';
+import { isClaimedForMatch, isListedForDeletion } from '../claims/claim.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 
-/** RFC 3339. The first run of a stop, and one of 0.6.0, has no annotation. */
+/** RFC 3339. The first run of a drain, and one of 0.6.0, has no annotation. */
 export const waitingSinceOf = ({ metadata }: HookRun): string | undefined =>
   metadata.annotations?.[WAITING_SINCE_ANNOTATION] ?? metadata.creationTimestamp;
 
@@ -24,6 +24,6 @@ export function withWaitingSince(run: HookRun, since: string | undefined): HookR
 /** Never true during a matchmaker's claim, even an expired one. */
 export function hasWaitedTooLong(pod: Pod, workload: GameWorkload, sinceMs: number, nowMs: number): boolean {
   const { maxWaitSeconds = Number.POSITIVE_INFINITY } = workload.spec.players ?? {};
-  const isMatch = isClaimed(pod) && !isClaimedForPlayers(pod) && !isListedForDeletion(pod, workload);
+  const isMatch = isClaimedForMatch(pod) && !isListedForDeletion(pod, workload);
   return !isMatch && sinceMs + maxWaitSeconds * 1000 <= nowMs;
 }

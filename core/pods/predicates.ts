@@ -59,7 +59,7 @@ function isReadinessGateClosed(pod: Pod): boolean {
   return gate !== undefined && gate.status !== 'True' && hasReadinessGate(pod);
 }
 
-/** Such a pod is unready only so that its players get no company. No update has begun. */
+/** Such a pod is unready only so that Services send it no new players. No update has begun. */
 export function hasLeftServices(pod: Pod): boolean {
   const gate = conditionOf(pod, READINESS_GATE);
   return gate?.status === 'False' && gate.reason === GATE_WAITING_REASON;

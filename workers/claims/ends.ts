@@ -3,7 +3,7 @@
  * and stores nothing: a claim that ends while there is no leader is missed, and a new leader reports the crashes of open claims again.
  */
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { isClaimed, isClaimedForPlayers } from '../../core/claims/claim.ts';
+import { isClaimed, isClaimedForMatch, isClaimedForPlayers } from '../../core/claims/claim.ts';
 import {
   type ClaimEnd,
   describeFailedMatch,
@@ -58,7 +58,7 @@ class OpenClaims {
       return;
     }
     if (claim !== undefined && !(isSameClaim(claim.pod, pod) && this.#isOpen(pod))) this.#end(claim, pod);
-    if (isClaimed(pod) && !isClaimedForPlayers(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
+    if (isClaimedForMatch(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
       const workload = findFleet(this.#ports.stores, pod);
       if (workload !== undefined) this.#counters.countClaim(workload);
     }

@@ -1,12 +1,12 @@
 /** Applies `inPlaceUpdateStrategy.fallback` to a pod that admission has left in the middle of a restart. */
 import { findFailedRestart, restartRejectionOf } from '../../pods/in-place/admission.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
-import { buildMoveBase, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import type { PodDecision } from './hooks/lifecycle-hooks.ts';
 import { isOnUnreachableNode, isRestartPending, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { planStop, takeSlot } from './stops.ts';
 import type { Blocker } from './types.ts';
-import { isFallbackFail } from './updates.ts';
+import { buildRecreation, isFallbackFail } from './updates.ts';
 
 /** Why admission rejects the restart for which the pod is in its grace period, if it does. */
 export function findRejectionInGrace({ pod, stage }: PodView): string | undefined {
@@ -38,13 +38,7 @@ export function planFailedRestart(snapshot: PlanSnapshot, view: PodView, isChose
     markReason: reason,
     isSpare,
     takeBudget: () => isSpare || takeSlot(snapshot, view),
-    move: (permit) => ({
-      act: 'delete',
-      ...buildMoveBase(view, reason),
-      spends: view.isServing,
-      cause: 'update',
-      permit,
-    }),
+    move: (permit) => buildRecreation(view, reason, permit),
   });
   return { blocker: { ...blocker, isNotice: true }, ...decision };
 }

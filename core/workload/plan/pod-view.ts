@@ -2,7 +2,7 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
+import { isClaimedForMatch } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
@@ -175,8 +175,7 @@ export const isUndisrupted = (view: PodView): boolean =>
   isInService(view) && view.unresolved === undefined && !isRestartPending(view);
 
 /** Whether the pod shows that its revision can start. It was available when a matchmaker claimed it, but players can come sooner. */
-export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean =>
-  isAvailable || (isClaimed(pod) && !isClaimedForPlayers(pod));
+export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean => isAvailable || isClaimedForMatch(pod);
 
 /** The actual state of such a pod is unknown. */
 export const isOnUnreachableNode = ({ pod, isNodeReady }: PodView): boolean =>

@@ -4,7 +4,7 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
-import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
+import { isClaimedForMatch } from '../../claims/claim.ts';
 import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { classifyContainers } from '../../players/game.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
@@ -117,7 +117,7 @@ export function assessRolloutHold(
   const active =
     workload.spec.players !== undefined && target !== stableRevision ? views.filter(({ isActive }) => isActive) : [];
   // A fleet with matches always has new pods that are starting.
-  const isRefilling = active.some(({ pod }) => isClaimed(pod) && !isClaimedForPlayers(pod));
+  const isRefilling = active.some(({ pod }) => isClaimedForMatch(pod));
   // A pod without a working node says nothing about its revision. It may even need the room of an old pod.
   const updated = active.filter(({ revision, isNodeReady }) => revision === target && isNodeReady);
   const doubts = updated.flatMap((view) => examine(view, input, isRefilling) ?? []);

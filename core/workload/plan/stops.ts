@@ -167,7 +167,7 @@ function takeSlotForRun(
 ): boolean {
   const isWait = view.mayBeOccupied && untilEmpty === true;
   if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
-  // With a deadline or with `leaveServices`, a pod without a wait does lose something.
+  // A pod's deadline starts with its wait, and only then does it leave its Services, so these lift the cap.
   const { maxWaitSeconds, leaveServices } = input.workload.spec.players ?? {};
   const isCapped = onlyWaits && maxWaitSeconds === undefined && !leaveServices;
   return isWait && isInService(view) && yieldsToEmptyPods(view)

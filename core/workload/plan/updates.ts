@@ -151,6 +151,14 @@ function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionD
 const isRestartedInPlace = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
   isInPlaceStrategy(snapshot) && diff.kind === 'images' && !isHotPatch(snapshot, view, diff);
 
+export const buildRecreation = (view: PodView, reason: string, permit: StopPermit): Move => ({
+  act: 'delete',
+  ...buildMoveBase(view, reason),
+  spends: view.isServing,
+  cause: 'update',
+  permit,
+});
+
 function recreate(snapshot: PlanSnapshot, view: PodView): PodDecision {
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
   const reason = `${view.revision} becomes ${snapshot.target}`;
@@ -158,13 +166,7 @@ function recreate(snapshot: PlanSnapshot, view: PodView): PodDecision {
     cause: 'recreate',
     revision: snapshot.target,
     markReason: reason,
-    move: (permit) => ({
-      act: 'delete',
-      ...buildMoveBase(view, reason),
-      spends: view.isServing,
-      cause: 'update',
-      permit,
-    }),
+    move: (permit) => buildRecreation(view, reason, permit),
   });
 }
 

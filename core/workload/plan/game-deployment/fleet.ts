@@ -18,7 +18,7 @@ import { isAvailableOrClaimed, isOnUnreachableNode, type PodView } from '../pod-
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted } from '../updates.ts';
-import { countUnclaimedRoom, type SetAside } from './set-aside.ts';
+import { countReplicaRoom, type SetAside } from './set-aside.ts';
 
 /**
  * Shrinks the buffer to the room below `maxPods`. The partition then rounds up, or a nearly full fleet would give every
@@ -30,10 +30,9 @@ export function resolveFleetLimits(
   aside: SetAside,
 ): WorkloadLimits {
   const { spec } = input.workload;
-  const { claimed, spent, dead, leaving, lost, silent } = aside;
+  const { claimed } = aside;
   const limits = resolveDeploymentLimits(spec, partition);
-  const taken = spent.size + dead.size + leaving.size + lost.size + silent.size;
-  const room = Math.max(0, countUnclaimedRoom(input, aside) - taken);
+  const room = Math.max(0, countReplicaRoom(input, aside));
   if (room >= limits.replicas + limits.maxSurge) return limits;
   const replicas = Math.min(limits.replicas, room);
   const budgets = resolveBudgets({ ...spec.updateStrategy, maxSurge: room - replicas }, replicas);

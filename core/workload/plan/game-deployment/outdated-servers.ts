@@ -17,9 +17,10 @@ function filterStoppedByUpdate(snapshot: PlanSnapshot, views: PodView[]): PodVie
   const diffOf = createDiffLookup(snapshot);
   return views.filter((view) => {
     const diff = diffOf(view);
-    if (diff.kind !== 'images') return isRecreated(snapshot, diff);
+    if (isRecreated(snapshot, diff)) return true;
+    if (diff.kind !== 'images') return false;
     const decision = decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target });
-    return isRecreated(snapshot, diff) || decision.next !== 'stop' || decision.permit !== 'none';
+    return decision.next !== 'stop' || decision.permit !== 'none';
   });
 }
 
@@ -40,6 +41,7 @@ export function findOutdatedServers(
   const { spec } = input.workload;
   if (spec.fleet === undefined || spec.players === undefined || spec.updateStrategy?.paused || isOnDelete) return [];
   const kept = setAside.filter(({ pod }) => (isClaimedForPlayers(pod) && !dead.has(pod)) || silent.has(pod));
+  if (kept.length === 0) return [];
   const choose = (isOutdated: (revision: string) => boolean, count: number): PodView[] => {
     const outdated = kept.filter(({ revision, isNodeReady }) => isNodeReady && isOutdated(revision));
     return filterStoppedByUpdate(snapshot, outdated).sort(byTurn).slice(0, count);

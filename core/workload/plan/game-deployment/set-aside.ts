@@ -46,6 +46,12 @@ export function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): num
   return Math.max(0, maxPods - countTotal(input, 'claimed', claimed));
 }
 
+/** What is left of that room for replicas. */
+export function countReplicaRoom(input: PlanInput, aside: SetAside): number {
+  const { spent, dead, leaving, lost, silent } = aside;
+  return countUnclaimedRoom(input, aside) - spent.size - dead.size - leaving.size - lost.size - silent.size;
+}
+
 /** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
 export function findAborted({
   workload,
@@ -167,9 +173,8 @@ function giveUpSurplus(input: PlanInput, aside: SetAside): void {
 /** If each replacement of a silent pod hangs in turn, a rollback must still find room for one pod below `maxPods`. */
 function limitSilent(input: PlanInput, aside: SetAside): void {
   const { allowance, updateRevision, workload } = input;
-  const { spent, dead, leaving, lost, silent } = aside;
-  const taken = spent.size + dead.size + leaving.size + lost.size + silent.size + resolveReplicas(workload.spec);
-  const excess = taken + 1 - countUnclaimedRoom(input, aside);
+  const { silent } = aside;
+  const excess = resolveReplicas(workload.spec) + 1 - countReplicaRoom(input, aside);
   const wanted = [...silent].filter((pod) => revisionOf(pod) === (allowance?.revision ?? updateRevision));
   for (const pod of wanted.sort(byName).slice(1, 1 + Math.max(0, excess))) silent.delete(pod);
 }
