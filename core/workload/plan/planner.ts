@@ -6,12 +6,10 @@
  */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
 import { isConfigChanging } from '../../config-maps/template.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
-import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
-import { availableAtMs, BROKEN_AFTER_MS, readyConditionOf } from '../../pods/predicates.ts';
 import { hasOutageCondition } from '../outage/status.ts';
+import { isAdoption, planAdoptions, planOrphaning } from './adoption.ts';
 import {
   getOnDeleteBlockers,
   getRejectedWriteBlockers,
@@ -28,23 +26,16 @@ import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { filterIdle, planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { addHostPorts, checkHostPorts, getHostPortBlockers } from './host-ports.ts';
-import { getHotPatchDeadlinesMs } from './hot-patch.ts';
-import {
-  getAbandonedUpdateBlockers,
-  getGracePeriodEndMs,
-  planInPlaceProgress,
-  planNextContainers,
-} from './in-place-progress.ts';
+import { getAbandonedUpdateBlockers, planInPlaceProgress, planNextContainers } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
-import { getDrainDeadlinesMs, planFrozenReturns, planLeavingServices } from './leave-services.ts';
+import { planFrozenReturns, planLeavingServices } from './leave-services.ts';
+import { getNextDeadlineMs } from './next-deadline.ts';
 import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
-import { getResizeDeadlinesMs } from './resize.ts';
-import { getSampleEndMs, markIfRoutine } from './sample.ts';
+import { markIfRoutine } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
 import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
-import { getHookDeadlinesMs } from './stops.ts';
 import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
@@ -141,18 +132,11 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     ...(!isEmpty(failures) && { startFailures: failures }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
-      getSampleEndMs(snapshot),
       ...decision.extras.deadlinesMs,
       ...deadlinesMs,
       ...failingNodes.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
-      ...getHookDeadlinesMs(snapshot),
-      ...getDrainDeadlinesMs(snapshot),
-      ...snapshot.hold.deadlinesMs,
-      ...getResizeDeadlinesMs(snapshot),
-      ...getHotPatchDeadlinesMs(snapshot),
-      ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
     ]),
   };
   return markIfRoutine(kind, snapshot, decision.toDelete, kind.finish?.(snapshot, plan) ?? plan);
@@ -269,34 +253,6 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   };
 }
 
-/** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
-function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
-  const { minReadySeconds } = snapshot.limits;
-  if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
-  if (view.isReady && !view.isAvailable)
-    return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
-  if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
-  const unreadySinceMs = Date.parse(readyConditionOf(view.pod)?.lastTransitionTime ?? '');
-  return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];
-}
-
-/** Returns the next time at which the plan can change without a watch event. */
-function getNextDeadlineMs(snapshot: PlanSnapshot, otherDeadlinesMs: number[]): number | undefined {
-  const { nowMs } = snapshot.input;
-  const inTransition = new Set([...snapshot.unavailable, ...snapshot.updating]);
-  const deadlines = [...inTransition].flatMap((view) => getPodDeadlinesMs(snapshot, view));
-  const completions = snapshot.updating.flatMap(
-    // A pod in its grace period may still be waiting for an earlier patch.
-    ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
-  );
-  const upcoming = [...deadlines, ...completions, ...otherDeadlinesMs].filter(
-    (at) => at > nowMs && Number.isFinite(at),
-  );
-  return upcoming.length === 0 ? undefined : Math.min(...upcoming);
-}
-
-const isAdoption = ({ act }: Move): boolean => act === 'adopt';
-
 function uidsOf(moves: Move[]): Set<string> {
   const uids = new Set<string>();
   for (const move of moves) if ('uid' in move) uids.add(move.uid);
@@ -307,15 +263,3 @@ function appendMoves(moves: Move[], later: Move[]): Move[] {
   const moved = uidsOf(moves);
   return [...moves, ...later.filter((move) => !('uid' in move) || !moved.has(move.uid))];
 }
-
-const buildMove = (act: 'adopt' | 'release', { metadata }: Pod, reason: string): Move => {
-  const { name, uid = '', resourceVersion = '' } = metadata;
-  return { act, pod: name, uid, resourceVersion, reason };
-};
-
-/** Adopts matching orphans and releases pods that no longer match the selector. Neither move disrupts the pod. */
-const planAdoptions = ({ orphans = [] }: PlanInput<GameWorkload>): Move[] =>
-  orphans.map((pod) => buildMove('adopt', pod, 'it has no controller and matches the selector'));
-
-const planOrphaning = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
-  unselected.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));

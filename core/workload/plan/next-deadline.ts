@@ -1,0 +1,51 @@
+/** Finds when a workload must be planned again although nothing has changed. */
+
+import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
+import { availableAtMs, BROKEN_AFTER_MS, readyConditionOf } from '../../pods/predicates.ts';
+import { getHotPatchDeadlinesMs } from './hot-patch.ts';
+import { getGracePeriodEndMs } from './in-place-progress.ts';
+import { getDrainDeadlinesMs } from './leave-services.ts';
+import type { PodView } from './pod-view.ts';
+import { getResizeDeadlinesMs } from './resize.ts';
+import { getSampleEndMs } from './sample.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+import { getHookDeadlinesMs } from './stops.ts';
+
+/** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
+function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
+  const { minReadySeconds } = snapshot.limits;
+  if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
+  if (view.isReady && !view.isAvailable)
+    return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
+  if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
+  const unreadySinceMs = Date.parse(readyConditionOf(view.pod)?.lastTransitionTime ?? '');
+  return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];
+}
+
+const getWaitDeadlinesMs = (snapshot: PlanSnapshot): number[] => [
+  getSampleEndMs(snapshot),
+  ...getHookDeadlinesMs(snapshot),
+  ...getDrainDeadlinesMs(snapshot),
+  ...snapshot.hold.deadlinesMs,
+  ...getResizeDeadlinesMs(snapshot),
+  ...getHotPatchDeadlinesMs(snapshot),
+  ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
+];
+
+/**
+ * Returns the next time at which the plan can change without a watch event.
+ * `stageDeadlinesMs` are those that the planning stages found.
+ */
+export function getNextDeadlineMs(snapshot: PlanSnapshot, stageDeadlinesMs: number[]): number | undefined {
+  const { nowMs } = snapshot.input;
+  const inTransition = new Set([...snapshot.unavailable, ...snapshot.updating]);
+  const deadlines = [...inTransition].flatMap((view) => getPodDeadlinesMs(snapshot, view));
+  const completions = snapshot.updating.flatMap(
+    // A pod in its grace period may still be waiting for an earlier patch.
+    ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
+  );
+  const upcoming = [...deadlines, ...completions, ...getWaitDeadlinesMs(snapshot), ...stageDeadlinesMs].filter(
+    (at) => at > nowMs && Number.isFinite(at),
+  );
+  return upcoming.length === 0 ? undefined : Math.min(...upcoming);
+}
