@@ -14,6 +14,7 @@ import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
+import type { CheckContext } from './check-context.ts';
 import { findCurrentPod } from './last-check.ts';
 import { annotate } from './patches.ts';
 import type { MoveOutcome } from './types.ts';
@@ -23,13 +24,6 @@ import { patchPod, type WriteTools } from './writes.ts';
 const MAX_CAUSE_LENGTH = 400;
 /** A slow webhook can use up the time for which a plan is valid. The next plan's write must not wait for it again. */
 const PASS_VALID_MS = 60_000;
-
-interface CheckContext {
-  ports: Ports;
-  tools: WriteTools;
-  namespace: string;
-  observed: MoveSources;
-}
 
 interface Update {
   pod: Pod;

@@ -10,9 +10,10 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, labelIfOccupied } from '../players/count.ts';
+import type { CheckContext } from './check-context.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { MoveOutcome } from './types.ts';
-import { type CheckContext, doWitnessesAnswer } from './witnesses.ts';
+import { doWitnessesAnswer } from './witnesses.ts';
 
 /** Calls `write` only if the server's answer is one that the move's permit allows. */
 export async function withLastCheck(

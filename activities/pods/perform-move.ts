@@ -20,27 +20,20 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies.ts';
-import type { Ports } from '../ports.ts';
-import type { MoveSources } from '../workload/plan-input.ts';
 import { withAdmissionCheck } from './admission-check.ts';
+import type { CheckContext } from './check-context.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
-import type { MoveResultCollector } from './move-results.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing, templateOf } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import type { MoveOutcome } from './types.ts';
 import { createVolumeClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
-import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
+import { createPod, deletePod, type PodPatch, patchPod } from './writes.ts';
 
-export interface MoveContext {
-  ports: Ports;
-  tools: WriteTools;
-  namespace: string;
-  observed: MoveSources;
-  results: MoveResultCollector;
+export interface MoveContext extends CheckContext {
   isPlanStale: () => boolean;
   /** Waits a bounded time for the pod watch to become fresh. */
   waitForPodWatch: () => Promise<void>;

@@ -4,18 +4,9 @@ import { isNodeReady } from '../../core/pods/predicates.ts';
 import { listWitnesses } from '../../core/workload/plan/rollout-hold.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { countPlayers, labelIfOccupied, tryLabel } from '../players/count.ts';
-import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
+import { CONTROLLER_INDEX } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
-import type { MoveResultCollector } from './move-results.ts';
-import type { WriteTools } from './writes.ts';
-
-export interface CheckContext {
-  ports: Ports;
-  tools: WriteTools;
-  namespace: string;
-  observed: MoveSources;
-  results: MoveResultCollector;
-}
+import type { CheckContext } from './check-context.ts';
 
 /** The moves of a wave share one round of queries. */
 const ROUNDS = new WeakMap<MoveSources, Promise<boolean>>();
