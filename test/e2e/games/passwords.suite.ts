@@ -4,16 +4,7 @@ import { playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
 import { createDeveloper, type Games } from './fixture.ts';
-import {
-  deploy,
-  gameStatusOf,
-  listPods,
-  namesOf,
-  occupy,
-  waitForPod,
-  waitForWarning,
-  waitUntilHookHolds,
-} from './steps.ts';
+import { deploy, drainAroundPlayer, gameStatusOf, listPods, occupy, waitForPod, waitForWarning } from './steps.ts';
 import { DEPLOYMENT, type Fields, gamePort, hookTemplate, SET, WITH_FIELD, WITH_HOOK } from './workloads.ts';
 
 const SECRET_KEY = { name: 'rcon', key: 'password' };
@@ -121,18 +112,7 @@ export function testPasswords(games: Games): void {
     await setSecret(developer, { password: 'second', 'password.previous': 'first' });
 
     // The admission server has never seen the old password.
-    context.onTestFinished(async () => void (await games.admin.kubectl('uncordon', 'real-1')));
-    const play = async () => {
-      await expect.poll(async () => namesOf(await listPods(developer))).not.toContain(empty!.metadata.name);
-      await waitUntilHookHolds(developer, player);
-      await player.leave();
-    };
-    const [output] = await Promise.all([
-      games.admin.kubectl('drain', 'real-1', '--pod-selector=app=game', '--force'),
-      play(),
-    ]);
-    expect(output).toContain(`pod/${busy.metadata.name} evicted`);
-    expect(player.cutOff).toBeUndefined();
+    await drainAroundPlayer(games, developer, { busy, empty: empty!, player }, context);
     // The replacements have the new password.
     await games.admin.kubectl('uncordon', 'real-1');
     const readStates = async () => (await listPods(developer)).map(playerStateOf);

@@ -6,7 +6,17 @@ import { ddnetImage } from '../../../devstack/games/images.ts';
 import { DdnetPlayer } from '../../../devstack/games/player.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createDeveloper, type Games } from './fixture.ts';
-import { deploy, listPods, namesOf, occupy, serves, waitForImage, waitForPod, waitUntilHookHolds } from './steps.ts';
+import {
+  deploy,
+  drainAroundPlayer,
+  listPods,
+  namesOf,
+  occupy,
+  serves,
+  waitForImage,
+  waitForPod,
+  waitUntilHookHolds,
+} from './steps.ts';
 import { AS_FLEET, DEPLOYMENT, SET, scriptHook, WITH_FIELD, WITH_SCRIPT } from './workloads.ts';
 
 const NEW_IMAGE = ddnetImage(2);
@@ -84,17 +94,6 @@ export function testDrain(games: Games): void {
     const [busy, empty] = await deploy(developer, DEPLOYMENT, WITH_FIELD, { spec: { replicas: 2 } });
     // The drain must not depend on the next periodic query.
     const player = await DdnetPlayer.join(games.stack, busy);
-    context.onTestFinished(async () => void (await games.admin.kubectl('uncordon', 'real-1')));
-    const play = async () => {
-      await expect.poll(async () => namesOf(await listPods(developer))).not.toContain(empty!.metadata.name);
-      await waitUntilHookHolds(developer, player);
-      await player.leave();
-    };
-    const [output] = await Promise.all([
-      games.admin.kubectl('drain', 'real-1', '--pod-selector=app=game', '--force'),
-      play(),
-    ]);
-    expect(output).toContain(`pod/${busy.metadata.name} evicted`);
-    expect(player.cutOff).toBeUndefined();
+    await drainAroundPlayer(games, developer, { busy, empty: empty!, player }, context);
   });
 }

@@ -1,4 +1,5 @@
 /** What the tests of the games do and wait for. */
+import { expect, type TestContext } from 'vitest';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isReady } from '../../../core/pods/predicates.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -56,6 +57,24 @@ export async function waitUntilHookHolds({ get }: Commands, player: DdnetPlayer)
     async () => player.cutOff ?? (await get('hookruns')).items.some(isHolding),
   );
   if (player.cutOff !== undefined) throw new Error(`the player was cut off: ${player.cutOff}`);
+}
+
+/** Drains the only node. Expects `empty` to go at once, and `busy` only after its player has left. */
+export async function drainAroundPlayer(
+  { admin }: Games,
+  developer: Commands,
+  { busy, empty, player }: { busy: Pod; empty: Pod; player: DdnetPlayer },
+  context: TestContext,
+): Promise<void> {
+  context.onTestFinished(async () => void (await admin.kubectl('uncordon', 'real-1')));
+  const play = async (): Promise<void> => {
+    await expect.poll(async () => namesOf(await listPods(developer))).not.toContain(empty.metadata.name);
+    await waitUntilHookHolds(developer, player);
+    await player.leave();
+  };
+  const [output] = await Promise.all([admin.kubectl('drain', 'real-1', '--pod-selector=app=game', '--force'), play()]);
+  expect(output).toContain(`pod/${busy.metadata.name} evicted`);
+  expect(player.cutOff).toBeUndefined();
 }
 
 /** The messages of the workload's Warnings with this reason. */
