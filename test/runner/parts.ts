@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { parseArgs } from 'node:util';
 import { formatElapsed } from '../../devstack/build.ts';
 import { run as readOutput } from '../../devstack/run.ts';
 import { withScratch } from '../../devstack/scratch.ts';
@@ -67,8 +68,20 @@ export const runProject = (project: Project, args: readonly string[]): Promise<T
     // A filter or a shard may select no file of this project.
     const selection = args.length > 0 ? ['--passWithNoTests', ...args] : [];
     const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...selection]);
-    return tallyReport(project, existsSync(path) ? readFileSync(path, 'utf8') : undefined, exitCode);
+    return tallyReport(
+      project,
+      existsSync(path) ? readFileSync(path, 'utf8') : undefined,
+      exitCode,
+      findNamePattern(args),
+    );
   });
+
+/** The value of `-t` or `--testNamePattern`. */
+function findNamePattern(args: readonly string[]): RegExp | undefined {
+  const options = { testNamePattern: { type: 'string', short: 't' } } as const;
+  const { testNamePattern } = parseArgs({ args: [...args], options, strict: false }).values;
+  return typeof testNamePattern === 'string' ? new RegExp(testNamePattern) : undefined;
+}
 
 /** The files that `runProject` would run in the current tier. */
 export async function listFiles(project: Project, args: readonly string[] = []): Promise<TestFile[]> {

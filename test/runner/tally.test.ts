@@ -36,6 +36,18 @@ describe('a vitest report', () => {
     expect(failures).toHaveLength(failed);
   });
 
+  test('leaves out the tests that -t did not select, but not a selected one that was skipped', () => {
+    const result = (title: string, status: string) => ({
+      ancestorTitles: ['sums'],
+      title,
+      fullName: `sums ${title}`,
+      status,
+    });
+    const assertionResults = [result('adds', 'passed'), result('adds zero', 'skipped'), result('rounds', 'skipped')];
+    const tally = tallyReport('unit', report({ ...file('passed', []), assertionResults }), 0, /sums > adds/);
+    expect(tally).toMatchObject({ passed: 1, failures: ['core/x.test.ts: sums adds zero (skipped)'] });
+  });
+
   test('reports why and where a test failed', () => {
     const stack = 'Error: 1 is not 2\nmore\n    at f (/node_modules/v/v.ts:1:1)\n    at core/x.test.ts:7:3';
     const assertionResults = [{ fullName: 'adds', status: 'failed', failureMessages: [stack] }];

@@ -14,12 +14,22 @@ export const SKIP_MARK = '[needs';
 
 /** The fields of vitest's JSON report that are used here. */
 interface JsonReport {
-  testResults: readonly {
-    name: string;
-    status: string;
-    message?: string;
-    assertionResults: readonly { fullName: string; status: string; failureMessages?: readonly string[] | null }[];
-  }[];
+  testResults: readonly FileResult[];
+}
+
+interface FileResult {
+  name: string;
+  status: string;
+  message?: string;
+  assertionResults: readonly TestResult[];
+}
+
+interface TestResult {
+  ancestorTitles?: readonly string[];
+  title?: string;
+  fullName: string;
+  status: string;
+  failureMessages?: readonly string[] | null;
 }
 
 export const EMPTY: Tally = { passed: 0, failed: 0, failures: [], skipped: [] };
@@ -40,17 +50,25 @@ export function tallyCheck(name: string, isPassed: boolean): Tally {
 
 /**
  * Also counts as failures: a file that did not load, a test skipped without a reason, and an error outside any test.
- * Tests that did not run must never appear to have passed.
+ * Tests that did not run must never appear to have passed. Those that `namePattern` left out are not counted.
  */
-export function tallyReport(name: string, report: string | undefined, exitCode: number): Tally {
+export function tallyReport(name: string, report: string | undefined, exitCode: number, namePattern?: RegExp): Tally {
   if (report === undefined) return failure(`${name}: vitest wrote no report (exit code ${exitCode})`);
   const { testResults } = JSON.parse(report) as JsonReport;
-  const tally = testResults.map(tallyFile).reduce(addTallies, EMPTY);
+  const tally = testResults.map((file) => tallyFile(dropUnselected(file, namePattern))).reduce(addTallies, EMPTY);
   if (exitCode === 0 || tally.failed > 0) return tally;
   return addTallies(tally, failure(`${name}: vitest exited with ${exitCode} although no test failed`));
 }
 
-export function tallyFile(file: JsonReport['testResults'][number]): Tally {
+/** vitest reports the tests that `-t` leaves out as skipped. It matches the titles joined by " > ", and not `fullName`. */
+function dropUnselected(file: FileResult, namePattern: RegExp | undefined): FileResult {
+  if (namePattern === undefined) return file;
+  const isSelected = ({ status, ancestorTitles = [], title }: TestResult): boolean =>
+    status !== 'skipped' || namePattern.test([...ancestorTitles, title].join(' > '));
+  return { ...file, assertionResults: file.assertionResults.filter(isSelected) };
+}
+
+export function tallyFile(file: FileResult): Tally {
   const tallies = file.assertionResults.map(({ fullName, status, failureMessages }) =>
     status === 'skipped' && fullName.includes(SKIP_MARK)
       ? { ...EMPTY, skipped: [fullName] }
