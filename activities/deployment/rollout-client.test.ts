@@ -19,7 +19,8 @@ const start = vi.fn<RolloutRuns['start']>(async (request) => {
 });
 
 function newClient(): RolloutClient {
-  const ports = { client: { patch }, runs: { newest: async () => run, start }, signalRollout, nowMs: () => NOW };
+  const runs = { newest: async () => run, beginChangeRead: () => async () => undefined, start };
+  const ports = { client: { patch }, runs, signalRollout, nowMs: () => NOW };
   const attempt = { number: 1, signal: new AbortController().signal, heartbeat: () => undefined };
   return new RolloutClient(ports as unknown as RolloutClientPorts, { namespace: 'default', name: 'web' }, attempt);
 }

@@ -23,8 +23,11 @@ import type { RolloutKey } from './types.ts';
 /** The rollout waits for this read, and can do without it. */
 const READ_TIMEOUT_MS = 2_000;
 
-/** `before` and `after` are revisions. Returns undefined instead of throwing. */
-export type ChangeReader = (key: RolloutKey, before: string, after: string) => Promise<Change | undefined>;
+/** Compares two revisions. Returns undefined instead of throwing. */
+export type FinishChangeRead = (before: string, after: string) => Promise<Change | undefined>;
+
+/** Begins to read the object, which does not depend on the revisions. The caller need not finish. */
+export type ChangeReader = (key: RolloutKey) => FinishChangeRead;
 
 type FindTemplate = (revision: ObjectRef) => { template?: PodTemplateSpec; cause?: string } | undefined;
 
@@ -61,25 +64,30 @@ async function readConfigEdits(
 
 export const createChangeReader =
   ({ client, log, nowMs }: Pick<Ports, 'client' | 'log' | 'nowMs'>, findTemplate: FindTemplate): ChangeReader =>
-  async (key, beforeRevision, afterRevision) => {
-    try {
-      const type = COMMAND_TARGETS[key.kind] as ResourceType<ChangeSources['live']>;
-      const live = await client.get(type, key, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
-      const { namespace } = key;
-      const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
-      // A Deployment's rollout starts before its ReplicaSet exists.
-      const after = findTemplate({ namespace, name: afterRevision })?.template ?? revisionTemplateOf(live);
-      const configMaps = before?.template && (await readConfigEdits(client, namespace, before.template, after));
-      return findChange({
-        live,
-        before: before?.template,
-        beforeCause: before?.cause,
-        after,
-        configMaps,
-        nowMs: nowMs(),
-      });
-    } catch (err) {
-      log.warn({ err, workload: key }, 'failed to read what the rollout changes');
-      return undefined;
-    }
+  (key) => {
+    const type = COMMAND_TARGETS[key.kind] as ResourceType<ChangeSources['live']>;
+    const reading = client.get(type, key, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+    // The read may fail before anyone awaits it.
+    reading.catch(() => undefined);
+    return async (beforeRevision, afterRevision) => {
+      try {
+        const live = await reading;
+        const { namespace } = key;
+        const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
+        // A Deployment's rollout starts before its ReplicaSet exists.
+        const after = findTemplate({ namespace, name: afterRevision })?.template ?? revisionTemplateOf(live);
+        const configMaps = before?.template && (await readConfigEdits(client, namespace, before.template, after));
+        return findChange({
+          live,
+          before: before?.template,
+          beforeCause: before?.cause,
+          after,
+          configMaps,
+          nowMs: nowMs(),
+        });
+      } catch (err) {
+        log.warn({ err, workload: key }, 'failed to read what the rollout changes');
+        return undefined;
+      }
+    };
   };

@@ -7,6 +7,7 @@ import type { StartRolloutRequest } from './types.ts';
 /** Fakes one workflow ID and records the calls. A start fails while a run is open, and a superseded run completes. */
 class FakeRuns implements RolloutRuns {
   readonly calls: string[] = [];
+  readonly reads: string[] = [];
   /** Runs that another caller starts just before each `start`. */
   racers: RolloutRun[] = [];
   run: RolloutRun | null;
@@ -16,7 +17,13 @@ class FakeRuns implements RolloutRuns {
   }
 
   async newest() {
+    this.reads.push('run');
     return this.run;
+  }
+
+  beginChangeRead() {
+    this.reads.push('object');
+    return async (before: string, after: string) => void this.reads.push(`${before} to ${after}`);
   }
 
   async supersede(_key: WorkloadKey, runId: string, message: object) {
@@ -149,6 +156,35 @@ describe('startRollout', () => {
     const runs = new FakeRuns(existing);
     expect(await startRollout(runs, startRequest, attempt())).toMatchObject({ number, restarted });
     expect(runs.calls).toEqual(calls);
+  });
+
+  const awaited = request(2, { takesFirstAllowance: true });
+  const back = request(2, { toRevision: 'old' });
+  it.each<[string, RolloutRun, StartRolloutRequest, string[]]>([
+    [
+      'begins with the object if pods wait for the start',
+      run('completed', 1),
+      awaited,
+      ['object', 'run', 'old to new'],
+    ],
+    [
+      'reads the object again after waiting for a run',
+      run('running', 1),
+      awaited,
+      ['object', 'run', 'object', 'run', 'old to new'],
+    ],
+    ['does not read the object to check that a run exists', run('running', 2), request(2), ['run']],
+    ['compares a return with the rollout that it undoes', run('completed', 1), back, ['run', 'object', 'new to old']],
+    [
+      'does not compare a return with a rollout of another UID',
+      run('completed', 1, { uid: 'u0' }),
+      back,
+      ['run', 'object', 'old to old'],
+    ],
+  ])('%s', async (_name, existing, startRequest, reads) => {
+    const runs = new FakeRuns(existing);
+    await startRollout(runs, startRequest, attempt());
+    expect(runs.reads).toEqual(reads);
   });
 
   it('checks again after losing the race to start', async () => {

@@ -2,8 +2,10 @@
  * Implements `startRollout`. A workload has at most one running rollout, and each has a unique number. Every step is
  * safe to repeat, in a retry or from another process. The loser of a race reads the latest run again.
  */
+import type { Change } from '../../core/rollout/change.ts';
 import type { Supersede } from '../../core/rollout/messages.ts';
 import type { Attempt } from '../attempt.ts';
+import type { ChangeReader } from './read-change.ts';
 import type { RolloutKey, StartedRollout, StartRolloutRequest } from './types.ts';
 
 /** Stored in each run's memo, which survives continue-as-new and can be read without a worker. */
@@ -22,7 +24,7 @@ export interface RolloutRun {
   memo?: RolloutMemo;
 }
 
-/** The Temporal client operations that `startRollout` needs. */
+/** The operations that `startRollout` needs. All but `beginChangeRead` go to Temporal. */
 export interface RolloutRuns {
   /** Returns null if there is no run within the retention period. */
   newest(key: RolloutKey): Promise<RolloutRun | null>;
@@ -32,8 +34,9 @@ export interface RolloutRuns {
   waitForEnd(key: RolloutKey, runId: string, signal: AbortSignal): Promise<void>;
   /** For a superseded run that fails to close. Does nothing if the run has already closed. */
   terminate(key: RolloutKey, runId: string, reason: string): Promise<void>;
-  /** `previous` is the target revision of the workload's last rollout. Returns null if a run is already open. */
-  start(request: StartRolloutRequest, previous?: string): Promise<Pick<StartedRollout, 'first'> | null>;
+  beginChangeRead: ChangeReader;
+  /** `change` goes into the run's details. Returns null if a run is already open. */
+  start(request: StartRolloutRequest, change?: Change): Promise<Pick<StartedRollout, 'first'> | null>;
 }
 
 /** A superseded run normally closes within seconds. One with a broken worker or hook must not block the workload. */
@@ -57,6 +60,8 @@ export async function startRollout(
   const { key, toRevision: revision, rolledBack, pods } = request;
   for (;;) {
     signal.throwIfAborted();
+    // The first pod write waits for such a request, so its two reads overlap. Most other requests start nothing.
+    const begun = request.takesFirstAllowance && runs.beginChangeRead(key);
     const newest = await runs.newest(key);
     const choice = choose(request, newest);
     if (isLocal && isForClosedRun(choice))
@@ -66,8 +71,9 @@ export async function startRollout(
     if (choice.act === 'keep') return { number: choice.number, restarted: false, isOver: choice.isOver, isNew: false };
     if (choice.act === 'start') {
       const { number, restarted } = choice;
-      const previous = newest?.memo?.uid === request.uid ? newest.memo.toRevision : undefined;
-      const started = await runs.start({ ...request, number }, previous);
+      const finishRead = begun ?? runs.beginChangeRead(key);
+      const change = await finishRead(findRevisionBefore(request, newest), revision);
+      const started = await runs.start({ ...request, number }, change);
       if (started !== null) return { number, restarted, isOver: false, isNew: true, ...started };
     } else {
       await runs.supersede(key, choice.runId, { number: choice.number, revision, rolledBack, ...(pods && { pods }) });
@@ -75,6 +81,10 @@ export async function startRollout(
     }
   }
 }
+
+/** A return to the stable revision undoes the rollout before it. */
+const findRevisionBefore = ({ uid, fromRevision, toRevision }: StartRolloutRequest, last: RolloutRun | null): string =>
+  fromRevision === toRevision && last?.memo?.uid === uid ? last.memo.toRevision : fromRevision;
 
 /**
  * A workflow receives no signals while a local activity runs. It would learn that the rollout has closed before

@@ -11,8 +11,9 @@ import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { type RolloutArgs, rolloutArgs } from '../../workflows/rollout/start.ts';
 import { ignoreNotFound } from './errors.ts';
 
-export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>, readChange: ChangeReader): RolloutRuns {
+export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>, beginChangeRead: ChangeReader): RolloutRuns {
   return {
+    beginChangeRead,
     async newest(key) {
       const description = await ignoreNotFound(workflow.getHandle(rolloutId(key)).describe());
       if (description === null) return null;
@@ -28,12 +29,9 @@ export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>, readCh
     async terminate(key, runId, reason) {
       await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).terminate(reason));
     },
-    async start(request, previous) {
-      const { key, fromRevision, toRevision } = request;
-      // A return to the stable revision undoes the rollout before it.
-      const before = fromRevision === toRevision ? (previous ?? fromRevision) : fromRevision;
+    async start(request, change) {
       const args = rolloutArgs(request);
-      const options = buildStartOptions(args, await readChange(key, before, toRevision));
+      const options = buildStartOptions(args, change);
       if (request.takesFirstAllowance) args.start.handedOverAtMs = Date.now();
       try {
         if (wouldLosePause(args)) await startPaused(workflow, options);

@@ -14,7 +14,7 @@ let runs: RolloutRuns;
 
 beforeAll(async () => {
   fixture = await RolloutFixture.open();
-  runs = createRolloutRuns(fixture.client, async () => undefined);
+  runs = createRolloutRuns(fixture.client, () => async () => undefined);
 });
 
 afterAll(async () => {
