@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { MAX_MEMBERS } from '../crds/release/constants.ts';
 import { NEWEST_KUBERNETES } from '../devstack/binaries.ts';
 import { MIN_BUDGET_PODS, SCENARIOS, type Scenario } from './budget/measure.ts';
+import { STATE_NAMES, type WaitingOptions } from './capacity/waiting.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
 import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import type { DeploymentBenchOptions } from './deployments/measure.ts';
@@ -24,6 +25,7 @@ export const PARTS = [
   'large-cluster',
   'deployments',
   'capacity',
+  'waiting',
   'replicas',
   'release',
   'fleet',
@@ -67,6 +69,7 @@ export interface BenchArguments extends SpeedOptions {
   deployments: Omit<DeploymentBenchOptions, 'idleSeconds'>;
   /** The length of each idle period of the `capacity` part. */
   capacityIdleSeconds: number;
+  waiting: WaitingOptions;
   /** Member counts of the `release` part. */
   members: number[];
   fleet: FleetOptions;
@@ -108,6 +111,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        large-cluster  start, memory and CPU among 150,000 pods             5 minutes
                        deployments  a bulk edit of Deployments, against native             15 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
+                       waiting    Temporal Cloud's Actions while nothing changes           50 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
                        release    a Release of many members, against no Release            17 minutes
                        fleet      writes, latency and history of a claim                    3 minutes
@@ -154,6 +158,8 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                      many: numbers of workloads (default 100,300,1000)
   --idle-seconds N   many (first size), deployments, release: idle measurement time (default 60)
                      capacity: each of two idle periods (default 600)
+                     waiting: each state (default 600)
+  --states A,B       waiting: ${STATE_NAMES.join(', ')} (default: all)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
                      deployments: overrides --rounds
@@ -196,6 +202,7 @@ const OPTIONS = {
   'hook-seconds': { type: 'string', default: '120' },
   'budget-pods': { type: 'string', default: '300,3000' },
   scenarios: { type: 'string', default: 'all' },
+  states: { type: 'string', default: 'all' },
   'cluster-nodes': { type: 'string', default: '5000' },
   'cluster-pods': { type: 'string', default: '150000' },
   'cluster-seconds': { type: 'string', default: '20' },
@@ -229,6 +236,8 @@ const OPTIONS = {
 /** @throws Error if an argument is invalid. */
 export function readBenchArguments(args: readonly string[]): BenchArguments {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
+  // Two periods of the resync, which comes every 270 to 330 s.
+  const capacityIdleSeconds = readCount('--idle-seconds', values['idle-seconds'] ?? '600', 1);
   return {
     parts: readChoices('part', expandAliases(values.parts), PARTS),
     contenders: readChoices('contender', values.contenders ?? 'all', CONTENDERS),
@@ -251,8 +260,8 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'] ?? '10', 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'] ?? '60', 1),
-    // Two periods of the resync, which comes every 270 to 330 s.
-    capacityIdleSeconds: readCount('--idle-seconds', values['idle-seconds'] ?? '600', 1),
+    capacityIdleSeconds,
+    waiting: { states: readChoices('state', values.states, STATE_NAMES), seconds: capacityIdleSeconds },
     deployments: {
       count: readCount('--deployments', values.deployments, 1),
       podsEach: readCount('--pods-each', values['pods-each'] ?? '20', 1),

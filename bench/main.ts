@@ -15,6 +15,7 @@ import { measureBudget } from './budget/measure.ts';
 import { formatBudgetReport } from './budget/report.ts';
 import { measureCapacity } from './capacity/measure.ts';
 import { formatCapacityReport } from './capacity/report.ts';
+import { formatWaitingReport, measureWaiting } from './capacity/waiting.ts';
 import { withSimulatedCluster } from './cluster.ts';
 import type { RunOptions } from './contenders.ts';
 import { type DashboardResult, measureDashboard } from './dashboard/measure.ts';
@@ -182,6 +183,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     ? await measureCapacity({ rounds, idleSeconds: capacityIdleSeconds }, run)
     : undefined;
   if (capacity) print(formatCapacityReport(capacity));
+  const waiting = parts.includes('waiting') ? await measureWaiting(options.waiting, run) : undefined;
+  if (waiting) print(formatWaitingReport(waiting));
   const replicas = parts.includes('replicas') ? await measureReplicas({ rounds, workloads, podsEach }, run) : undefined;
   if (replicas) print(formatReplicaReport(replicas));
   const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
@@ -207,6 +210,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     largeCluster,
     deployments,
     capacity,
+    waiting,
     replicas,
     release,
     fleet,

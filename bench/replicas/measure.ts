@@ -2,17 +2,15 @@
 
 import { hostname } from 'node:os';
 import { LEASE_NAME } from '../../crds/api.ts';
-import type { Operator } from '../../devstack/operator.ts';
-import { metricsAddressOf } from '../../devstack/operator.ts';
-import { findPorts } from '../../devstack/ports.ts';
+import { metricsAddressOf, type Operator } from '../../devstack/operator.ts';
 import type { ServerProcess } from '../../devstack/process.ts';
-import { respondsOk } from '../../devstack/servers.ts';
 import { leases } from '../../kubernetes/resource-types.ts';
 import type { RunOptions, Testbed } from '../contenders.ts';
 import { isLocalActivity, listHistories } from '../history.ts';
 import { scrape } from '../prometheus-text.ts';
 import { waitUntilQuiet } from '../quiet.ts';
 import { measureRounds, type TurnResult } from '../rounds.ts';
+import { startSecondReplica } from '../second-replica.ts';
 import { sum } from '../statistics.ts';
 import { type Timing, timeCreate, timeRoll } from '../timing.ts';
 
@@ -75,17 +73,6 @@ export async function measureReplicas(options: ReplicaOptions, run: RunOptions):
     },
   );
   return { ...options, turns };
-}
-
-async function startSecondReplica({ stack, controller }: Operator): Promise<ServerProcess> {
-  const listen = `127.0.0.1:${(await findPorts(['metrics'])).metrics}`;
-  const { args } = controller.spec;
-  return stack.startProcess({
-    ...controller.spec,
-    name: 'second-operator',
-    args: args.with(args.indexOf('--listen') + 1, listen),
-    isReady: () => respondsOk(`http://${listen}/readyz`),
-  });
 }
 
 const describeReplica = (name: string, server: ServerProcess): Replica => ({

@@ -1,5 +1,5 @@
 /** A simulated node whose pods get loopback addresses, with a game server listening on each of those. */
-import { expect } from 'vitest';
+import assert from 'node:assert/strict';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isActive } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
@@ -23,7 +23,7 @@ async function moveToLoopback(cluster: Commands, nodeName: string): Promise<void
     'the probe has an address',
     async () => (await cluster.get('pod/probe')).status.podIP,
   );
-  expect(address).toMatch(/^127\./);
+  assert.match(address, /^127\./);
 }
 
 export async function openGameNode(cluster: Commands, nodeName: string) {
