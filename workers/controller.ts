@@ -32,7 +32,7 @@ import { openPlayerQuerier } from './players/querier.ts';
 import { Shutdown } from './shutdown.ts';
 import { retryTransientErrors } from './startup-retry.ts';
 import { readTemporalOptions } from './temporal/connection.ts';
-import { TemporalHealthCheck } from './temporal/health-check.ts';
+import { TemporalHealthCheck, type TemporalNeed } from './temporal/health-check.ts';
 import { openSession } from './temporal/session.ts';
 import type { TaskWorkers } from './temporal/task-workers.ts';
 import { createThrottleLog } from './throttle-log.ts';
@@ -91,8 +91,8 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   });
   shutdown.add(() => election.stop());
 
-  const connect = (needsTemporal: () => boolean) =>
-    openSession({ config, clusterUid, ports, temporalHealth, needsTemporal, shutdown });
+  const connect = (getNeed: () => TemporalNeed) =>
+    openSession({ config, clusterUid, ports, temporalHealth, getNeed, shutdown });
   const manager: Manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
   shutdown.add(doubtTracker.start(() => manager.findDoubts(), log));
   exposeTemporal(metrics.registry, () => state.workers !== undefined && !isTemporalDown());

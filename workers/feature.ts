@@ -67,6 +67,8 @@ export interface Feature {
    * 5 s instead of every 90 s. Called that often on every replica, so it must only read caches.
    */
   hasWork?(): boolean;
+  /** Like `hasWork`, for a wait that may last, such as a pause. Those checks then only read. */
+  isWaiting?(): boolean;
   /** The objects whose statuses miss something. Called every 2 s on every replica, so it must only read caches. */
   findDoubts?(): Doubt[];
   /** Called for each renewal of the Lease, so it must only read memory, and never throw. */

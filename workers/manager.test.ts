@@ -11,6 +11,7 @@ import type { FeaturePorts, FeatureSetup, TaskQueueOptions } from './feature.ts'
 import type { LeaderTask } from './leader/election.ts';
 import { Manager } from './manager.ts';
 import { Shutdown } from './shutdown.ts';
+import type { TemporalNeed } from './temporal/health-check.ts';
 import type { TemporalSession } from './temporal/session.ts';
 
 vi.mock('../kubernetes/reflector.ts');
@@ -34,7 +35,7 @@ class ManagerFixture {
   synced = Promise.resolve();
   workersCreated = Promise.resolve();
   queues: TaskQueueOptions[] = [];
-  needsTemporal = (): boolean => false;
+  getNeed = (): TemporalNeed => 'none';
   setStandby = (_isStandby: boolean): void => undefined;
   readonly election;
   readonly #tasks: LeaderTask[] = [];
@@ -72,8 +73,8 @@ class ManagerFixture {
       },
       sharedCaches: { whenSynced: () => this.synced },
       election,
-      connect: (needsTemporal) => {
-        this.needsTemporal = needsTemporal;
+      connect: (getNeed) => {
+        this.getNeed = getNeed;
         return this.#connect();
       },
       shutdown: this.shutdown,
@@ -278,17 +279,31 @@ test('needs Temporal for the work of a feature, to replace a leader without it, 
   await fixture.manager.start([
     () => ({ workers: () => [], controllers: () => [aController('A')], hasWork: () => hasWork }),
   ]);
-  expect(fixture.needsTemporal()).toBe(false);
+  expect(fixture.getNeed()).toBe('none');
   hasWork = true;
-  expect(fixture.needsTemporal()).toBe(true);
+  expect(fixture.getNeed()).toBe('work');
   hasWork = false;
   fixture.election.isLeaderWithoutTemporal = true;
-  expect(fixture.needsTemporal()).toBe(true);
+  expect(fixture.getNeed()).toBe('work');
   fixture.election.isLeaderWithoutTemporal = false;
   fixture.lead();
-  expect(fixture.needsTemporal()).toBe(true);
+  expect(fixture.getNeed()).toBe('work');
   fixture.stepDown();
-  expect(fixture.needsTemporal()).toBe(false);
+  expect(fixture.getNeed()).toBe('none');
+});
+
+test('the work of one feature outranks the wait of another', async () => {
+  const fixture = new ManagerFixture();
+  fixture.stepDown();
+  let hasWork = false;
+  const empty = { workers: () => [], controllers: () => [] };
+  await fixture.manager.start([
+    () => ({ ...empty, isWaiting: () => true }),
+    () => ({ ...empty, hasWork: () => hasWork }),
+  ]);
+  expect(fixture.getNeed()).toBe('waiting');
+  hasWork = true;
+  expect(fixture.getNeed()).toBe('work');
 });
 
 test('a new kind gets its worker, and its workflow is started on election and woken by an event', async () => {

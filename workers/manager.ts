@@ -13,6 +13,7 @@ import type { Feature, FeatureContext, FeatureSetup, Temporal } from './feature.
 import type { LeaderElection } from './leader/election.ts';
 import { createFallbackCheck } from './outage/fallbacks.ts';
 import type { Shutdown } from './shutdown.ts';
+import type { TemporalNeed } from './temporal/health-check.ts';
 import type { TemporalSession } from './temporal/session.ts';
 import type { TaskWorkers } from './temporal/task-workers.ts';
 
@@ -21,7 +22,7 @@ export interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' 
   sharedCaches: Pick<Caches, 'whenSynced'>;
   election: Pick<LeaderElection, 'whileLeading' | 'stop' | 'isLeaderWithoutTemporal' | 'isStandby' | 'onStandbyChange'>;
   /** Stays pending while Temporal is unavailable. */
-  connect(needsTemporal: () => boolean): Promise<TemporalSession>;
+  connect(getNeed: () => TemporalNeed): Promise<TemporalSession>;
   /** Gets a step for everything that starts, so that it also undoes a start that fails or is interrupted. */
   shutdown: Shutdown;
 }
@@ -52,7 +53,7 @@ export class Manager {
   async start(setups: readonly FeatureSetup[]): Promise<{ temporal: Temporal; workers: TaskWorkers }> {
     const { sharedCaches, election, connect, shutdown } = this.#options;
     for (const setUp of setups) await this.#add(setUp);
-    const [temporal] = await Promise.all([connect(() => this.#needsTemporal()), sharedCaches.whenSynced()]);
+    const [temporal] = await Promise.all([connect(() => this.#getNeed()), sharedCaches.whenSynced()]);
     shutdown.signal.throwIfAborted();
     const workers = await temporal.createWorkers((context) => this.#features.flatMap((each) => each.workers(context)));
     shutdown.add(() => workers.stop());
@@ -65,13 +66,11 @@ export class Manager {
     return { temporal, workers };
   }
 
-  /** False at rest. A replica can take over from a leader without Temporal only after a health check of its own. */
-  #needsTemporal(): boolean {
-    return (
-      this.#options.election.isLeaderWithoutTemporal ||
-      this.#dispatchers?.needTemporal === true ||
-      this.#features.some((feature) => feature.hasWork?.())
-    );
+  /** A replica can take over from a leader without Temporal only after a health check of its own. */
+  #getNeed(): TemporalNeed {
+    const parts = [...this.#features, ...(this.#dispatchers ? [this.#dispatchers] : [])];
+    if (this.#options.election.isLeaderWithoutTemporal || parts.some((part) => part.hasWork?.())) return 'work';
+    return parts.some((part) => part.isWaiting?.()) ? 'waiting' : 'none';
   }
 
   async #add(setUp: FeatureSetup): Promise<void> {

@@ -9,7 +9,9 @@ import { controllerIndex, ownerIndexes, workloadIndexes } from '../../activities
 import { createChangeReader, templatesOfReplicaSets } from '../../activities/rollout/read-change.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { isPausedByRelease } from '../../core/rollout/release-gate.ts';
 import { REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
+import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
@@ -93,8 +95,15 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
       return [{ ...controller, scans: [...(controller.scans ?? []), createRestoreScan(client)] }];
     },
     findDoubts: () => findDeploymentDoubts(ports),
-    hasWork: () => ports.deployments.list().some((deployment) => readRecord(deployment) !== undefined),
+    hasWork: () => ports.deployments.list().some(isUnderWay),
+    isWaiting: () => ports.deployments.list().some((deployment) => readRecord(deployment) !== undefined),
   };
+}
+
+function isUnderWay(deployment: Deployment): boolean {
+  const record = readRecord(deployment);
+  const view = record?.last?.view;
+  return view === undefined ? record !== undefined : view.pause === undefined && !isPausedByRelease(view);
 }
 
 interface Checks {

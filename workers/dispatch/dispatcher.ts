@@ -29,8 +29,9 @@ export class Dispatcher {
   #inFlight = 0;
   #timer: NodeJS.Timeout | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
-  /** When the last send ended, or else when the term began. */
+  /** When the last send ended, or else when the term began. A resync that Temporal has stored counts separately. */
   #activeAtMs = performance.now();
+  #resyncedAtMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(controller: Controller, ports: DispatcherPorts) {
@@ -44,9 +45,14 @@ export class Dispatcher {
     ];
   }
 
-  /** True while a request is in flight, and for a minute after the last one. */
+  /** True while a request is in flight, and for a minute after the last one that was no successful resync. */
   get isBusy(): boolean {
     return this.#inFlight > 0 || performance.now() - this.#activeAtMs < BUSY_FOR_MS;
+  }
+
+  /** True for a minute after a resync was sent. */
+  get hasResynced(): boolean {
+    return performance.now() - this.#resyncedAtMs < BUSY_FOR_MS;
   }
 
   /** Enqueues a key that a scan has found. Ignores the keys of other controllers. */
@@ -81,7 +87,6 @@ export class Dispatcher {
       this.#inFlight += 1;
       void this.#send(request).finally(() => {
         this.#inFlight -= 1;
-        this.#activeAtMs = performance.now();
         this.#schedule();
       });
     }
@@ -93,8 +98,11 @@ export class Dispatcher {
     try {
       await sendRequest(temporal, this.#controller, request);
       this.#queue.markSent(request);
+      if (request.reason === 'resync') this.#resyncedAtMs = performance.now();
+      else this.#activeAtMs = performance.now();
       metrics.recordReconcileRequest(request.reason, 'rung');
     } catch (error) {
+      this.#activeAtMs = performance.now();
       this.#queue.markFailed(request, performance.now());
       metrics.recordReconcileRequest(request.reason, 'failed');
       // `bell` is the released name of the log field for the queue key.

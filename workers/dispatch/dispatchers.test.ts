@@ -195,20 +195,35 @@ describe('at rest', () => {
     start({}, ...['A', 'B', 'C', 'D', 'E', 'F', 'G'].map((kind) => aController(kind)));
     await vi.advanceTimersByTimeAsync(3_600_000);
     expect(temporal.queries.length).toBeLessThan(256);
-    expect(dispatchers.needTemporal).toBe(false);
+    expect(dispatchers.hasWork()).toBe(false);
   });
 
   test('Temporal is needed while a request hangs, and for a minute after it', async () => {
     const response = Promise.withResolvers<void>();
     temporal.respond = () => response.promise;
-    start({ scans: [{ everyMs: 100_000, find: once(LOBBY) }] });
+    start({
+      watch(queue) {
+        setTimeout(() => queue.enqueue(LOBBY, 'pods', 'related'), 100_000);
+        return [];
+      },
+    });
     const needAfter = async (ms: number): Promise<boolean> => {
       await vi.advanceTimersByTimeAsync(ms);
-      return dispatchers.needTemporal;
+      return dispatchers.hasWork();
     };
     expect([await needAfter(99_000), await needAfter(2_000), await needAfter(200_000)]).toEqual([false, true, true]);
     response.resolve();
     expect([await needAfter(0), await needAfter(59_000), await needAfter(2_000)]).toEqual([true, true, false]);
+  });
+
+  test.each([
+    ['is stored', false, () => Promise.resolve()],
+    ['fails', true, () => Promise.reject(new Error('unavailable'))],
+  ])('a resync that %s counts as work: %s', async (_title, hasWork, respond) => {
+    temporal.respond = respond;
+    start({ scans: [{ everyMs: 100_000, find: once(LOBBY) }] });
+    await vi.advanceTimersByTimeAsync(110_000);
+    expect([dispatchers.hasWork(), dispatchers.isWaiting()]).toEqual([hasWork, !hasWork]);
   });
 
   test('Temporal is needed while the scan for terminated workflows fails', async () => {
@@ -217,9 +232,9 @@ describe('at rest', () => {
     });
     start();
     await vi.advanceTimersByTimeAsync(100_000);
-    expect(dispatchers.needTemporal).toBe(true);
+    expect(dispatchers.hasWork()).toBe(true);
     listWorkflows('Terminated', () => []);
     await vi.advanceTimersByTimeAsync(15_000);
-    expect(dispatchers.needTemporal).toBe(false);
+    expect(dispatchers.hasWork()).toBe(false);
   });
 });

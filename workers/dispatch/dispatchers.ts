@@ -29,8 +29,13 @@ export class Dispatchers {
   }
 
   /** A scan that fails or hangs counts too: at rest, it is the first sign of an outage. */
-  get needTemporal(): boolean {
+  hasWork(): boolean {
     return this.#isScanUnanswered || this.#dispatchers.some(({ isBusy }) => isBusy);
+  }
+
+  /** A resync usually finds only a wait that goes on. If it has found work, a status soon says so. */
+  isWaiting(): boolean {
+    return this.#dispatchers.some(({ hasResynced }) => hasResynced);
   }
 
   stop(): void {

@@ -2,7 +2,9 @@
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
 import { createHookResources } from '../../activities/hooks/resources.ts';
+import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import { HOOK_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
@@ -24,6 +26,7 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
     defaultDialect: hooks.defaultDialect,
   };
   const isOutage = (): boolean => isFallbackDue('drainHooks');
+  const listOpenRuns = (): HookRun[] => ports.stores.hookRuns.list().filter(({ status }) => !isTerminal(status?.phase));
   return {
     leaderTasks: [
       () => measureDuringOutages(hookPorts, { isOutage, slots: slots.hooks }),
@@ -40,6 +43,8 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
       },
     ],
     controllers: () => [createHookRunController(ports)],
-    hasWork: () => ports.stores.hookRuns.list().some(({ status }) => !isTerminal(status?.phase)),
+    // Only these runs are measured during an outage, and a drain must not wait for its detection.
+    hasWork: () => listOpenRuns().some(isRemovalRun),
+    isWaiting: () => listOpenRuns().length > 0,
   };
 }

@@ -3,13 +3,13 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { UserFacingError } from '../../core/errors.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { DatabaseError, OtherClusterError } from './errors.ts';
-import { TemporalHealthCheck } from './health-check.ts';
+import { type PeriodicCheck, TemporalHealthCheck, type TemporalNeed } from './health-check.ts';
 
 useTestClock('manual');
 
 const log = { info: () => undefined, warn: () => undefined };
 const unavailable = () => new UserFacingError('Cannot connect to Temporal at here:1', { isTransient: true });
-const hasWork = () => true;
+const hasWork = (): TemporalNeed => 'work';
 let health: TemporalHealthCheck;
 
 beforeEach(() => {
@@ -113,11 +113,11 @@ test('does not report a failed lookup of the namespace as a missing namespace', 
 describe('at rest', () => {
   test('checks every 90 s, and within 5 s once there is work', async () => {
     const check = vi.fn(async () => undefined);
-    let isNeeded = false;
-    health.monitor(check, () => isNeeded);
+    let need: TemporalNeed = 'none';
+    health.monitor(check, () => need);
     await vi.advanceTimersByTimeAsync(3_600_000);
     expect(check).toHaveBeenCalledTimes(40);
-    isNeeded = true;
+    need = 'work';
     await vi.advanceTimersByTimeAsync(15_000);
     expect(check).toHaveBeenCalledTimes(43);
   });
@@ -125,7 +125,7 @@ describe('at rest', () => {
   test('confirms a failure after 5 s, and notices the recovery as soon', async () => {
     let isDown = false;
     const check = () => (isDown ? Promise.reject(new Error('refused')) : Promise.resolve());
-    health.monitor(check, () => false);
+    health.monitor(check, () => 'none');
     await vi.advanceTimersByTimeAsync(5_000);
     isDown = true;
     await vi.advanceTimersByTimeAsync(95_000);
@@ -133,6 +133,43 @@ describe('at rest', () => {
     isDown = false;
     await vi.advanceTimersByTimeAsync(5_000);
     expect(health.problem).toBeUndefined();
+  });
+});
+
+describe('while something is waiting', () => {
+  test('writes every 90 s, and reads every 5 s', async () => {
+    const check = vi.fn<PeriodicCheck>(async () => undefined);
+    health.monitor(check, () => 'waiting');
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    expect(check).toHaveBeenCalledTimes(720);
+    expect(check.mock.calls.filter(([, { writes }]) => writes)).toHaveLength(40);
+  });
+
+  test.each<TemporalNeed>(['waiting', 'work'])('notices an unreachable server within 5 s: %s', async (need) => {
+    let isDown = false;
+    health.monitor(
+      () => (isDown ? Promise.reject(new Error('refused')) : Promise.resolve()),
+      () => need,
+    );
+    await vi.advanceTimersByTimeAsync(20_000);
+    isDown = true;
+    await vi.advanceTimersByTimeAsync(10_000);
+    expect([health.problem, health.unavailableForMs]).toEqual(['Temporal is unavailable: refused', 5_000]);
+  });
+
+  test('notices a full database within 5 s of new work, and takes no read for a recovery', async () => {
+    let need: TemporalNeed = 'waiting';
+    let isFull = false;
+    const check: PeriodicCheck = async (_onAnswer, { writes }) => {
+      if (writes && isFull) throw new DatabaseError('no writes', undefined);
+    };
+    health.monitor(check, () => need);
+    await vi.advanceTimersByTimeAsync(20_000);
+    [isFull, need] = [true, 'work'];
+    await vi.advanceTimersByTimeAsync(5_000);
+    need = 'waiting';
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect([health.problem, health.unavailableForMs]).toEqual(['no writes', 30_000]);
   });
 });
 

@@ -13,7 +13,7 @@ import { DatabaseError, OtherClusterError } from './errors.ts';
 import { formatTemporalError } from './format-error.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
-/** At rest nothing waits for the result, except /readyz and the metric, whose alert takes five minutes. */
+/** Without work nothing waits for a write, except /readyz and the metric, whose alert takes five minutes. */
 const REST_INTERVAL_MS = 90_000;
 /** One slow response is not an outage. Two consecutive failed checks take at least ten seconds. */
 const FAILURE_THRESHOLD = 2;
@@ -23,14 +23,20 @@ const describeFailure = (error: unknown): string =>
   error instanceof UserFacingError ? error.message : `Temporal is unavailable: ${formatTemporalError(error)}`;
 
 /** Calls `onAnswer` once Temporal has answered. The steps after that wait behind other work, so only their failure counts. */
-export type Check<T = unknown> = (onAnswer: () => void) => Promise<T>;
+type Check<T> = (onAnswer: () => void) => Promise<T>;
+
+/** `waiting` means that work can become due at any time, as in a paused rollout. That can last for weeks. */
+export type TemporalNeed = 'work' | 'waiting' | 'none';
+
+/** Temporal Cloud bills the write, and not the reads. */
+export type PeriodicCheck = (onAnswer: () => void, scope: { writes: boolean }) => Promise<unknown>;
 
 export class TemporalHealthCheck {
   readonly #log: Logger;
   #problem: string | undefined;
   #lastError: unknown;
   #failures = 0;
-  /** When the last successful check started, and when the first one after it did, on the `performance.now()` clock. */
+  /** When the last successful check with a write started, and when the first one after any success did, on the `performance.now()` clock. */
   #reachedAtMs = Number.NEGATIVE_INFINITY;
   #tryingSinceMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -62,7 +68,7 @@ export class TemporalHealthCheck {
     return this.#tryingSinceMs === undefined ? 0 : performance.now() - this.#tryingSinceMs;
   }
 
-  /** Whether a check that started after this `performance.now()` time has succeeded. */
+  /** Whether a check that started after this `performance.now()` time has stored its write. */
   wasReachableAfter(atMs: number): boolean {
     return this.#reachedAtMs > atMs;
   }
@@ -88,13 +94,17 @@ export class TemporalHealthCheck {
     return opened;
   }
 
-  /** Runs `check` until `stop`: every 5 s while `needsTemporal` or after a failure, and otherwise every 90 s. */
-  monitor(check: Check, needsTemporal: () => boolean): void {
+  /**
+   * Runs `check` until `stop`. It writes every 5 s while there is work or after a failure, and otherwise every 90 s.
+   * While something is waiting, it reads every 5 s in between.
+   */
+  monitor(check: PeriodicCheck, getNeed: () => TemporalNeed): void {
     if (this.#stopping.signal.aborted) return;
     const tick = async (): Promise<void> => {
-      const isAtRest = this.#failures === 0 && !needsTemporal();
-      if (!isAtRest || !this.wasReachableAfter(performance.now() - REST_INTERVAL_MS)) await this.#runCheck(check);
-      this.monitor(check, needsTemporal);
+      const need = this.#failures > 0 ? 'work' : getNeed();
+      const writes = need === 'work' || !this.wasReachableAfter(performance.now() - REST_INTERVAL_MS);
+      if (writes || need === 'waiting') await this.#runCheck(check, writes);
+      this.monitor(check, getNeed);
     };
     this.#timer = setTimeout(() => void tick(), CHECK_INTERVAL_MS);
   }
@@ -104,9 +114,9 @@ export class TemporalHealthCheck {
     clearTimeout(this.#timer);
   }
 
-  async #runCheck(check: Check): Promise<void> {
+  async #runCheck(check: PeriodicCheck, writes: boolean): Promise<void> {
     try {
-      await this.#track(check);
+      await this.#track((onAnswer) => check(onAnswer, { writes }), writes);
       this.#setHealthy();
     } catch (error) {
       this.#failures += 1;
@@ -114,7 +124,7 @@ export class TemporalHealthCheck {
     }
   }
 
-  async #track<T>(check: Check<T>): Promise<T> {
+  async #track<T>(check: Check<T>, writes = true): Promise<T> {
     const startedAtMs = performance.now();
     const failingSinceMs = this.#tryingSinceMs;
     this.#tryingSinceMs ??= startedAtMs;
@@ -122,7 +132,7 @@ export class TemporalHealthCheck {
       const result = await check(() => {
         this.#tryingSinceMs = failingSinceMs;
       });
-      this.#reachedAtMs = startedAtMs;
+      if (writes) this.#reachedAtMs = startedAtMs;
       this.#tryingSinceMs = undefined;
       return result;
     } catch (error) {

@@ -11,7 +11,7 @@ import { setTrialRetention } from './built-in/trial-retention.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections, type TemporalTarget } from './connection.ts';
 import { DatabaseError, doubtMissingNamespace } from './errors.ts';
-import type { Check, TemporalHealthCheck } from './health-check.ts';
+import type { PeriodicCheck, TemporalHealthCheck, TemporalNeed } from './health-check.ts';
 import { FRONTEND_TIMEOUT_MS, pingFrontend, pingOverWorkerConnection, pingTemporal } from './ping.ts';
 import { createReconnector, type Reconnectable } from './reconnect.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
@@ -39,14 +39,13 @@ interface SessionOptions {
   clusterUid: string;
   ports: FeaturePorts;
   temporalHealth: TemporalHealthCheck;
-  /** False while the process is at rest. */
-  needsTemporal: () => boolean;
+  getNeed: () => TemporalNeed;
   shutdown: Shutdown;
 }
 
 /** Stays pending while Temporal is unavailable. @throws permanent errors, such as a missing namespace. */
 export async function openSession(options: SessionOptions): Promise<TemporalSession> {
-  const { config, clusterUid, ports, temporalHealth, needsTemporal, shutdown } = options;
+  const { config, clusterUid, ports, temporalHealth, getNeed, shutdown } = options;
   const open = config.hasBuiltInTemporal ? await prepareBuiltIn(options) : () => openConnections(config, clusterUid);
   const [connections, bundlePath] = await Promise.all([
     temporalHealth.connect(async () => {
@@ -67,12 +66,12 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
         createReconnector(describeClient(connections), ports.log),
         createReconnector(describeWorkers(connections, workers), ports.log),
       ];
-      const check: Check = (onAnswer) =>
-        checkTemporal(connections, clusterUid, ports.log, onAnswer).catch((error: unknown) => {
+      const check: PeriodicCheck = (onAnswer, scope) =>
+        checkTemporal(connections, clusterUid, ports.log, onAnswer, scope).catch((error: unknown) => {
           if (!(error instanceof DatabaseError || shutdown.signal.aborted)) for (const start of reconnectors) start();
           throw error;
         });
-      temporalHealth.monitor(check, needsTemporal);
+      temporalHealth.monitor(check, getNeed);
       return workers;
     },
   };
@@ -158,12 +157,13 @@ export async function checkTemporal(
   clusterUid: string,
   log: Logger,
   onAnswer: () => void,
+  { writes } = { writes: true },
 ): Promise<void> {
   const { connection, client, namespace } = temporal;
   await pingTemporal(connection, namespace);
   await pingOverWorkerConnection(temporal.native);
   onAnswer();
-  await temporal.writeCheck.run();
+  if (writes) await temporal.writeCheck.run();
   const deadline = Date.now() + IDENTITY_CHECK_TIMEOUT_MS;
   if (await connection.withDeadline(deadline, () => ensureIdentityWorkflow(client, clusterUid)))
     log.warn({}, 'restarted the dispatcher workflow, which was not running');

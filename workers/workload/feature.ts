@@ -77,12 +77,13 @@ export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, i
     isInOutageMode: () => outageMode.isActive,
     findDoubts: watchWorkloadDoubts(ports),
     hasWork: () => listCachedWorkloads(ports.stores).some(isUnderWay),
+    isWaiting: () => listCachedWorkloads(ports.stores).some(({ status }) => hasOpenRollout(status)),
   };
 }
 
 /** Pod events cause no reconcile requests while a workload is `moving`. Only a health check ends outage mode. */
 const isUnderWay = (workload: GameWorkload): boolean =>
-  workload.status?.moving === true || hasOpenRollout(workload.status) || hasOutageCondition(workload);
+  workload.status?.moving === true || hasOutageCondition(workload);
 
 function listQueues(
   ports: RecorderPorts & RolloutPorts,
