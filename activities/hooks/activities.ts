@@ -46,6 +46,7 @@ function currentAttempt(): HookAttempt {
   return {
     signal: context.cancellationSignal,
     lastHeartbeat: context.info.heartbeatDetails as HookRunStatus | undefined,
+    heartbeatTimeoutMs: context.info.heartbeatTimeoutMs,
     heartbeat: (status) => context.heartbeat(status),
   };
 }

@@ -6,6 +6,7 @@
 import { findMetricResult } from '../../core/hooks/find-result.ts';
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
+import { isLongWait } from '../../core/hooks/long-wait.ts';
 import { describeMeasured } from '../../core/hooks/measured.ts';
 import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { getLifecycleHookType } from '../../core/hooks/new-hook-run.ts';
@@ -29,6 +30,7 @@ import {
   describeDroppedArguments,
   hashMetricPhases,
 } from './events.ts';
+import { HeartbeatPacer } from './heartbeat-pacer.ts';
 import { InFlight, type MetricMeasurement } from './in-flight.ts';
 import { deleteLeftoverJobs, type LeftoverPorts } from './leftover-jobs.ts';
 import { type MeasurementInput, type MeasurementPorts, makeMeasurement } from './measurement.ts';
@@ -45,6 +47,7 @@ export interface HookAttempt {
   signal: AbortSignal;
   /** Heartbeat details from the previous attempt. */
   lastHeartbeat: HookRunStatus | undefined;
+  heartbeatTimeoutMs?: number;
   /** Records progress. A retry does not repeat the measurements in `status`. */
   heartbeat(status: HookRunStatus): void;
 }
@@ -89,11 +92,15 @@ export async function measureRun(
 }
 
 async function runWithHeartbeats(loop: MeasurementLoop, signal: AbortSignal): Promise<HookAttemptResult | undefined> {
-  const timer = setInterval(() => loop.heartbeat(), HEARTBEAT_INTERVAL_MS);
+  const timer = setInterval(() => loop.heartbeatIfDue(), HEARTBEAT_INTERVAL_MS);
   try {
     return await loop.run();
   } catch (error) {
-    if (!signal.aborted && isApiError(error)) throw error;
+    if (!signal.aborted && isApiError(error)) {
+      // The status could not be written, so only a heartbeat keeps the measurements for the retry.
+      loop.heartbeat();
+      throw error;
+    }
     if (!signal.aborted) return await loop.failWithInternalError(error);
     await loop.saveProgress();
     throw signal.reason;
@@ -109,6 +116,7 @@ class MeasurementLoop {
   readonly #reported: ReportedHookProgress | undefined;
   readonly #deadlineMs: number;
   readonly #inFlight = new InFlight();
+  readonly #pacer: HeartbeatPacer;
   #run: HookRun;
   #status: HookRunStatus;
   #writtenAtMs: number;
@@ -121,6 +129,7 @@ class MeasurementLoop {
     this.#attempt = attempt;
     this.#reported = reported;
     this.#deadlineMs = nowMs + ATTEMPT_MS;
+    this.#pacer = new HeartbeatPacer(ports, run, attempt.heartbeatTimeoutMs);
     this.#run = run;
     this.#status = resumeStatus(run, attempt.lastHeartbeat, nowMs);
     this.#writtenAtMs = nowMs;
@@ -139,9 +148,9 @@ class MeasurementLoop {
       if (nowMs >= this.#deadlineMs + MAX_OVERRUN_MS) return await this.#retryAt(nowMs);
       const nextAtMs = this.#startDueMetrics(nowMs);
       if (this.#inFlight.isEmpty) {
-        const isLong = this.#isLongWait(nextAtMs, nowMs);
-        if (this.#shouldReportProgress(isLong, nowMs)) return await this.#reportProgress(nowMs);
-        if (isLong) return await this.#retryAt(nextAtMs);
+        const isEnding = this.#isLeftToNextAttempt(nextAtMs, nowMs);
+        if (this.#shouldReportProgress(isEnding, nowMs)) return await this.#reportProgress(nowMs);
+        if (isEnding) return await this.#retryAt(nextAtMs);
       }
       // Wake up in time for the next periodic status write.
       await this.#inFlight.wait(Math.min(nextAtMs - nowMs, WRITE_INTERVAL_MS), this.#attempt.signal);
@@ -150,6 +159,10 @@ class MeasurementLoop {
 
   heartbeat(): void {
     this.#attempt.heartbeat(recordedStatus(this.#run, this.#status));
+  }
+
+  heartbeatIfDue(): void {
+    if (this.#pacer.take()) this.heartbeat();
   }
 
   /** Best-effort save on cancellation, so that the next attempt does not repeat measurements. */
@@ -210,7 +223,7 @@ class MeasurementLoop {
         ? addRunningMeasurement(this.#status, metric, measurement, kept)
         : addMeasurement(this.#status, metric, measurement, kept);
     this.#isDirty = true;
-    this.heartbeat();
+    this.heartbeatIfDue();
   }
 
   #buildInput({ name }: Metric): MeasurementInput {
@@ -248,22 +261,27 @@ class MeasurementLoop {
     return true;
   }
 
-  #isLongWait(nextAtMs: number, nowMs: number): boolean {
+  #isLeftToNextAttempt(nextAtMs: number, nowMs: number): boolean {
     return nextAtMs - nowMs > SHORT_WAIT_MS || nextAtMs >= this.#deadlineMs;
   }
 
-  /** True if a metric changed phase or the last report is stale. Short runs report only their result. */
-  #shouldReportProgress(isLongWait: boolean, nowMs: number): boolean {
+  /** True if a metric changed phase, a long wait began or the last report is stale. Short runs report only their result. */
+  #shouldReportProgress(isEnding: boolean, nowMs: number): boolean {
     if (this.#reported === undefined) return false;
     const { state, untilMs } = this.#reported;
-    const hasLasted = isLongWait || nowMs >= this.#deadlineMs - ATTEMPT_MS + SHORT_WAIT_MS;
-    return hasLasted && (hashMetricPhases(this.#status) !== state || nowMs >= untilMs);
+    const becameLong = !this.#reported.isLongWait && isLongWait(this.#run, nowMs);
+    const hasLasted = isEnding || nowMs >= this.#deadlineMs - ATTEMPT_MS + SHORT_WAIT_MS;
+    return hasLasted && (hashMetricPhases(this.#status) !== state || becameLong || nowMs >= untilMs);
   }
 
   async #reportProgress(nowMs: number): Promise<HookAttemptResult | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
     const run = { ...this.#run, status: this.#status };
-    const reported = { state: hashMetricPhases(this.#status), untilMs: nowMs + REPORT_INTERVAL_MS };
+    const reported: ReportedHookProgress = {
+      state: hashMetricPhases(this.#status),
+      untilMs: nowMs + REPORT_INTERVAL_MS,
+      ...(isLongWait(run, nowMs) && { isLongWait: true }),
+    };
     return ended({
       phase: 'Running',
       metrics: buildMetricProgress(run),

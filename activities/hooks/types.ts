@@ -18,6 +18,8 @@ export interface MeasureRequest extends HookRunRequest {
 export interface ReportedHookProgress {
   state: string;
   untilMs: number;
+  /** The workflow then allows a longer time between heartbeats. See core/hooks/long-wait.ts. */
+  isLongWait?: true;
 }
 
 /** `Gone` means that the run does not exist. `liveUid` is set if another run now has its name. */

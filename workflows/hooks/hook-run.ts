@@ -40,6 +40,9 @@ const OPTIONS = {
   retry: { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '30s' },
 } as const;
 
+/** Longer than an attempt normally lasts, so that it needs no heartbeat. A replay does not compare timeouts. */
+const LONG_WAIT_OPTIONS = { ...OPTIONS, heartbeatTimeout: '90s' } as const;
+
 /** Attempts are short, so they need no heartbeat. */
 const EXPIRY_OPTIONS = { ...OPTIONS, startToCloseTimeout: '1m', heartbeatTimeout: undefined } as const;
 
@@ -120,6 +123,8 @@ class HookRunner {
     // Canceling repeats unwritten measurements. Without a change, do it only to keep signals from filling the history.
     if (!isChanged && length <= 2 * this.#maxLength) return;
     this.hasChanged = true;
+    // Somebody waits for the effect of the change, so the next attempt must fail over quickly.
+    this.#reported = { ...this.#reported, isLongWait: undefined };
     this.#scope?.cancel();
   }
 
@@ -154,7 +159,8 @@ class HookRunner {
     const { namespace, name, uid } = this.#input;
     const request = { namespace, name, uid, shown: this.#reported };
     const summary = `measure HookRun ${name}`;
-    return this.#runUntilChanged(() => measureHookRun.executeWithOptions({ ...OPTIONS, summary }, [request]));
+    const options = { ...(this.#reported.isLongWait ? LONG_WAIT_OPTIONS : OPTIONS), summary };
+    return this.#runUntilChanged(() => measureHookRun.executeWithOptions(options, [request]));
   }
 
   expire(): Promise<HookRunGone | { phase: 'Kept' } | undefined> {

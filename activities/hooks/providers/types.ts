@@ -76,7 +76,8 @@ export interface ProviderPorts {
   logins: Logins;
   players: { query: QueryPlayers };
   /** Without them, no pod has a workload. */
-  stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'> & Partial<Pick<Stores, 'controllerRevisions'>>;
+  stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'> &
+    Partial<Pick<Stores, 'controllerRevisions' | 'hookRuns'>>;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;

@@ -63,6 +63,33 @@ describe('ttlSecondsAfterFinished', () => {
   });
 });
 
+test('a long wait gets a long heartbeat timeout, and its termination does not wait for that', async () => {
+  fixture.target.respond('/long', () => ({ value: 12 }));
+  const spec = { metrics: [metric('/long', { interval: '15s', successfulLimit: 1 })] };
+  await fixture.create('long', spec, { 'hookrun-type': 'pre-delete-step' });
+  const status = { phase: 'Running', startedAt: new Date(Date.now() - 120_000).toISOString() };
+  await fixture.kubectl(
+    'patch',
+    'hookrun',
+    'long',
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ status }),
+  );
+  const handle = await fixture.wake('long', 'added');
+  const listTimeouts = async (): Promise<number[]> =>
+    ((await handle.fetchHistory()).events ?? []).flatMap(({ activityTaskScheduledEventAttributes: scheduled }) =>
+      scheduled ? Number(scheduled.heartbeatTimeout?.seconds) : [],
+    );
+  await eventually('the second activity is scheduled', listTimeouts, { until: ({ length }) => length === 2 });
+  await fixture.kubectl('patch', 'hookrun', 'long', '--type=merge', '-p={"spec":{"terminate":true}}');
+  await fixture.wake('long', 'changed');
+  await handle.result();
+  expect(await listTimeouts()).toEqual([10, 90, 10]);
+  await fixture.replay(handle);
+});
+
 describe('crashes and restarts', () => {
   /** Fails on exactly the 30th failed measurement, so tests can compare requests with counted measurements. */
   const counting = (path: string) => ({
