@@ -61,3 +61,10 @@ test('the table is short, and survives an edited annotation', () => {
   expect(text).not.toContain('\u001b');
   expect(text.split('\n').slice(11)).toEqual(['and 2 newer, which -o json lists']);
 });
+
+test('a scale-in that waits for a hook is not done, unless it is that of a fleet', () => {
+  const conditions = [{ type: 'Ready', status: 'False' as const, reason: 'GateWaiting' }];
+  const status = { ...workload.status, moving: false, conditions };
+  expect(formatRolloutColumn({ ...workload, status })).toBe('Done');
+  expect(formatRolloutColumn({ ...workload, status: { ...status, fleet: undefined } })).toBe('Moving');
+});

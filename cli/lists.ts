@@ -163,8 +163,10 @@ export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const attention = readAttention(conditions);
   if (attention !== undefined && isFailure(attention)) return attention.reason;
   if (status?.traffic?.isHandingOver) return 'HandingOver';
+  // A scale-in that has waited for hooks for a minute is no longer `moving`.
+  const isMoving = status?.moving === true || conditions.some(({ reason }) => reason === 'GateWaiting');
   // With claims, pods are replaced all the time.
-  if (!hasOpenRollout(status)) return status?.moving === true && status.fleet === undefined ? 'Moving' : 'Done';
+  if (!hasOpenRollout(status)) return isMoving && status?.fleet === undefined ? 'Moving' : 'Done';
   if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
   if (conditions.some(({ reason }) => reason === 'PausedByRelease')) return 'PausedByRelease';
   const step = spec.updateStrategy?.canary?.steps?.length ? ` at step ${status?.currentStepIndex ?? 0}` : '';

@@ -6,6 +6,7 @@ import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores, UID_INDEX } from '../ports.ts';
@@ -17,7 +18,7 @@ export class ChangeNotifier {
   /** Initially true, to cover changes between the caller's read and the subscription. */
   #isDirty = true;
   #wake: (() => void) | undefined;
-  /** Time of the last change, in epoch milliseconds. Node changes do not count. */
+  /** Time of the last change, in epoch milliseconds. Node changes and the measurements of hooks do not count. */
   changedAtMs: number;
 
   constructor(stores: Stores, workload: GameWorkload, nowMs: () => number) {
@@ -34,7 +35,9 @@ export class ChangeNotifier {
         ({ object }) => isAffectedByOrphan(workload, object) && onChange(),
       ),
       stores.controllerRevisions.subscribe(CONTROLLER_INDEX, uid, onChange),
-      stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, onChange),
+      stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, (change) =>
+        isMeasurement(change) ? this.#notify() : onChange(),
+      ),
       stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),
       this.#subscribeToClaims(stores, workload),
       // Most node updates, such as heartbeats, change no plan.
@@ -87,6 +90,12 @@ export class ChangeNotifier {
     this.#isDirty = true;
     this.#wake?.();
   }
+}
+
+/** A hook that waits for players writes its status every 10 s, which would keep the observation open for as long. */
+function isMeasurement(change: StoreChange<HookRun>): boolean {
+  const stateOf = ({ metadata, status }: HookRun): string => `${metadata.generation} ${status?.phase}`;
+  return change.kind === 'modified' && stateOf(change.previous) === stateOf(change.object);
 }
 
 function affectsPods(change: StoreChange<Node>): boolean {

@@ -1,9 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import type { Mark } from '../../core/pods/marks.ts';
+import { MOVE_ANNOTATION, POD_UID_LABEL } from '../../core/well-known-keys.ts';
+import { computeStatusKey } from '../../core/workload/plan/wave.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import { aRunOf } from '../../test/support/fixtures/hooked-pods.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
-import { aPod } from '../../test/support/fixtures/pods.ts';
+import { aPod, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
-import { observe, observeLocal } from './observe.ts';
+import { observe, observeLocal, observeOnce } from './observe.ts';
 import type { ObserveRequest } from './types.ts';
 
 useTestClock('skipping');
@@ -54,6 +59,49 @@ describe('observeLocal', () => {
     const fixture = new PodActivityFixture();
     fixture.cluster.remove('gamedeployments', 'lobby');
     expect(await runLocal(fixture)).toMatchObject({ gone: true, moves: [] });
+  });
+});
+
+describe('a workload whose only pod waits for a hook', () => {
+  function withWaitingPod(moving: boolean): { fixture: PodActivityFixture; run: HookRun } {
+    const fixture = new PodActivityFixture({
+      replicas: 0,
+      preDeleteUpdateStrategy: { hook: { templateName: 'drain' } },
+    });
+    fixture.cluster.put('gamedeployments', { ...fixture.workload, status: { moving } });
+    const mark: Mark = { kind: 'scale-in', attempt: '1', hookRun: 'run' };
+    const pod = fixture.adopt(
+      aPod('r2', 'lobby-a')
+        .annotated({ [MOVE_ANNOTATION]: JSON.stringify(mark) })
+        .build(),
+    );
+    const { metadata, ...run } = aRunOf(0, mark, 'Running');
+    const labels = { ...metadata.labels, [POD_UID_LABEL]: pod.metadata.uid ?? '' };
+    const owned = { ...run, metadata: { ...metadata, labels, ownerReferences: [fixture.owner] } };
+    return { fixture, run: fixture.cluster.put('hookruns', owned) };
+  }
+
+  it("is idle after a minute, although the hook's status keeps changing", async () => {
+    const { fixture, run } = withWaitingPod(true);
+    fixture.runClock();
+    const timer = setInterval(() => fixture.cluster.put('hookruns', run), 10_000);
+    const observation = await observe(fixture.ports, requestOf(fixture), anAttempt()).finally(() =>
+      clearInterval(timer),
+    );
+    expect(observation).toMatchObject({ isQuiet: true, blockers: [{ reason: 'GateWaiting' }] });
+    expect(observation.asOfMs - NOW).toBeLessThan(61_000);
+  });
+
+  it.each([
+    { what: 'stays asleep', moving: false, isCurrent: true, isQuiet: true },
+    { what: 'watches its pods while they move', moving: true, isCurrent: true, isQuiet: undefined },
+    { what: 'watches its pods if the status is out of date', moving: false, isCurrent: false, isQuiet: undefined },
+  ])('$what', async ({ moving, isCurrent, isQuiet }) => {
+    const { fixture } = withWaitingPod(moving);
+    const key = isCurrent
+      ? computeStatusKey(await observeOnce(fixture.ports, requestOf(fixture), anAttempt().signal))
+      : '';
+    expect((await runLocal(fixture, { shown: { key, againAtMs: NOW + 5_000 } }))?.isQuiet).toBe(isQuiet);
   });
 });
 

@@ -77,9 +77,20 @@ async function observeIfReady(
   const { observed } = result;
   const plan = makePlan(ports, request.key, observed);
   const { asOfMs } = observed;
-  const decision = decideWait(request, observed, plan, { changedAtMs: asOfMs, startedAtMs: asOfMs });
+  const changedAtMs = isStillWaitingForHooks(request, observed, plan) ? Number.NEGATIVE_INFINITY : asOfMs;
+  const decision = decideWait(request, observed, plan, { changedAtMs, startedAtMs: asOfMs });
   return typeof decision === 'number' ? undefined : buildObservation(request, observed, plan, decision.isQuiet);
 }
+
+/**
+ * Such a workflow has been asleep, and a hook's result wakes it at once. It would otherwise watch its pods for another
+ * minute after each resync, which costs 20 heartbeats.
+ */
+const isStillWaitingForHooks = ({ shown }: ObserveRequest, observed: ObservedState, plan: Plan): boolean =>
+  observed.workload.status?.moving !== true &&
+  plan.blockers.length > 0 &&
+  plan.blockers.every(({ reason }) => reason === 'GateWaiting') &&
+  shown?.key === computeStatusKey(buildStatusKeyInput(observed, plan));
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 

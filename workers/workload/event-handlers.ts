@@ -28,6 +28,7 @@ import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { EventClass, EventQueue } from '../dispatch/work-queue.ts';
+import { isAwaitedVacancy, isRoutinePlay } from './player-changes.ts';
 import { changesMembership } from './pod-membership.ts';
 import {
   configProjection,
@@ -98,7 +99,7 @@ const isReconciling = (workload: GameWorkload): boolean =>
 
 /** A pod without a controller concerns every workload that could adopt it or needs its name. */
 function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>): void {
-  if (!hasChanged(change, podProjection)) return;
+  if (!hasChanged(change, podProjection) || isRoutinePlay(stores, change)) return;
   const { object } = change;
   const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
   const concerned = hasController(object)
@@ -114,7 +115,7 @@ function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>
  * show that, so an eviction wakes it in any case. The workflow's own deletions are no evictions.
  */
 function classifyPodChange(stores: Stores, change: StoreChange<Pod>): EventClass {
-  if (!changesMembership(stores, change)) return 'recurring';
+  if (!changesMembership(stores, change)) return isAwaitedVacancy(stores, change) ? 'related' : 'recurring';
   if (conditionOf(change.object, 'DisruptionTarget')?.status === 'True') return 'object';
   const conditions = getCachedOwner(stores, change.object)?.status?.conditions ?? [];
   return conditions.some(({ reason }) => reason === 'MoveRefused') ? 'object' : 'related';
