@@ -6,6 +6,7 @@ import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
+import type { DisruptionBudget, Service } from '../crds/gateway.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, PersistentVolumeClaim, Pod } from '../crds/kubernetes.ts';
@@ -76,6 +77,12 @@ export interface Stores {
   nodes: StoreReader<Node>;
 }
 
+/** The Services and PodDisruptionBudgets of all namespaces, with only their selectors. */
+export interface ReaderStores {
+  services: StoreReader<Service>;
+  budgets: StoreReader<DisruptionBudget>;
+}
+
 export interface Logger {
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
@@ -91,6 +98,8 @@ export interface MoveMetrics {
 export interface Ports {
   client: KubernetesClient;
   stores: Stores;
+  /** Without them, every restart in place closes the readiness gate. */
+  readers?: ReaderStores;
   /** Used in the commands that messages suggest. Defaults to `default`. */
   temporalNamespace?: string;
   /** The image that provides a shell to loader sidecars and pull pods. Defaults to DEFAULT_BUSYBOX_IMAGE. */

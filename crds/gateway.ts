@@ -13,7 +13,7 @@ export interface Ownership {
 }
 
 export interface Service extends KubernetesObject, Ownership {
-  spec?: { selector?: Record<string, string>; ports?: { port: number }[] };
+  spec?: { type?: string; selector?: Record<string, string>; ports?: { port: number }[] };
 }
 
 export interface DisruptionBudget extends KubernetesObject, Ownership {

@@ -8,7 +8,9 @@ import type { Rule } from './rule.ts';
 const inPlaceUpdateStrategySchema = z.object({
   gracePeriodSeconds: count
     .optional()
-    .describe("Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0."),
+    .describe(
+      "Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. Then the gate closes only if a Service, a PodDisruptionBudget or a hook relies on it.",
+    ),
   policy: z
     .enum(['DisOrdered', 'OrderedReady', 'OrderedUpdated'])
     .optional()

@@ -137,6 +137,20 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - services
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
       - events
     verbs:
       - list

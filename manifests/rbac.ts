@@ -79,6 +79,9 @@ export const RULES: PolicyRule[] = [
   rule('', ['secrets'], ['get']),
   rule('apps', ['controllerrevisions'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes'], WATCH),
+  // A restart in place closes the readiness gate of a pod that one of these selects.
+  rule('', ['services'], ['list', 'watch']),
+  rule('policy', ['poddisruptionbudgets'], ['list', 'watch']),
   // Events are read only in namespaces that have a Notifier.
   rule('', ['events'], ['list', 'watch', 'create', 'patch']),
   rule(HOLDFAST_GROUP, [NOTIFIER.plural], WATCH),

@@ -5,6 +5,7 @@ import {
   namespaceIndex,
   ownerIndexes,
   podIndexes,
+  type ReaderStores,
   type Stores,
   workloadIndexes,
 } from '../activities/ports.ts';
@@ -14,6 +15,7 @@ import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
 import { STATE_LABEL } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
+import type { DisruptionBudget } from '../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient, Selection } from '../kubernetes/client.ts';
 import { type RelistOptions, startRelist } from '../kubernetes/relist.ts';
@@ -25,14 +27,25 @@ import {
   hookTemplates,
   nodes,
   persistentVolumeClaims,
+  podDisruptionBudgets,
   pods,
   type ResourceType,
+  services,
 } from '../kubernetes/resource-types.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import { WatchGroup } from '../kubernetes/watch-group.ts';
 import { noteBareSelector } from './bare-selectors.ts';
-import { controllerKey, podSimilarityKey, trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
+import {
+  controllerKey,
+  podSimilarityKey,
+  trimBudget,
+  trimClaim,
+  trimNode,
+  trimPod,
+  trimRevision,
+  trimService,
+} from './trim.ts';
 
 export interface CachePorts {
   client: KubernetesClient;
@@ -153,6 +166,15 @@ export function watchSharedStores(caches: Caches): Stores {
     hookTemplates: caches.watch(hookTemplates, { indexes: namespaceIndex }),
     persistentVolumeClaims: caches.watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),
     nodes: caches.watch(nodes, { trim: trimNode }),
+  };
+}
+
+/** Nothing waits for these, so a controller whose role lacks them still works. */
+export function watchReadyReaders(caches: Caches): ReaderStores {
+  const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
+  return {
+    services: caches.watch(services, { indexes: namespaceIndex, trim: trimService }),
+    budgets: caches.watch(budgetType, { indexes: namespaceIndex, trim: trimBudget }),
   };
 }
 

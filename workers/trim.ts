@@ -10,6 +10,7 @@ import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../core/well-known-keys.ts';
 import { API_GROUP } from '../crds/api.ts';
 import type { ReplicaSet } from '../crds/deployment.ts';
+import type { DisruptionBudget, Service } from '../crds/gateway.ts';
 import type {
   ControllerRevision,
   KubernetesObject,
@@ -43,6 +44,17 @@ function hasForeignController(object: KubernetesObject): boolean {
  */
 export const trimPod = (pod: Pod): Pod =>
   hasForeignController(pod) ? { metadata: ownedIdentityOf(pod), spec: NO_CONTAINERS } : pod;
+
+export const trimService = (service: Service): Service => ({
+  metadata: identityOf(service),
+  spec: { type: service.spec?.type, selector: service.spec?.selector },
+});
+
+export const trimBudget = (budget: DisruptionBudget): DisruptionBudget => ({
+  kind: budget.kind,
+  metadata: identityOf(budget),
+  spec: { selector: budget.spec?.selector },
+});
 
 /** The similarity key of revisions and ReplicaSets, whose templates mostly differ in an image. */
 export const controllerKey = (object: KubernetesObject): string => controllerOf(object)?.uid ?? '';

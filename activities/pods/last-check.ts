@@ -15,12 +15,13 @@ import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { MoveOutcome } from './types.ts';
 import { doWitnessesAnswer } from './witnesses.ts';
 
-/** Calls `write` only if the server's answer is one that the move's permit allows. */
+/** Performs the move only if the server's answer is one that the move's permit allows. */
 export async function withLastCheck(
   item: StoppingMove,
   context: CheckContext,
-  write: () => Promise<MoveOutcome>,
+  perform: (move: Move) => Promise<MoveOutcome>,
 ): Promise<MoveOutcome> {
+  const write = (): Promise<MoveOutcome> => perform(item);
   const { ports, observed } = context;
   const { workload } = observed;
   if (workload.spec.players === undefined) return await write();
@@ -32,6 +33,7 @@ export async function withLastCheck(
   const count = await countPlayers(ports, pod, workload);
   if (!passesLastCheck(item.permit, count)) {
     await recordFailure(pod, count, context);
+    if (count === 'silent') await beginWait(item, context, perform);
     return { item, outcome: { result: 'moved' } };
   }
   const written = await write();
@@ -39,6 +41,17 @@ export async function withLastCheck(
   if (item.permit === 'waived' && hadPlayers && hasStopped(written, pod) && ports.recorder)
     recordWarning(ports.recorder, workload, 'Stop', describeCutOff(item.pod, count));
   return written;
+}
+
+/** A wait disrupts nothing, so its outcome need not be known. The next plan finds its mark, or tries again. */
+async function beginWait(
+  { pod, uid, resourceVersion, reason, ifSilent }: StoppingMove,
+  { results }: CheckContext,
+  perform: (move: Move) => Promise<MoveOutcome>,
+): Promise<void> {
+  if (ifSilent === undefined) return;
+  const { outcome } = await perform({ act: 'mark', pod, uid, resourceVersion, reason, ...ifSilent });
+  if (outcome.result === 'done') results.recordVersion('pods', outcome.pod);
 }
 
 const imagesOf = ({ spec }: Pod): string => String(runningContainers(spec).map(({ image }) => image));

@@ -111,7 +111,8 @@ function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchC
   };
 }
 
-function patchImages({ revision, spends, isHot, permit }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
+function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
+  const { revision, spends, isHot, permit, leavesGateOpen } = move;
   const { revisions, policy, nowMs, workload } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
   const mayCutOff = permit === 'waived' || undefined;
@@ -120,7 +121,8 @@ function patchImages({ revision, spends, isHot, permit }: MoveOf<'patch-images'>
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff }, nowMs());
+      const change = { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff, leavesGateOpen };
+      const patch = buildImagePatch(pod, change, nowMs());
       if (workload.spec.players === undefined) return patch;
       const label = labelAfterPatch(permit, pod, 'spec' in patch);
       const labeled = withPlayerLabel(patch as Partial<Pod>, workload, label);

@@ -44,10 +44,10 @@ export interface MoveContext extends CheckContext {
 /** An unexpected error gives an unknown outcome, so the move counts against the budget until it is resolved. */
 export async function tryPerform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   try {
-    const write = (): Promise<MoveOutcome> => perform(item, context);
+    const write = (move: Move): Promise<MoveOutcome> => perform(move, context);
     // The players are counted last, because a dry run can take seconds.
     return await withAdmissionCheck(item, context, () =>
-      isStoppingMove(item) ? withLastCheck(item, context, write) : write(),
+      isStoppingMove(item) ? withLastCheck(item, context, write) : write(item),
     );
   } catch (error) {
     if (error instanceof RevisionMissing) return { item, outcome: { result: 'refused', message: error.message } };

@@ -13,7 +13,7 @@ async function wakes(name: string): Promise<boolean> {
   const cluster = new FakeCluster();
   cluster.put('persistentvolumeclaims', claim(name));
   const set = aGameStatefulSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
-  const changes = new ChangeNotifier(cluster.stores, set, () => 0);
+  const changes = new ChangeNotifier({ stores: cluster.stores, nowMs: () => 0 }, set);
   try {
     await changes.next(0, AbortSignal.timeout(1_000));
     let isAwake = false;

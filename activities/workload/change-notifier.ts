@@ -9,7 +9,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
-import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores, UID_INDEX } from '../ports.ts';
+import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Ports, type Stores, UID_INDEX } from '../ports.ts';
 import { workloadStoreOf } from './kinds.ts';
 
 export class ChangeNotifier {
@@ -18,10 +18,10 @@ export class ChangeNotifier {
   /** Initially true, to cover changes between the caller's read and the subscription. */
   #isDirty = true;
   #wake: (() => void) | undefined;
-  /** Time of the last change, in epoch milliseconds. Node changes and the measurements of hooks do not count. */
+  /** Time of the last change, in epoch milliseconds. Nodes, Services, budgets and the measurements of hooks do not count. */
   changedAtMs: number;
 
-  constructor(stores: Stores, workload: GameWorkload, nowMs: () => number) {
+  constructor({ stores, readers, nowMs }: Pick<Ports, 'stores' | 'readers' | 'nowMs'>, workload: GameWorkload) {
     const { uid = '', namespace = '' } = workload.metadata;
     const onChange = () => this.#recordChange();
     this.#nowMs = nowMs;
@@ -40,6 +40,9 @@ export class ChangeNotifier {
       ),
       stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),
       this.#subscribeToClaims(stores, workload),
+      ...[readers?.services, readers?.budgets].flatMap(
+        (store) => store?.subscribe(NAMESPACE_INDEX, namespace, () => this.#notify()) ?? [],
+      ),
       // Most node updates, such as heartbeats, change no plan.
       stores.nodes.onChange((change) => affectsPods(change) && this.#notify()),
     ];

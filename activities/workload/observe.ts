@@ -105,8 +105,7 @@ export async function waitForObservation(
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;
   let changes: ChangeNotifier | undefined;
-  const listenTo = (workload: GameWorkload): ChangeNotifier =>
-    (changes ??= new ChangeNotifier(ports.stores, workload, ports.nowMs));
+  const listenTo = (workload: GameWorkload): ChangeNotifier => (changes ??= new ChangeNotifier(ports, workload));
   const planOf = (observed: ObservedState): { observed: ObservedState; plan: Plan } => {
     const plannedAt = ports.monotonicMs();
     const plan = makePlan(ports, request.key, observed);

@@ -23,6 +23,7 @@ import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import type { PodSample } from './pod-sampler.ts';
+import { createReaderLister } from './ready-readers.ts';
 import {
   createVolumeClaimFinder,
   findOtherPortUsers,
@@ -222,6 +223,7 @@ function buildObservedState(
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
     findVolumeClaim: createVolumeClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
+    listReadyReaders: createReaderLister(ports.readers, key.namespace),
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
     unresolved,

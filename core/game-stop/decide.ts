@@ -85,9 +85,10 @@ function isHalfRestarted({ cause, pod }: Stop): boolean {
   return patch?.pending !== undefined && !isDelivering(patch.delivery);
 }
 
-/** Whether the last check is worth trying. Where a wait can run, its result says so, because a label can be 10 s old. */
-function seemsEmpty({ cause, pod, run, count, isUnattended }: Stop): boolean {
-  if (count !== undefined) return count === 0 && (run?.state === 'passed' || isUnattended === true);
-  if (run !== undefined) return run.state === 'passed' && (run.kind === 'wait' || hasFoundEmpty(run.hookRun));
-  return (cause === 'cleanup' || cause === 'nextContainer') && playerStateOf(pod) === 'empty';
+/** Whether the last check is worth trying. Once a stop has a HookRun, its result says so, and until then the label. */
+function seemsEmpty({ pod, run, count, isUnattended }: Stop): boolean {
+  if (count !== undefined && count !== 0) return false;
+  if (count === 0 && (run?.state === 'passed' || isUnattended === true)) return true;
+  if (run === undefined) return playerStateOf(pod) === 'empty';
+  return run.state === 'passed' && (run.kind === 'wait' || hasFoundEmpty(run.hookRun));
 }

@@ -6,6 +6,8 @@ import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.t
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { findNamedContainers } from '../pods/game-containers.ts';
+import { isRestartingWithOpenGate } from '../pods/in-place/readiness.ts';
+import { inPlaceStageOf } from '../pods/in-place/state.ts';
 import { isMuteSinceUpdate, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
@@ -45,10 +47,12 @@ export function isStopped(stop: Stop): boolean {
 }
 
 /** A pod that is only between two images still holds its state. */
-export function hasCrashedEntirely({ pod }: Stop): boolean {
+export function hasCrashedEntirely({ pod, nowMs }: Stop): boolean {
   const states = (pod.status?.containerStatuses ?? []).map(({ state }) => state);
   if (states.some((state) => state?.running !== undefined)) return false;
-  return getReadinessGateState(pod) !== 'closed' || states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
+  const isUpdating =
+    getReadinessGateState(pod) === 'closed' || isRestartingWithOpenGate(pod, inPlaceStageOf(pod, nowMs));
+  return !isUpdating || states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
 }
 
 /** A sidecar that cannot start keeps its pod Pending, although the game runs. */

@@ -5,6 +5,7 @@ import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '..
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { GATE_WAITING_REASON, INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
+import { LOADER_CONTAINER } from './hot-patch/loader-status.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
 import { isUnanswered, playerStateOf } from './player-state.ts';
 
@@ -90,16 +91,27 @@ export function servingSinceMs(pod: Pod, since = readySinceMs(pod)): number | un
   return since === undefined || !isActive(pod) || isReadinessGateClosed(pod) ? undefined : since;
 }
 
-export const meetsMinReadySeconds = (sinceMs: number | undefined, minReadySeconds: number, nowMs: number): boolean =>
-  sinceMs !== undefined && sinceMs + minReadySeconds * 1000 <= nowMs;
+/** A restart that the kubelet has not reported in time, or that no probe has noticed, leaves Ready as it was. */
+function lastStartMs({ status }: Pod): number {
+  // The loader restarts for each hot patch, under a running game.
+  const sidecars = status?.initContainerStatuses?.filter(({ name }) => name !== LOADER_CONTAINER) ?? [];
+  const startOf = ({ state }: ContainerStatus): number => parseTimestampMs(state?.running?.startedAt) || 0;
+  return Math.max(0, ...[...(status?.containerStatuses ?? []), ...sidecars].map(startOf));
+}
 
-export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
-  meetsMinReadySeconds(servingSinceMs(pod), minReadySeconds, nowMs);
+/** When a pod that has been Ready since `sinceMs` reaches minReadySeconds, in epoch milliseconds. */
+export const minReadyAtMs = (pod: Pod, sinceMs: number, minReadySeconds: number): number =>
+  minReadySeconds === 0 ? sinceMs : Math.max(sinceMs, lastStartMs(pod)) + minReadySeconds * 1000;
+
+export function isAvailable(pod: Pod, minReadySeconds: number, nowMs: number): boolean {
+  const since = servingSinceMs(pod);
+  return since !== undefined && minReadyAtMs(pod, since, minReadySeconds) <= nowMs;
+}
 
 /** When a Ready pod reaches minReadySeconds, in epoch milliseconds. Undefined if it is not Ready. */
 export function availableAtMs(pod: Pod, minReadySeconds: number): number | undefined {
   const since = readySinceMs(pod);
-  return since === undefined ? undefined : since + minReadySeconds * 1000;
+  return since === undefined ? undefined : minReadyAtMs(pod, since, minReadySeconds);
 }
 
 const getFailureReason = ({ state }: ContainerStatus): string | undefined => {

@@ -44,10 +44,11 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   if (change === undefined) return undefined;
   const { workload } = moved.snapshot.input;
   const { mark, revision, pod } = moved.view;
+  const guard = mark ?? (isStoppingMove(move) ? move.ifSilent?.mark : undefined);
   const isGuarded =
-    mark !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod) || affectsPlayers(move));
+    guard !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod) || affectsPlayers(move));
   const wait = workload.spec.players && WAIT_HOOK;
-  const before = isGuarded ? (getLifecycleHook(workload, getHookTypeForMark(mark)) ?? wait) : undefined;
+  const before = isGuarded ? (getLifecycleHook(workload, getHookTypeForMark(guard)) ?? wait) : undefined;
   const hasNewConfig = move.act === 'patch-images' && 'slots' in moved.diff;
   const hasHookAfter = isRestartInPlace(move, pod) || hasNewConfig || 'postUpdateMark' in move;
   const after = hasHookAfter ? getLifecycleHook(workload, 'postinplace') : undefined;

@@ -39,6 +39,7 @@ const isDelete = (move: Move, cause?: Extract<Move, { act: 'delete' }>['cause'])
   move.act === 'delete' && move.force !== true && move.cause === cause;
 const isReload = (move: Move): boolean => 'isReload' in move;
 const isHot = (move: Move): boolean => 'isHot' in move && move.isHot === true && !isReload(move);
+const leavesGateOpen = (move: Move): boolean => 'leavesGateOpen' in move;
 const startsPostUpdateHook = (move: Move): boolean => move.act === 'mark' && move.mark.kind === 'updated';
 
 const EVENT_RULES: readonly EventRule[] = [
@@ -91,9 +92,16 @@ const EVENT_RULES: readonly EventRule[] = [
   { name: 'release', matches: isAct('release'), reason: 'SuccessfulRelease', prefix: 'Released' },
   {
     name: 'start-in-place-update',
-    matches: isAct('close-gate'),
+    matches: (move) => move.act === 'close-gate' || leavesGateOpen(move),
     reason: 'UpdatingPodInPlace',
     prefix: 'Started the in-place update of',
+  },
+  {
+    name: 'patch-with-open-gate',
+    matches: leavesGateOpen,
+    reason: 'SuccessfulUpdatePodInPlace',
+    prefix: 'Patched',
+    suffix: ', with the readiness gate left open',
   },
   {
     name: 'reload',

@@ -1,8 +1,8 @@
 /** In-place updates whose container status is ambiguous, on real kubelets with and without observedGeneration. */
 import { beforeAll, expect, test } from 'vitest';
 import { conditionOf } from '../../core/pods/predicates.ts';
-import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
+import { gameService } from '../../devstack/arena/workload.ts';
 import { gameDeployment } from '../integration/workers/installation.ts';
 import { eventually } from '../support/eventually.ts';
 import type { RealNodes } from './fixture.ts';
@@ -54,12 +54,13 @@ export function testAmbiguousStatus(cluster: RealNodes): void {
     expect(await game.container()).toMatchObject({ restartCount: 2, image: expect.stringMatching(/^sha256:/) });
   });
 
-  test.concurrent('opens the readiness gate only after the startup probe of the new container', async () => {
+  test.concurrent('returns a pod to its Service only after the startup probe of the new container', async () => {
+    await cluster.apply(gameService('probed'));
     const startupProbe = { tcpSocket: { port: 8080 }, initialDelaySeconds: 8, periodSeconds: 5 };
     const game = await startGame('probed', digests[22]!, { startupProbe });
     expect(await game.update(digests[23]!)).toBe(23);
-    const openedAtMs = Date.parse(conditionOf(await game.pod(), READINESS_GATE)!.lastTransitionTime!);
-    expect(openedAtMs - Date.parse((await game.container()).state.running.startedAt)).toBeGreaterThanOrEqual(8_000);
+    const readyAtMs = Date.parse(conditionOf(await game.pod(), 'Ready')!.lastTransitionTime!);
+    expect(readyAtMs - Date.parse((await game.container()).state.running.startedAt)).toBeGreaterThanOrEqual(8_000);
   });
 
   test.concurrent.each(['crashing', 'missing'])('completes a rollback from a %s image to a digest', async (tag) => {

@@ -9,6 +9,7 @@ import { testGameServer } from './game-server.suite.ts';
 import { testHotPatches } from './hot-patch.suite.ts';
 import { testLoader } from './hot-patch-loader.suite.ts';
 import { testAmbiguousStatus } from './in-place.suite.ts';
+import { testOpenGate } from './open-gate.suite.ts';
 import { testResizeAndSidecars } from './resize-and-sidecars.suite.ts';
 
 describeWith(REAL_NODE_PREREQUISITES, 'on a real node', () => {
@@ -16,6 +17,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'on a real node', () => {
   // This comes first, because it counts the pulls of version 1.
   describeGames('the example game server', cluster, testGameServer);
   describeGames('an in-place update', cluster, testAmbiguousStatus);
+  describeGames('an open readiness gate', cluster, testOpenGate);
   describeGames('a change without a restart', cluster, testResizeAndSidecars);
   describeGames('the hot patch loader', cluster, testLoader);
   describeGames('a hot patch', cluster, testHotPatches);

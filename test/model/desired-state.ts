@@ -3,6 +3,7 @@
  * invariant checker. Subclasses generate the spec of each kind.
  */
 
+import type { ReadyReader } from '../../core/pods/in-place/gate-need.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import type { Allowance } from '../../core/rollout/types.ts';
@@ -51,6 +52,8 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   /** Undefined in scenarios, which script their own hook results. */
   protected fakeHooks?: RandomHooks;
   readonly revisions = REVISIONS_BY_NAME;
+  /** While they are unknown, every restart closes the readiness gate. */
+  readyReaders?: ReadyReader[];
   #blocks?: PostUpdateBlocks;
   #lastInput?: PlanInput<W>;
 
@@ -295,6 +298,7 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
       nodes: NODES,
       hookRuns: this.fakeHooks?.runs ?? [],
       hookTemplates: this.fakeHooks?.templates ?? {},
+      listReadyReaders: () => this.readyReaders,
       backOff: { count: 0, untilMs: 0 },
       gates: this.fakeHooks?.decisions ?? {},
       nowMs: this.env.api.nowMs,

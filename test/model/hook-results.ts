@@ -7,6 +7,7 @@ import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { WAIT_TEMPLATE } from '../../core/players/wait.ts';
 import { getMarkedHookRunNames, getMoveMark, isWaitMark, type Mark } from '../../core/pods/marks.ts';
+import { isMuteSinceUpdate, playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';
@@ -180,13 +181,15 @@ export class RandomHooks {
     const isDelete = move.act === 'delete' && move.force !== true;
     const isUpdate =
       move.act === 'close-gate' || (move.act === 'patch-images' && isDisruptiveMove(move) && move.isHot !== true);
-    const isInProgress = move.act === 'patch-images' && revisionOf(pod) === move.revision;
+    const isInProgress =
+      (move.act === 'patch-images' || move.act === 'close-gate') && revisionOf(pod) === move.revision;
     if (!(isDelete || isUpdate) || isInProgress || !isActive(pod) || pod.status?.phase !== 'Running') return false;
     const hookType = isDelete ? 'predelete' : getPreUpdateHookType(workload);
     const mark = getMoveMark(pod);
     const isOnlyWait = getLifecycleHook(workload, hookType) === undefined;
     const isSameHook = mark !== undefined && (isOnlyWait || getHookTypeForMark(mark) === hookType);
     const hasPassed = isSameHook && this.hasPassed(this.findRun(pod, mark), pod.metadata.name);
-    return (!isOnlyWait || workload.spec.players !== undefined) && !hasPassed;
+    const mustWait = workload.spec.players !== undefined && playerStateOf(pod) !== 'empty' && !isMuteSinceUpdate(pod);
+    return (!isOnlyWait || mustWait) && !hasPassed;
   }
 }

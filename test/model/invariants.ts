@@ -4,6 +4,8 @@
  */
 
 import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
+import { isRestartingWithOpenGate } from '../../core/pods/in-place/readiness.ts';
+import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { getPodIndex } from '../../core/pods/pod-index.ts';
 import { conditionOf, isActive, isAvailable, revisionOf } from '../../core/pods/predicates.ts';
@@ -98,7 +100,10 @@ export class InvariantChecker {
   }
 
   protected isAvailable(pod: Pod): boolean {
-    return isAvailable(pod, 0, this.api.nowMs) && !isRestartPending(pod);
+    const { nowMs } = this.api;
+    // Such a pod has left the budget with its first patch, as if its gate had closed.
+    if (isRestartingWithOpenGate(pod, inPlaceStageOf(pod, nowMs))) return false;
+    return isAvailable(pod, 0, nowMs) && !isRestartPending(pod);
   }
 
   #countAvailable(sinceMs: number, counts: (pod: Pod) => boolean): number {

@@ -15,7 +15,7 @@ import { buildPlayerStatePatch, isOnProbation, nextPlayerState, SILENT_AFTER_MS 
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
-import { getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -56,7 +56,8 @@ interface Server {
 /** The changes of a pod that must not wait for its next query. */
 const podProjection = (pod: Pod): string =>
   JSON.stringify([
-    playerStateOf(pod) === 'starting' && getReadinessGateState(pod),
+    // The first label after an update waits for the gate and for the probes.
+    playerStateOf(pod) === 'starting' && [getReadinessGateState(pod), conditionOf(pod, 'ContainersReady')?.status],
     pod.metadata.ownerReferences,
     [pod.status?.containerStatuses, pod.status?.initContainerStatuses].map((statuses) =>
       statuses?.map(({ containerID, state }) => state?.running && containerID),
@@ -197,7 +198,9 @@ export class PlayerPoller {
     if ('players' in answer && answer.warning && !signal.aborted) this.#warnOutdated(pod, workload, answer.warning);
     // The jitter spreads the queries that a new leader starts together.
     const isAwaited = state === 'starting' || (state === 'silent' && isWatched);
-    const intervalMs = isAwaited && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
+    // Some games listen a moment after their start.
+    const awaitedMs = state === 'starting' && unansweredMs < STARTING_INTERVAL_MS ? 2 * TICK_MS : STARTING_INTERVAL_MS;
+    const intervalMs = isAwaited && !isOverdue ? awaitedMs : INTERVAL_MS;
     const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
     return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };
   }

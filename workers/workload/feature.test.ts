@@ -15,7 +15,11 @@ test.each([
   const empty = { list: () => [], onChange: () => {} };
   const gameStatefulSets = { ...empty, list: () => [workload] };
   const stores = { gameDeployments: empty, gameStatefulSets, pods: empty, nodes: empty, hookRuns: empty };
-  const context = { config: readConfig({}, {}), ports: { stores } } as unknown as FeatureContext;
+  const context = {
+    config: readConfig({}, {}),
+    ports: { stores },
+    caches: { watch: () => empty },
+  } as unknown as FeatureContext;
   const feature = setUpWorkloads(context);
   expect([feature.hasWork?.(), feature.isWaiting?.()]).toEqual([hasWork, isWaiting]);
 });

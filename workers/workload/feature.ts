@@ -17,6 +17,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
+import { watchReadyReaders } from '../caches.ts';
 import { timeEmptyBuffers } from '../claims/empty-buffers.ts';
 import { reportClaimEnds } from '../claims/ends.ts';
 import { offerPods } from '../claims/offers.ts';
@@ -39,7 +40,9 @@ import { growVolumeClaims } from './volume-growth.ts';
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
 const WRITE_GRACE_TIME = '10 seconds';
 
-export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, isStandby }: FeatureContext): Feature {
+export function setUpWorkloads(context: FeatureContext): Feature {
+  const { config, ports, caches, temporalHealth, isFallbackDue, isStandby } = context;
+  const readers = watchReadyReaders(caches);
   const outageMode = new OutageMode(ports, temporalHealth, isFallbackDue);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const isTemporalUnavailable = (): boolean => isFallbackDue('gates');
@@ -48,6 +51,7 @@ export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, i
   // The namespace is part of status messages, so the resync needs it to recompute the same status.
   const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
     ...withRejectedStatusEvents(ports),
+    readers,
     temporalNamespace: namespace,
     isClaimPolicyMissing: () => claimPolicy.isMissing,
     onBehind: createBehindHandler({ ...ports, temporal: client }),

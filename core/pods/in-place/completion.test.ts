@@ -111,7 +111,7 @@ const CASES: [name: string, first: Image, steps: Step[], want: Completion, witho
   ['new tag', V1, [patch(V2), restart(V2)], 'now'],
   ['new digest', DIGEST_1, [patch(DIGEST_2), restart(DIGEST_2)], 'now'],
   ['old container still running', V1, [patch(V2), observe], 'blocked'],
-  ['new container not ready', V1, [patch(V2), observe, restart(V2), report({ ready: false })], 'blocked'],
+  ['new container not ready', V1, [patch(V2), observe, restart(V2), report({ ready: false })], 'now'],
   ['crash restart on the old image', V1, [patch(V2), crash(V1), observe], 'deadline'],
   ['crash restart before the patch is observed', V1, [patch(V2), crash(V1)], 'blocked', 'deadline'],
   ['crash restart, then the real restart', V1, [patch(V2), crash(V1), observe, restart(V2)], 'now'],

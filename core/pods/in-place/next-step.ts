@@ -27,6 +27,7 @@ export interface ImageChange {
   /** The HookTemplate name of the post-update hook, if any. */
   hookAfter?: string;
   mayCutOff?: true;
+  leavesGateOpen?: true;
 }
 
 interface Step {
@@ -151,6 +152,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
     ...describeRest(writes.slice(now.length), progress, change),
     reloads,
     delivery,
+    leavesGateOpen: change.leavesGateOpen ?? unfinished?.leavesGateOpen,
   };
   // A loader must restart, even on a kubelet that could replace its image without that.
   const needsNewProcess = hasLoader(pod) || writes.some(({ mustRestart }) => mustRestart);

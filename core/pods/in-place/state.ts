@@ -41,6 +41,8 @@ export interface InPlaceState {
   delivery?: Delivery;
   /** A person or a deadline has ended the wait for players, so the pending containers do not wait either. */
   mayCutOff?: true;
+  /** The pod has a readiness gate, but Ready may stay True during this restart. See readiness.ts. */
+  leavesGateOpen?: true;
 }
 
 /**
@@ -90,8 +92,11 @@ export type InPlaceStage =
   | { stage: 'none' }
   /** The readiness gate is False for an update to `revision`. The grace period started at `sinceMs`. */
   | { stage: 'grace'; revision: string; sinceMs: number }
-  /** Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes. */
-  | { stage: 'restarting'; revision: string; untilMs?: number }
+  /**
+   * Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes.
+   * With `mayOpenGate`, the new containers run, and only their probes have yet to pass.
+   */
+  | { stage: 'restarting'; revision: string; untilMs?: number; mayOpenGate?: true }
   /** The next patch is due: for the next container of an ordered update, or for the next step of `delivery`. */
   | { stage: 'next'; revision: string; delivery?: Delivery }
   /** The restart is confirmed. The readiness gate, if the pod has one, is still False. */
@@ -160,7 +165,8 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): S
     // A container that an earlier update has broken waits for this delivery, so that must not wait for the container.
     if (isDelivering(delivery)) return stageOfDelivery(revision, delivery, nowMs);
     const untilMs = completesAtMs(pod, patch);
-    if (untilMs === NOT_APPLIED) return { stage: 'restarting', revision };
+    if (untilMs === NOT_APPLIED)
+      return { stage: 'restarting', revision, ...(closed && awaitsOnlyProbes(pod, patch) && { mayOpenGate: true }) };
     if (untilMs > nowMs) return { stage: 'restarting', revision, untilMs };
     if (hasNextContainer(patch)) return { stage: 'next', revision };
   }
@@ -189,8 +195,15 @@ const looksLikeRevisionName = (message: string): boolean => /^[a-z0-9]([a-z0-9.-
 
 const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.length > 0;
 
+/**
+ * The probes then keep the pod out of service. A gate that opens only after them would make Ready wait for one more sync
+ * of the kubelet.
+ */
+const awaitsOnlyProbes = (pod: Pod, patch: ImagePatch): boolean =>
+  !hasNextContainer(patch) && completesAtMs(pod, patch, true) === APPLIED && listBrokenPins(pod).length === 0;
+
 /** The time from which all containers patched so far count as updated. */
-function completesAtMs(pod: Pod, patch: ImagePatch): number {
+function completesAtMs(pod: Pod, patch: ImagePatch, ignoresProbes = false): number {
   const mustBeReady = !hasNextContainer(patch) || patch.policy !== 'OrderedUpdated';
   const names = Object.keys(patch.lastContainerStatuses);
   const times = names.map((name) => {
@@ -198,7 +211,7 @@ function completesAtMs(pod: Pod, patch: ImagePatch): number {
     if (patch.pending?.includes(name)) return APPLIED;
     if (name === LOADER_CONTAINER && getLoadFailure(pod) !== undefined) return NOT_APPLIED;
     const status = containerStatusOf(pod, name);
-    const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady);
+    const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady || ignoresProbes);
     if (!isUp) return NOT_APPLIED;
     return Math.max(
       appliedAtMs(pod, name, patch),
@@ -220,4 +233,7 @@ export function isPatchPending(pod: Pod, nowMs: number): boolean {
 /** Whether the readiness gate may be set True: the restart is confirmed, or no restart is expected. */
 export const canOpenReadinessGate = (pod: Pod, nowMs: number): boolean =>
   getReadinessGateState(pod) === 'absent' ||
-  (getReadinessGateState(pod) === 'closed' && inPlaceStageOf(pod, nowMs).stage === 'restarted');
+  (getReadinessGateState(pod) === 'closed' && isGateDue(inPlaceStageOf(pod, nowMs)));
+
+export const isGateDue = (stage: InPlaceStage): boolean =>
+  stage.stage === 'restarted' || (stage.stage === 'restarting' && stage.mayOpenGate === true);

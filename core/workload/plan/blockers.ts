@@ -1,5 +1,6 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
+import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, imagePatchOf } from '../../pods/in-place/state.ts';
 import {
   conditionOf,
@@ -52,8 +53,8 @@ function describeUnavailability(view: PodView): string {
   return readyConditionOf(pod)?.message || 'it is not ready';
 }
 
-const unreadySinceMs = ({ pod }: PodView): number =>
-  parseTimestampMs(readyConditionOf(pod)?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
+const unreadySinceMs = ({ pod, stage }: PodView): number =>
+  parseTimestampMs(trustedReadyOf(pod, stage)?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 
 /** Reports the pod that has been unavailable the longest. Updated pods come first. */
 export function getUnavailableBlockers(snapshot: PlanSnapshot): Blocker[] {

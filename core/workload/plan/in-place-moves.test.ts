@@ -197,11 +197,11 @@ describe('in-place updates', () => {
       opens: false,
     },
     {
-      title: 'not ready yet',
+      title: 'not ready yet, which keeps the pod out of service by itself',
       change: (pod: Pod) => {
         status(pod).ready = false;
       },
-      opens: false,
+      opens: true,
     },
   ])('opens the readiness gate only after a confirmed restart: $title', ({ change, opens }) => {
     const pod = restarted(change);

@@ -10,6 +10,7 @@ import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '.
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
+import { planLateClose } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import { needsRecheck } from './hooks/recheck.ts';
 import type { PartialPlan } from './kind-planner.ts';
@@ -114,6 +115,8 @@ export const getAbandonedUpdateBlockers = (
 function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const { pod, revision, mark } = view;
   if (!snapshot.revisions.has(revision)) return {};
+  const close = planLateClose(snapshot, view);
+  if (close !== undefined) return { move: close };
   const request = { cause: 'nextContainer', revision } as const;
   const hasOwnMark = isMidUpdateMark(view, mark);
   // A pod has one mark, and that of a newer update or a scale-in waits for the same players.
@@ -170,6 +173,10 @@ function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string
       return mustReturnToService(snapshot, view) ? cancel('it may have players') : planImagePatch(snapshot, view);
     case 'next':
       return findFailedRestart(view.pod, snapshot.input.nowMs) ? {} : planNextContainer(snapshot, view);
+    case 'restarting':
+      return stage.mayOpenGate
+        ? { move: { act: 'open-gate', ...buildMoveBase(view, 'its new containers run') } }
+        : { move: planLateClose(snapshot, view) };
     case 'restarted':
       return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
     default:

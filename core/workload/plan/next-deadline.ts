@@ -1,7 +1,8 @@
 /** Finds when a workload must be planned again although nothing has changed. */
 
+import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
-import { availableAtMs, BROKEN_AFTER_MS, readyConditionOf } from '../../pods/predicates.ts';
+import { availableAtMs, BROKEN_AFTER_MS } from '../../pods/predicates.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import { getGracePeriodEndMs } from './in-place-progress.ts';
 import { getDrainDeadlinesMs } from './leave-services.ts';
@@ -18,7 +19,7 @@ function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   if (view.isReady && !view.isAvailable)
     return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
-  const unreadySinceMs = Date.parse(readyConditionOf(view.pod)?.lastTransitionTime ?? '');
+  const unreadySinceMs = Date.parse(trustedReadyOf(view.pod, view.stage)?.lastTransitionTime ?? '');
   return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];
 }
 

@@ -27,7 +27,9 @@ const updated = (ordinal: number, state: Parameters<typeof aGamePod>[1] = 'empty
 
 describe.each(HOOKED_KINDS)('%s', (kind) => {
   it('updates the empty server first', () => {
-    expect(movesOf(kind, [aGamePod(0, 'occupied'), aGamePod(1, 'empty'), aGamePod(2, 'occupied')])).toBe('mark 1');
+    expect(movesOf(kind, [aGamePod(0, 'occupied'), aGamePod(1, 'empty'), aGamePod(2, 'occupied')])).toBe(
+      'close-gate 1',
+    );
   });
 
   it('waits for an occupied server with a HookRun, which holds up no server that empties', () => {
@@ -39,7 +41,9 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
       moves: [],
       blockers: [{ reason: 'GateWaiting', message: 'Pod lobby-1 has players, and waits for HookRun run.' }],
     });
-    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'occupied', WAITING)], {}, observed)).toMatch(/^mark 0/);
+    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'occupied', WAITING)], {}, observed)).toMatch(
+      /^close-gate 0/,
+    );
   });
 
   it("holds up no empty server with a user's hook either, and drains no more than the budget", () => {
@@ -52,12 +56,14 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
 
   it('updates empty servers beside a silent one, which takes no slot of the budget', () => {
     const observed = { hookRuns: [aCountingRun(1, 'Running')], budget: { maxUnavailable: 1, maxSurge: 0 } };
-    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'silent', WAITING)], {}, observed)).toMatch(/^mark 0/);
+    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'silent', WAITING)], {}, observed)).toMatch(
+      /^close-gate 0/,
+    );
   });
 
   it('scales in the empty server first', () => {
     const pods = [updated(0, 'occupied'), updated(1), updated(2, 'occupied')];
-    expect(movesOf(kind, pods, { replicas: 1 })).toMatch(/^mark 1/);
+    expect(movesOf(kind, pods, { replicas: 1 })).toMatch(/^-1/);
   });
 
   it.each(['silent', 'starting'] as const)('keeps a running server that is %s, and reports it', (state) => {
@@ -71,7 +77,7 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
 
 it('a scale-in during an update takes an empty updated server, and not the occupied old one', () => {
   const pods = [aGamePod(0, 'occupied', WAITING), updated(1), updated(2, 'occupied')];
-  expect(movesOf('GameDeployment', pods, { replicas: 2 }, { hookRuns: [aCountingRun(0, 'Running')] })).toBe('mark 1');
+  expect(movesOf('GameDeployment', pods, { replicas: 2 }, { hookRuns: [aCountingRun(0, 'Running')] })).toBe('-1');
 });
 
 it('a canary step turns to a server that has emptied', () => {
@@ -80,7 +86,7 @@ it('a canary step turns to a server that has emptied', () => {
     allowance: { revision: 'r2', partition: 1, paused: false },
   };
   expect(movesOf('GameDeployment', [aGamePod(0, 'occupied', WAITING), aGamePod(1, 'empty')], {}, observed)).toBe(
-    'mark 1 unmark 0',
+    'close-gate 1 unmark 0',
   );
 });
 

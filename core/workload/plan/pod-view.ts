@@ -3,6 +3,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
+import { isRestartingWithOpenGate, trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
@@ -18,8 +19,7 @@ import {
   isScheduled,
   isTerminal,
   isTerminating,
-  meetsMinReadySeconds,
-  readyConditionOf,
+  minReadyAtMs,
   readySinceMs,
   revisionOf,
   servingSinceMs,
@@ -109,10 +109,11 @@ function buildPodView(
 ): PodView {
   const node = input.nodes[pod.spec.nodeName ?? ''];
   const isNodeReady = node?.ready ?? false;
-  const ready = readyConditionOf(pod);
+  const stage = inPlaceStageOf(pod, input.nowMs);
+  const ready = trustedReadyOf(pod, stage);
   const readySince = readySinceMs(pod, ready);
-  const servingSince = servingSinceMs(pod, readySince);
-  const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod) : undefined;
+  const servingSince = readySince === undefined ? undefined : servingSinceMs(pod, readySince);
+  const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod, stage) : undefined;
   return {
     pod,
     name: pod.metadata.name,
@@ -126,8 +127,9 @@ function buildPodView(
     isPending: (pod.status?.phase ?? 'Pending') === 'Pending',
     isReady: readySince !== undefined,
     isAvailable:
-      meetsMinReadySeconds(servingSince, minReadySeconds, input.nowMs) &&
-      (minReadySeconds === 0 || meetsMinReadySeconds(reloadedAtMs(pod), minReadySeconds, input.nowMs)),
+      servingSince !== undefined &&
+      minReadyAtMs(pod, servingSince, minReadySeconds) <= input.nowMs &&
+      (minReadySeconds === 0 || reloadedAtMs(pod) + minReadySeconds * 1000 <= input.nowMs),
     isServing: servingSince !== undefined || unanswered === 'silent',
     isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,
@@ -136,7 +138,7 @@ function buildPodView(
     hasLeftServices: servingSince === undefined && hasLeftServices(pod),
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
-    stage: inPlaceStageOf(pod, input.nowMs),
+    stage,
     resize: resizeRecordOf(pod),
     mark: getMoveMark(pod),
     postUpdateMark: getPostUpdateMark(pod),
@@ -145,9 +147,9 @@ function buildPodView(
   };
 }
 
-function findUnanswered(pod: Pod): PodView['unanswered'] {
+function findUnanswered(pod: Pod, stage: InPlaceStage): PodView['unanswered'] {
   const state = playerStateOf(pod);
-  if (!isUnanswered(state) || isUnplayed(pod)) return undefined;
+  if (!isUnanswered(state) || isUnplayed(pod) || isRestartingWithOpenGate(pod, stage)) return undefined;
   const isReady = conditionOf(pod, 'Ready')?.status === 'True' && getReadinessGateState(pod) !== 'closed';
   return isReady && isActive(pod) ? state : undefined;
 }

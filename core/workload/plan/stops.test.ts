@@ -99,7 +99,7 @@ describe('with spec.players', () => {
       preInplaceUpdateStrategy: preDeleteUpdateStrategy,
       postInplaceUpdateStrategy: preDeleteUpdateStrategy,
     };
-    const pod = aGamePod(0, 'empty', { ...UPDATE, kind: 'scale-in', gate: 'preinplace' }, 'r2').build();
+    const pod = aGamePod(0, 'occupied', { ...UPDATE, kind: 'scale-in', gate: 'preinplace' }, 'r2').build();
     expect(plan({ spec: { replicas: 0, players: PLAYERS, ...hooks }, pods: [pod] }).moves).toMatchObject([
       { mark: { onlyWaits: true }, postUpdateMark: { kind: 'updated' } },
     ]);

@@ -4,7 +4,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
-import type { StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
+import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
 import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';
 import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
@@ -26,7 +26,7 @@ import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
 import { isInService, type PodView } from './pod-view.ts';
 import { listRestarts } from './restarted-containers.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move } from './types.ts';
+import type { Move, StoppingMove } from './types.ts';
 
 /** Why the planner wants to stop a pod's containers. */
 export interface StopRequest {
@@ -82,7 +82,12 @@ function hasWaiver(pod: Pod, nowMs: number): boolean {
   return patch?.mayCutOff === true && nowMs < parseTimestampMs(patch.updateTimestamp) + WAIVER_MS;
 }
 
-export function decidePodStop(snapshot: PlanSnapshot, view: PodView, request: StopRequest): StopDecision {
+export function decidePodStop(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  request: StopRequest,
+  count?: Count,
+): StopDecision {
   const { workload, nowMs } = snapshot.input;
   const { pod, mark, isNodeReady, isReady } = view;
   const { cause, revision = snapshot.target } = request;
@@ -94,6 +99,7 @@ export function decidePodStop(snapshot: PlanSnapshot, view: PodView, request: St
     workload,
     isNodeReady,
     nowMs,
+    count,
     restarts: needsRestarts ? listRestarts(snapshot, view, revision) : undefined,
     run: mark !== undefined && isMarkFor(snapshot, mark, request) ? readRun(snapshot, view, mark) : undefined,
     isOverridden: cause === 'nextContainer' && hasWaiver(pod, nowMs),
@@ -125,20 +131,43 @@ export function planStop(snapshot: PlanSnapshot, view: PodView, plan: StopPlan):
   if (decision.next === 'claim') return {};
   if (decision.next === 'stop') {
     const isGranted = plan.takeBudget?.() ?? (plan.isSpare || takeSlot(snapshot, view));
-    return isGranted ? { move: plan.move(decision.permit) } : {};
+    if (!isGranted) return {};
+    const ifSilent = decision.permit === 'empty' ? planWaitIfSilent(snapshot, view, plan) : undefined;
+    return { move: { ...plan.move(decision.permit), ...(ifSilent && { ifSilent }) } };
   }
   if (!decision.needsRun && view.mark !== undefined) return followRun(snapshot, view, view.mark);
-  const purpose = purposeOf(snapshot, plan);
-  if (decision.next === 'players') {
-    purpose.untilEmpty = true;
-    if (decision.afterHook === undefined) purpose.onlyWaits = true;
-    else purpose.afterHook = decision.afterHook;
-  } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
-  if (snapshot.input.workload.spec.players !== undefined) purpose.waitingSince = findWaitStart(snapshot, view);
+  const purpose = describeRun(snapshot, view, plan, decision);
   const blocker = findConfigurationError(snapshot, view, purpose);
   if (blocker !== undefined) return { blocker };
   const isGranted = plan.isSpare || takeSlotForRun(snapshot, view, purpose);
   return isGranted ? { move: buildMarkMove(snapshot, view, purpose, plan.markReason) } : {};
+}
+
+function describeRun(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  request: StopRequest,
+  { next, afterHook }: Extract<StopDecision, { needsRun: boolean }>,
+): MarkPurpose {
+  const purpose = purposeOf(snapshot, request);
+  if (next === 'players') {
+    purpose.untilEmpty = true;
+    if (afterHook === undefined) purpose.onlyWaits = true;
+    else purpose.afterHook = afterHook;
+  } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
+  if (snapshot.input.workload.spec.players !== undefined) purpose.waitingSince = findWaitStart(snapshot, view);
+  return purpose;
+}
+
+/** One missed answer does not change the label `empty`, so without a mark every plan would try the same stop again. */
+function planWaitIfSilent(snapshot: PlanSnapshot, view: PodView, plan: StopPlan): StoppingMove['ifSilent'] {
+  const { mark } = view;
+  // The rest of an update leaves the mark of a later move in place.
+  if (mark !== undefined && (plan.cause === 'nextContainer' || isMarkFor(snapshot, mark, plan))) return undefined;
+  const decision = decidePodStop(snapshot, view, plan, 'silent');
+  if (decision.next !== 'players') return undefined;
+  const move = buildMarkMove(snapshot, view, describeRun(snapshot, view, plan, decision), plan.markReason);
+  return { mark: move.mark, template: move.template };
 }
 
 /** A hook that runs again and a last check that fails must not set the clock back. */

@@ -9,6 +9,7 @@ import type { StopPermit } from '../../game-stop/types.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
+import type { ReadyReader } from '../../pods/in-place/gate-need.ts';
 import type { Mark } from '../../pods/marks.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import type { IndexAssignment } from '../../pods/pod-index.ts';
@@ -45,6 +46,8 @@ interface PodItem {
 /** A move that can stop a game. */
 interface StopItem extends PodItem {
   permit: StopPermit;
+  /** The wait for players that begins instead, if the last check of a pod without a mark gets no answer. */
+  ifSilent?: { mark: Mark; template: string };
 }
 
 /**
@@ -86,6 +89,7 @@ export type Move =
       isHot?: true;
       isReload?: true;
       isFollowUp?: true;
+      leavesGateOpen?: true;
     })
   /** Patches only the template metadata and the revision label. No container restarts. */
   | (PodItem & { act: 'patch-metadata'; revision: string })
@@ -221,6 +225,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   findVolumeClaim?: (name: string) => VolumeClaimSummary | undefined;
   /** Finds the pods of other workloads that were given this host port. */
   findOtherPortUsers?: (port: number) => readonly Pod[];
+  /** Without an answer, every restart in place closes the readiness gate. */
+  listReadyReaders?: () => readonly ReadyReader[] | undefined;
   hookRuns: HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;

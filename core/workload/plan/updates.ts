@@ -12,9 +12,9 @@ import {
   withoutRestart,
 } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
-import { hasReadinessGate } from '../../pods/predicates.ts';
 import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
+import { buildRestartMove } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import { getContainersToModify } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
@@ -122,24 +122,12 @@ function buildNotInPlaceBlocker(
   return { reason: 'InPlaceNotPossible', message, pod: view.name, ...(isKept ? {} : { isNotice: true }) };
 }
 
-/**
- * Starts an in-place update with the readiness-gate-off patch, or with the image patch if the pod has no readiness
- * gate. A pod that is not serving skips the grace period.
- */
-function buildInPlaceMove(snapshot: PlanSnapshot, view: PodView, permit: StopPermit): Move {
-  const reason = `${view.revision} becomes ${snapshot.target}`;
-  const item = { ...buildMoveBase(view, reason), revision: snapshot.target, spends: view.isServing, permit };
-  if (!hasReadinessGate(view.pod)) return { act: 'patch-images', ...item };
-  const thenPatch = snapshot.limits.gracePeriodSeconds === 0 || !view.isServing;
-  return { act: 'close-gate', ...item, thenPatch };
-}
-
 const updateInPlace = (snapshot: PlanSnapshot, view: PodView): PodDecision =>
   planStop(snapshot, view, {
     cause: 'restart',
     revision: snapshot.target,
     markReason: `run its hook before the update to ${snapshot.target}`,
-    move: (permit) => buildInPlaceMove(snapshot, view, permit),
+    move: (permit) => buildRestartMove(snapshot, view, permit),
   });
 
 /** The old process keeps its resources while its hook runs, which can take a whole match. */

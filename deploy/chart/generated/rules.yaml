@@ -122,6 +122,20 @@ controller:
   - apiGroups:
       - ""
     resources:
+      - services
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
       - events
     verbs:
       - list

@@ -9,6 +9,9 @@ const FEATURES = {
   strategy: ['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'],
   policy: ['DisOrdered', 'OrderedReady', 'OrderedUpdated'],
   gate: ['plain', 'grace', 'disabled'],
+  /** What reads the condition Ready. A `late` Service appears while people edit. */
+  readers: ['none', 'service', 'budget', 'late', 'unknown'],
+  minReady: [0, 6],
   surge: [0, 1],
   config: ['none', 'restart', 'reload'],
   preDelete: HOOKS,
@@ -38,6 +41,8 @@ const FAULTS = [
   'temporalOutage',
   'controllerOutage',
   'kubeletOutage',
+  /** The kubelet restarts containers, and reports that much later. */
+  'lateStatus',
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];

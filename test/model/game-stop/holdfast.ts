@@ -5,6 +5,7 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
+import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
@@ -35,6 +36,7 @@ export class Holdfast {
   /** What is being carried out. */
   acting?: Move | 'eviction';
   onWave = (): void => {};
+  onOffer = (_before: Pod, _after: Pod): void => {};
   #poller?: PlayerPoller;
   readonly #world: World;
   readonly #ports;
@@ -130,7 +132,7 @@ export class Holdfast {
     this.#world.isPolling = false;
     for (const pod of api.pods.filter(() => random.chance(0.7))) {
       const patch = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs });
-      if (patch !== undefined) api.update(pod, patch);
+      if (patch !== undefined) this.onOffer(pod, api.update(pod, patch));
     }
   }
 
@@ -154,6 +156,7 @@ export class Holdfast {
       nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
       hookRuns: api.list<HookRun>('HookRun').filter((run) => !isRemovalRun(run)),
       hookTemplates: HOOK_TEMPLATES,
+      listReadyReaders: () => this.#listReadyReaders(),
       gates: this.commands,
       nowMs: api.nowMs,
       seed: String(api.nowMs),
@@ -177,6 +180,15 @@ export class Holdfast {
     if (!this.plan.reached || this.partition > 0) return;
     this.#world.stable = this.wanted;
     this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });
+  }
+
+  #listReadyReaders(): ReadyReader[] | undefined {
+    const { draw, hasReader } = this.#world;
+    if (draw.readers === 'unknown') return undefined;
+    const [metadata, matchLabels] = [{ name: 'lobby' }, { app: hasReader ? 'lobby' : 'other' }];
+    return draw.readers === 'budget'
+      ? listReadyReaders([], [{ kind: 'PodDisruptionBudget', metadata, spec: { selector: { matchLabels } } }])
+      : listReadyReaders([{ metadata, spec: { selector: matchLabels } }], []);
   }
 
   #begin(acting: Move | 'eviction' | undefined): void {

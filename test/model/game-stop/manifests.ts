@@ -71,6 +71,8 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
 export const buildRevisions = (draw: Draw) =>
   Object.entries(EDITS).map(([name, edit], number) => ({ name, number, template: buildTemplate(draw, edit) }));
 
+export const minReadyOf = ({ kind, minReady }: Draw) => (kind === 'GameStatefulSet' ? 0 : minReady);
+
 export const MAX_WAIT_SECONDS = 30;
 
 export const pathOf = ({ query }: Draw, revision: string) =>
@@ -90,6 +92,7 @@ export function buildWorkload(draw: Draw): GameWorkload {
   const isSet = draw.kind === 'GameStatefulSet';
   const spec: object = {
     replicas: 3,
+    ...(!isSet && { minReadySeconds: draw.minReady }),
     template: buildTemplate(draw, {}),
     updateStrategy: {
       type: draw.strategy,

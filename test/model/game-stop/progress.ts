@@ -1,5 +1,6 @@
 /** The invariants about how far and how fast a rollout goes. Like those about stops, they share no rule with the planner. */
 import { isClaimed, isClaimedForPlayers } from '../../../core/claims/claim.ts';
+import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
@@ -13,7 +14,9 @@ export function listDoubtfulServers(world: World, wanted: string): string[] {
   const { pods } = world.api;
   const hasMatches = pods.some((pod) => isClaimed(pod) && !isClaimedForPlayers(pod));
   const isDoubtful = (pod: Pod) => {
-    const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name));
+    // Nobody can know of a crash before the kubelet reports it.
+    const reported = { ...pod, unreported: undefined };
+    const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name) && !isUp(reported, name));
     // A fleet with matches always has pods that are starting.
     if (hasMatches && pod.metadata.generation === 1 && world.serverOf(pod).isUnheard) return false;
     // The update may not have restarted a game that was silent before.
@@ -28,7 +31,7 @@ export function listDoubtfulServers(world: World, wanted: string): string[] {
 
 /** A pod in its grace period has begun with the others of its wave. */
 export const beginsUpdate = (move: Move, pod: Pod): boolean =>
-  move.act === 'close-gate' ||
+  (move.act === 'close-gate' && move.revision !== revisionOf(pod)) ||
   (move.act === 'delete' && move.cause === 'update') ||
   (move.act === 'patch-images' && move.revision !== revisionOf(pod) && !isClosed(pod));
 
@@ -40,6 +43,14 @@ const isInService = (pod: Pod) => conditionOf(pod, 'Ready')?.status === 'True' &
 export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, after?: Pod): boolean {
   const { draw, api } = world;
   if (draw.kind === 'fleet' || draw.players === 'none' || !isInService(before) || (after && isInService(after)))
+    return false;
+  // A pod whose gate was left open has had its slot since the first patch of its update.
+  if (
+    draw.gate !== 'disabled' &&
+    after &&
+    revisionOf(after) === revisionOf(before) &&
+    isPatchPending(before, api.nowMs)
+  )
     return false;
   if (world.serverOf(before).isUnproven || world.serverOf(before).players.length === 0) return false;
   return api.pods.filter(isInService).length - 1 < spec.replicas! - (2 - draw.surge);

@@ -60,7 +60,9 @@ function checkHook(world: World, stop: Stop): string | undefined {
   const { pod, cause } = stop;
   const { draw, api } = world;
   const { hooks, isWaived, isUnproven, lastCheck, isHookUnanswered } = world.serverOf(pod);
-  const seemsDown = (lastCheck !== 0 || isHookUnanswered) && isUnanswered(playerStateOf(pod));
+  // After an outage of the controller, the label can lag behind a game that has begun to answer.
+  const isStarting = isUnproven && playerStateOf(pod) === 'starting';
+  const seemsDown = (lastCheck !== 0 || isHookUnanswered || isStarting) && isUnanswered(playerStateOf(pod));
   // Its hook is tried, but cannot be expected to work.
   if ((isUnproven || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
   const hook = findDueHook(world, stop);

@@ -22,6 +22,7 @@ import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
 import { beginsUpdate, breaksBudget, listDoubtfulServers } from './progress.ts';
 import { findBrokenPromises, type Stop } from './promises.ts';
+import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
 import { isUp, World } from './world.ts';
 
 const BUSY_STEPS = 70;
@@ -42,6 +43,7 @@ export class Run {
     this.world = new World(drawFor(seed, random, scope), random);
     this.#holdfast = new Holdfast(this.world);
     this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
+    this.#holdfast.onOffer = (before, after) => this.#report(findEarlyOffer(this.world, before, after), after);
     this.#holdfast.onWave = () => {
       this.#doubtful = listDoubtfulServers(this.world, this.#holdfast.wanted);
     };
@@ -100,6 +102,7 @@ export class Run {
     this.world.tick();
     await this.#holdfast.step();
     for (const pod of api.pods) {
+      forgetFinishedRestarts(this.world, pod);
       this.#forgetFinishedStop(pod);
       this.#sendCommands(pod);
       this.#makeMatch(pod);
@@ -114,6 +117,7 @@ export class Run {
       if (!faults.delete(fault)) faults.add(fault);
       this.world.log(`the faults are ${[...faults].join()}`);
     }
+    if (draw.readers === 'late' && random.chance(0.1)) this.world.hasReader = !this.world.hasReader;
     if (mustEdit || random.chance(0.05))
       Object.assign(holdfast, { target: random.pick(holdfast.revisions)!.name, isAborted: false });
     else if (holdfast.target !== this.world.stable && random.chance(0.02)) holdfast.isAborted = true;
@@ -188,9 +192,12 @@ export class Run {
     if (!isLabelOnly && beginsUpdate(acting, pod) && this.#doubtful.length > 0)
       this.#report(`a further server was updated in spite of ${this.#doubtful.join()}`, pod);
     if (breaksBudget(this.world, workload, pod, after)) this.#report('the budget was exceeded', pod);
+    const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
+    this.#report(write && findTrustInReady(this.world, workload, write), pod);
   }
 
-  #report(violation: string, pod: Pod): void {
+  #report(violation: string | undefined, pod: Pod): void {
+    if (violation === undefined) return;
     this.violations.push(violation);
     this.world.log(`BROKEN: ${violation}: ${JSON.stringify(pod)}`);
   }

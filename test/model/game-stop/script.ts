@@ -12,6 +12,8 @@ const PLAIN: Draw = {
   strategy: 'InplaceUpdate',
   policy: 'DisOrdered',
   gate: 'plain',
+  readers: 'service',
+  minReady: 0,
   surge: 0,
   config: 'none',
   preDelete: 'none',

@@ -1,7 +1,7 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
 import type { QueryPlayers } from '../../../activities/players/types.ts';
-import { containerStatusOf } from '../../../core/pods/containers.ts';
 import { digestOf } from '../../../core/pods/images.ts';
+import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
@@ -36,13 +36,25 @@ export interface Server {
   isUnproven: boolean;
   /** How far the user's hooks have come, by what has started the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
+  /** The containers that an update has stopped, until they have run for minReadySeconds. */
+  restarting: Set<string>;
+  lateSinceMs?: number;
   /** Faults of single pods spare the others. */
   isUnlucky: boolean;
 }
 
+/** `unreported` is what the kubelet knows, and the API server does not. No code of the product reads it. */
+type NodePod = Pod & { unreported?: ContainerStatus[] };
+
+export const actualStatusOf = (pod: NodePod, name: string) =>
+  (pod.unreported ?? pod.status?.containerStatuses)?.find((each) => each.name === name);
+
+/** Within the margin that the manual gives a kubelet. */
+const MAX_REPORT_DELAY_MS = 16_000;
+
 /** A process whose image has been replaced is as good as stopped. */
 export function isUp(pod: Pod, name: string): boolean {
-  const status = containerStatusOf(pod, name);
+  const status = actualStatusOf(pod, name);
   const image = pod.spec.containers.find((each) => each.name === name)?.image;
   return status?.state?.running !== undefined && status.image === image;
 }
@@ -59,12 +71,15 @@ export class World {
   isOpen = false;
   stable = 'r1';
   isPolling = false;
+  /** A Service or a PodDisruptionBudget selects the pods. */
+  hasReader: boolean;
   exitCode = 137;
   readonly #servers = new Map<string | undefined, Server>();
 
   constructor(draw: Draw, random: Random) {
     this.draw = draw;
     this.random = random;
+    this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
   }
 
   log(text: string): void {
@@ -75,7 +90,7 @@ export class World {
     const { uid } = pod.metadata;
     if (!this.#servers.has(uid)) {
       const chances = { isUnlucky: this.random.chance(0.7), isUnproven: revisionOf(pod) !== this.stable };
-      this.#servers.set(uid, { players: [], hooks: new Map(), isUnheard: true, ...chances });
+      this.#servers.set(uid, { players: [], hooks: new Map(), restarting: new Set(), isUnheard: true, ...chances });
     }
     return this.#servers.get(uid)!;
   }
@@ -94,7 +109,8 @@ export class World {
     server.lastCheck = answers ? server.players.length : 'silent';
     if (server.lastCheck === 'silent') return { problem: 'no reply' };
     server.isUnheard = false;
-    if (server.lastCheck > 0 || (this.isPolling && revisionOf(pod) === this.stable)) server.isUnproven = false;
+    const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
+    if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
     for (const player of server.players) player.isCounted = true;
     this.#admit(pod, 0.02);
     return { players: server.lastCheck };
@@ -104,16 +120,19 @@ export class World {
   noteWrite(before: Pod, after?: Pod): void {
     if (after === undefined) return;
     const server = this.serverOf(before);
+    for (const { name } of before.spec.containers)
+      if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
     const isRestarted = needed.some((name) => isUp(before, name) && !isUp(after, name));
     if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
-    if (!isRestarted && revisionOf(after) === revisionOf(before)) return;
+    const [was, is] = [before, after].map(({ metadata }) => metadata.annotations?.['inplace-update-state']);
+    if (!isRestarted && revisionOf(after) === revisionOf(before) && was === is) return;
     server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
     // The manual promises it only for an update that has found the server empty, or has restarted its game.
     const isEmpty = !server.players.some(({ isCounted }) => isCounted);
     const isKnown =
       playerStateOf(after) === 'empty' ||
-      (playerStateOf(after) === 'starting' && (isRestarted || !isUp(after, 'game')));
+      (playerStateOf(after) === 'starting' && needed.some((name) => !isUp(after, name)));
     if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
@@ -150,8 +169,9 @@ export class World {
     const containerStatuses = pod.spec.containers.map((container) => this.#run(pod, container));
     const phase = containerStatuses.every(({ containerID }) => containerID) ? 'Running' : 'Pending';
     const { name: podIP, generation: observedGeneration } = pod.metadata;
-    let next: Pod = {
+    let next: NodePod = {
       ...pod,
+      unreported: undefined,
       spec: { ...pod.spec, nodeName: 'node-1' },
       status: { ...pod.status, phase, podIP, observedGeneration, containerStatuses },
     };
@@ -160,13 +180,27 @@ export class World {
     const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
     if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], hasMatch: false });
-    if (containerStatusOf(next, 'game')?.containerID !== containerStatusOf(pod, 'game')?.containerID)
+    if (actualStatusOf(next, 'game')?.containerID !== actualStatusOf(pod, 'game')?.containerID)
       this.serverOf(pod).isFrozen = false;
-    if (JSON.stringify(next.status) !== JSON.stringify(pod.status)) this.api.update(next);
+    if (JSON.stringify(next.status) === JSON.stringify(pod.status)) return;
+    if (this.#isLate(pod))
+      this.api.objects.set(pod.metadata.name, { ...pod, unreported: containerStatuses } as NodePod);
+    else this.api.update(next);
+  }
+
+  /** The old containers then seem to run and to be ready, and Ready may never change. */
+  #isLate(pod: Pod): boolean {
+    const server = this.serverOf(pod);
+    const seemsFine = pod.status?.containerStatuses?.every(({ ready }) => ready) ?? false;
+    server.lateSinceMs ??= this.api.nowMs;
+    const isInTime = this.api.nowMs < server.lateSinceMs + MAX_REPORT_DELAY_MS;
+    const isLate = seemsFine && isInTime && this.has('lateStatus', pod) && this.random.chance(0.8);
+    if (!isLate) server.lateSinceMs = undefined;
+    return isLate;
   }
 
   #run(pod: Pod, { name, image = '' }: Container): ContainerStatus {
-    const before = containerStatusOf(pod, name);
+    const before = actualStatusOf(pod, name);
     if (before?.state?.terminated) return before;
     const now = iso(this.api.nowMs);
     const down = (state: object) => ({ name, image, imageID: '', restartCount: 0, ...before, ready: false, state });

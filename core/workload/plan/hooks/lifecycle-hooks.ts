@@ -146,7 +146,12 @@ const buildRunName = (view: PodView, hookType: LifecycleHookType, template: stri
   });
 
 /** Builds the move that marks the pod and starts a new HookRun. */
-export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose, reason: string): Move {
+export function buildMarkMove(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  purpose: MarkPurpose,
+  reason: string,
+): Extract<Move, { act: 'mark' }> {
   const hookType = getHookTypeForMark(purpose);
   const template = getHookForMark(snapshot.input.workload, purpose)?.templateName ?? '';
   const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };

@@ -1,0 +1,18 @@
+/**
+ * The kubelet reports a pod as Ready while it stops a container, pulls an image and starts the next. Without a probe,
+ * Ready may never change at all. So where an update has left the gate open, Holdfast acts as if it had closed it.
+ */
+import type { Condition, Pod } from '../../../crds/kubernetes.ts';
+import { readyConditionOf } from '../predicates.ts';
+import { type InPlaceStage, imagePatchOf } from './state.ts';
+
+/** Whether an update that has left the gate open has yet to restart a container, or to confirm that. */
+export const isRestartingWithOpenGate = (pod: Pod, { stage }: InPlaceStage): boolean =>
+  (stage === 'restarting' || stage === 'next') && imagePatchOf(pod)?.leavesGateOpen === true;
+
+export function trustedReadyOf(pod: Pod, stage: InPlaceStage): Condition | undefined {
+  const ready = readyConditionOf(pod);
+  if (ready?.status !== 'True' || !isRestartingWithOpenGate(pod, stage)) return ready;
+  const lastTransitionTime = imagePatchOf(pod)?.updateTimestamp;
+  return { type: 'Ready', status: 'False', message: 'its restart is not confirmed', lastTransitionTime };
+}

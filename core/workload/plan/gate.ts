@@ -1,0 +1,51 @@
+/** Plans the first write of a restart in place, which closes the readiness gate only if somebody relies on that. */
+import { decideStop } from '../../game-stop/decide.ts';
+import type { StopPermit } from '../../game-stop/types.ts';
+import { findWhyGateCloses } from '../../pods/in-place/gate-need.ts';
+import { isRestartingWithOpenGate } from '../../pods/in-place/readiness.ts';
+import { conditionOf, getReadinessGateState } from '../../pods/predicates.ts';
+import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
+import type { PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+import type { Move } from './types.ts';
+
+/** Undefined if the gate can stay open during the pod's update to `revision`. */
+export const explainClosedGate = (
+  { input, revisions }: PlanSnapshot,
+  view: PodView,
+  revision: string,
+): string | undefined =>
+  findWhyGateCloses({
+    workload: input.workload,
+    pod: view.pod,
+    from: revisions.get(view.revision)?.template,
+    to: revisions.get(revision)?.template,
+    listReaders: input.listReadyReaders,
+  });
+
+/** A pod that is not serving skips the grace period. */
+export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: StopPermit): Move {
+  const { target, limits } = snapshot;
+  const reason = `${view.revision} becomes ${target}`;
+  const item = { ...buildMoveBase(view, reason), revision: target, spends: view.isServing, permit };
+  const gate = getReadinessGateState(view.pod);
+  if (gate === 'none') return { act: 'patch-images', ...item };
+  if (gate === 'open' && explainClosedGate(snapshot, view, target) === undefined)
+    return { act: 'patch-images', ...item, leavesGateOpen: true };
+  return { act: 'close-gate', ...item, thenPatch: limits.gracePeriodSeconds === 0 || !view.isServing };
+}
+
+/** A Service can appear in the middle of an update, for instance from the same apply. */
+export function planLateClose(snapshot: PlanSnapshot, view: PodView): Move | undefined {
+  const { pod, stage, revision, isNodeReady } = view;
+  if (getReadinessGateState(pod) !== 'open' || !isRestartingWithOpenGate(pod, stage)) return undefined;
+  // The kubelet knows of this restart, and keeps the pod unready by itself.
+  if (stage.stage === 'restarting' && conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
+  const reason = explainClosedGate(snapshot, view, revision);
+  if (reason === undefined) return undefined;
+  const { workload, nowMs } = snapshot.input;
+  const decision = decideStop({ cause: 'nextContainer', pod, workload, isNodeReady, nowMs, restarts: [] });
+  if (decision.next !== 'stop') return undefined;
+  const { permit } = decision;
+  return { act: 'close-gate', ...buildMoveBase(view, reason), revision, thenPatch: false, spends: false, permit };
+}

@@ -1,0 +1,58 @@
+/** The invariants about the condition Ready: who is protected by the gate, and that Holdfast itself trusts no stale value. */
+import { isOffered } from '../../../core/claims/claim.ts';
+import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
+import { conditionOf } from '../../../core/pods/predicates.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { minReadyOf } from './manifests.ts';
+import { actualStatusOf, isUp, type World } from './world.ts';
+
+const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
+
+const hasRunLongEnough = ({ api, draw }: World, pod: Pod, name: string) =>
+  isUp(pod, name) &&
+  Date.parse(actualStatusOf(pod, name)!.state!.running!.startedAt!) + minReadyOf(draw) * 1000 <= api.nowMs;
+
+/** Only the restarts that an update has caused count, because nobody can know of a crash before it is reported. */
+const isRecovering = (world: World, pod: Pod) =>
+  [...world.serverOf(pod).restarting].some((name) => !hasRunLongEnough(world, pod, name));
+
+/** Call on each tick. */
+export function forgetFinishedRestarts(world: World, pod: Pod): void {
+  if (!isRecovering(world, pod)) world.serverOf(pod).restarting.clear();
+}
+
+export const findEarlyOffer = (world: World, before: Pod, after: Pod): string | undefined =>
+  !isOffered(before) && isOffered(after) && isRecovering(world, after) ? 'a restarting pod was offered' : undefined;
+
+const isHealthy = (world: World, pod: Pod) =>
+  conditionOf(pod, 'Ready')?.status === 'True' &&
+  !isClosed(pod) &&
+  !isUnanswered(playerStateOf(pod)) &&
+  pod.spec.containers.every(({ name }) => hasRunLongEnough(world, pod, name));
+
+interface Write {
+  before: Pod;
+  after: Pod;
+  /** It begins the update of the pod. */
+  isFirst: boolean;
+  isHot: boolean;
+}
+
+export function findTrustInReady(world: World, { spec }: GameWorkload, write: Write): string | undefined {
+  const { draw, api } = world;
+  const { before, after, isFirst, isHot } = write;
+  const isRestart = before.spec.containers.some(({ name }) => isUp(before, name) && !isUp(after, name));
+  const isRead = world.hasReader || draw.gate === 'grace' || draw.postUpdate;
+  const isExempt = isHot || draw.gate === 'disabled' || draw.strategy === 'HotPatchUpdate';
+  if (isRestart && isRead && !isExempt && !isClosed(before)) return 'a pod restarted with its gate open';
+  const isTakenOut =
+    isFirst && isHealthy(world, before) && !isPatchPending(before, api.nowMs) && (isRestart || isClosed(after));
+  if (!isTakenOut || draw.kind === 'fleet') return undefined;
+  // A silent server is taken to serve as it did, for as long as its containers run.
+  const counts = (pod: Pod) =>
+    !isRecovering(world, pod) || (playerStateOf(pod) === 'silent' && !isPatchPending(pod, api.nowMs));
+  const left = api.pods.filter(counts).length - 1;
+  return left < spec.replicas! - (2 - draw.surge) ? 'the budget counted a restarting pod' : undefined;
+}

@@ -1,0 +1,68 @@
+/** The invariants allow a slow way too. These cases say when the fast one is taken. */
+import { expect, it } from 'vitest';
+import { getReadinessGateState, isReady, revisionOf } from '../../../core/pods/predicates.ts';
+import type { Draw } from './draw.ts';
+import { Script } from './script.ts';
+
+async function start(features: Partial<Draw>, target: string) {
+  const script = new Script(features);
+  await script.run();
+  script.world.trace.length = 0;
+  script.holdfast.target = target;
+  const listMoves = () =>
+    script.world.trace.flatMap((line) => /^\d+ (\S+) lobby-.*, because .*: done$/.exec(line)?.[1] ?? []);
+  return { script, listMoves };
+}
+
+it.each<[Partial<Draw>, string, string[]]>([
+  [{ readers: 'none' }, 'r2', ['patch-images']],
+  [{ readers: 'service' }, 'r2', ['close-gate', 'open-gate']],
+  [{ readers: 'none', config: 'restart' }, 'r5', ['patch-images', 'patch-images', 'patch-images']],
+  [{ readers: 'none' }, 'r6', ['delete', 'create']],
+])('an empty server with %j reaches %s by %j', async (features, target, moves) => {
+  const { script, listMoves } = await start(features, target);
+  await script.run();
+  expect([listMoves(), script.holdfast.plan?.reached]).toEqual([moves, true]);
+});
+
+it('a player who has joined since the label is kept', async () => {
+  const { script } = await start({ readers: 'none' }, 'r2');
+  script.setPlayers(1);
+  await script.run();
+  await script.expectToWaitAndFinish();
+});
+
+it('a last check without an answer begins the wait, long before the label changes', async () => {
+  const { script } = await start({ readers: 'none' }, 'r2');
+  script.world.faults.add('silence');
+  await script.run(() => script.world.trace.length > 0);
+  expect(script.world.api.list('HookRun')).toHaveLength(1);
+  expect(revisionOf(script.pod)).toBe('r1');
+  script.world.faults.clear();
+  await script.run();
+  expect(revisionOf(script.pod)).toBe('r2');
+});
+
+it('a Service that appears during a restart gets a closed gate', async () => {
+  const { script } = await start({ readers: 'late' }, 'r2');
+  await script.run(() => revisionOf(script.pod) === 'r2');
+  script.world.hasReader = true;
+  await script.holdfast.step();
+  expect(getReadinessGateState(script.pod)).toBe('closed');
+  await script.run();
+  expect([getReadinessGateState(script.pod), script.holdfast.plan?.reached]).toEqual(['open', true]);
+});
+
+it('an empty server is evicted at the first request', async () => {
+  const { script } = await start({}, 'r1');
+  await script.holdfast.evict(script.pod);
+  expect([script.pods, script.world.api.list('HookRun')]).toEqual([[], []]);
+});
+
+it('the status does not count a pod whose restart the kubelet has yet to report', async () => {
+  const { script } = await start({ readers: 'none', players: 'none' }, 'r2');
+  await script.holdfast.step();
+  await script.holdfast.step();
+  expect(isReady(script.pod)).toBe(true);
+  expect(script.holdfast.plan?.counts).toMatchObject({ updated: 1, ready: 0, available: 0 });
+});
