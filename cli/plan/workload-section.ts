@@ -63,6 +63,7 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
       ),
       ...underLabel('hooks', describePodHooks(groups)),
       ...underLabel('players', describePlayerWaits([workload])),
+      ...underLabel('gate', describeGate(workload)),
       ...underLabel('pace', describePace(workload)),
       ...describeRest(workload, effects.length > 0 || outdated !== undefined),
     ],
@@ -102,6 +103,18 @@ export const describePlayerWaits = (workloads: Workload[]): string[] =>
     const servers = `${count(pods.length, `${state} server`)} (${truncateList(pods, MAX_NAMED_PODS)})`;
     return `waits for ${servers}${state === 'silent' ? ', which may have players' : ''}`;
   });
+
+function describeGate({ readinessGate }: Workload): string[] {
+  if (readinessGate === undefined) return [];
+  const { closes, staysOpen, reason } = readinessGate;
+  const forPods = (pods: number): string => (closes > 0 && staysOpen > 0 ? ` for ${count(pods, 'pod')}` : '');
+  return [
+    ...(closes > 0 ? [`closes before the restart${forPods(closes)}${reason ? `, because ${reason}` : ''}`] : []),
+    ...(staysOpen > 0
+      ? [`stays open${forPods(staysOpen)}, because no Service or PodDisruptionBudget relies on it`]
+      : []),
+  ];
+}
 
 function describeHeadline({ change, affectedBy }: ObjectPlan, summary: string): string {
   if (change === 'create') return `new, ${summary || 'without pods'}`;

@@ -3,6 +3,7 @@ import { hasConfig } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { listReadyReaders, type ReadyReader } from '../../core/pods/in-place/gate-need.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { hasNewHostPorts } from '../../core/preview/claims.ts';
@@ -21,15 +22,16 @@ import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { DisruptionBudget } from '../../crds/gateway.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
-import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { podDisruptionBudgets, type ResourceType, services } from '../../kubernetes/resource-types.ts';
 import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.ts';
 import type { PreviewContext } from './context.ts';
 import { type Edit, keyOf } from './drafts.ts';
 import { warnAboutSharedConfig } from './shared-config.ts';
-import { findStall, listWarnings, TRAFFIC_TYPES } from './traffic.ts';
+import { findStall, listWarnings, ofType, TRAFFIC_TYPES } from './traffic.ts';
 import { listConfigChanges, withResolvedConfig } from './versioned-config.ts';
 
 const NODES_UNKNOWN =
@@ -62,6 +64,17 @@ export async function readHookTemplates(context: PreviewContext, owner: Kubernet
   return Object.fromEntries([...stored, ...given].map((template) => [template.metadata.name, template]));
 }
 
+const READER_TYPES: readonly ResourceType[] = [services, podDisruptionBudgets];
+
+/** Undefined if the user may not list them, or if the workload restarts nothing in place. */
+async function readReadyReaders(context: PreviewContext, workload: GameWorkload): Promise<ReadyReader[] | undefined> {
+  const { type } = workload.spec.updateStrategy ?? {};
+  if (type !== 'InplaceUpdate' && type !== 'HotPatchUpdate') return undefined;
+  const all = await listAfterApply(context, READER_TYPES, workload.metadata.namespace ?? '');
+  if (!READER_TYPES.every((each) => context.reader.mayRead(each))) return undefined;
+  return listReadyReaders(ofType(all, services), ofType(all, podDisruptionBudgets) as DisruptionBudget[]);
+}
+
 const NO_FINDINGS: Findings = { blockers: [], warnings: [] };
 
 const withFindings = (preview: WorkloadPreview, { blockers, warnings }: Findings): WorkloadPreview => ({
@@ -81,10 +94,11 @@ async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): P
   checkTemplate(applied);
   const isPodNew =
     live === undefined || !equalTemplates(live.spec.template, applied.spec.template) || hasNewHostPorts(live, applied);
-  const [dependents, listed, hookTemplates, findings] = await Promise.all([
+  const [dependents, listed, hookTemplates, readyReaders, findings] = await Promise.all([
     reader.dependents(applied),
     reader.nodes(),
     readHookTemplates(context, applied),
+    live && readReadyReaders(context, applied),
     isPodNew && !isClientDryRun ? dryRunPod(reader.client, applied, context.skipped) : NO_FINDINGS,
   ]);
   const nodes = listed ?? Object.fromEntries(dependents.pods.map(({ spec }) => [spec.nodeName ?? '', { ready: true }]));
@@ -96,6 +110,7 @@ async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): P
     ...dependents,
     nodes,
     hookTemplates,
+    readyReaders,
     nowMs,
   });
   const isGuess = listed === undefined && preview.untouched < dependents.pods.length;

@@ -30,7 +30,7 @@ export interface TrafficState {
   objects: readonly KubernetesObject[];
 }
 
-const ofType = (objects: readonly KubernetesObject[], type: ResourceType): KubernetesObject[] =>
+export const ofType = (objects: readonly KubernetesObject[], type: ResourceType): KubernetesObject[] =>
   objects.filter(
     ({ apiVersion = '', kind }) => kind === type.kind && (apiVersion.split('/').at(-2) ?? '') === type.group,
   );

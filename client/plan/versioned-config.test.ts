@@ -54,6 +54,8 @@ function buildApply({ spec, edit, data, reload, isForbidden, mapPod = (pod) => p
     dependents: () => ({ pods, controllerRevisions: [newControllerRevision(recorded, 1, 'r1')] }),
     nodes: () => ({}),
     hookTemplates: () => [],
+    listPermitted: () => [],
+    mayRead: () => true,
     find: () => (isForbidden ? FORBIDDEN : stored),
   } as unknown as ClusterReader;
   const others = data ? [{ ...stored, data }] : [];

@@ -10,6 +10,7 @@ import { UserFacingError } from '../errors.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
+import type { ReadyReader } from '../pods/in-place/gate-need.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
 import {
@@ -32,6 +33,7 @@ import { checkHooks, filterUsedHooks, type HookTemplates } from './hooks.ts';
 import { listPhases } from './phases.ts';
 import { findAwaitedServers, warnAboutPlayers, withPlayerLabels } from './players.ts';
 import { countActions, groupEvents, hasContent } from './pod-groups.ts';
+import { sumUpGates } from './readiness-gate.ts';
 import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
 import { type Finding, type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
@@ -47,6 +49,8 @@ export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisi
   controllerRevisions: ControllerRevision[];
   nodes: Record<string, NodeSummary>;
   hookTemplates: HookTemplates;
+  /** Those that remain after the apply. Absent if they are unknown. */
+  readyReaders?: ReadyReader[];
   nowMs: number;
 }
 
@@ -91,6 +95,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     claimed: pods.filter((pod) => isClaimed(pod) && !touched.has(pod.metadata.name)).length || undefined,
     outdated: outdated === 0 ? undefined : { count: outdated, reason: explainOutdated(workload, stall) },
     waitsForPlayers: findAwaitedServers(observed, steps),
+    readinessGate: sumUpGates(phases.flatMap(({ events = [] }) => events)),
     steps,
     blockers: [
       ...listConfigBlockers(workload),
@@ -140,6 +145,7 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
     allowance: null,
     pods,
     nodes: { ...nodes, [SIMULATED_NODE]: { ready: true } },
+    listReadyReaders: () => state.readyReaders,
     hookRuns: [],
     hookTemplates: Object.fromEntries(passing),
     unresolved: [],

@@ -4,11 +4,13 @@ import { POD_ACTIONS, type PodAction, type PodChange, type PodGroup, type Previe
 export interface PodEvent extends PodChange {
   /** Absent for a pod that does not exist yet. */
   pod?: string;
+  /** Of a restart in place. */
+  gate?: { closes: boolean; reason?: string };
 }
 
 export function groupEvents(events: readonly PodEvent[]): PodGroup[] {
   const groups = new Map<string, PodGroup>();
-  for (const { pod, ...change } of events) {
+  for (const { pod, gate: _, ...change } of events) {
     const key = [change.action, change.reason, change.revision, change.hookBefore, change.hookAfter].join('\n');
     const group = groups.get(key) ?? { ...change, count: 0, pods: [] };
     groups.set(key, group);

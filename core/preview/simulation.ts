@@ -19,6 +19,7 @@ import { createDiffLookup } from '../workload/plan/updates.ts';
 import { countWantedPods, unclaimedOf, withOffer } from './claims.ts';
 import { affectsPlayers, explainMove, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
 import type { PodEvent } from './pod-groups.ts';
+import { describeGate } from './readiness-gate.ts';
 import {
   createPod,
   passedHookRuns,
@@ -164,7 +165,8 @@ export class Simulation {
       const change = isRejected ? undefined : explainMove(move, moved);
       if (change === undefined) continue;
       if (change.action === 'scaleIn' && !isClaimed(view.pod)) this.#scaleIn -= 1;
-      events.push({ ...change, pod: this.#existingUids.has(view.uid) ? view.name : undefined });
+      const pod = this.#existingUids.has(view.uid) ? view.name : undefined;
+      events.push({ ...change, ...describeGate(move, moved), pod });
     }
     const { spec } = input.workload;
     this.#nowMs += (('minReadySeconds' in spec ? (spec.minReadySeconds ?? 0) : 0) + 1) * 1000;
