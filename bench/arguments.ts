@@ -88,6 +88,10 @@ export interface BenchArguments extends SpeedOptions {
   downtimeRounds: number;
   /** Number of game servers in the `real-nodes` part. */
   servers: number;
+  /** The GameDeployment of that part has `spec.config`. */
+  hasConfig: boolean;
+  /** The servers of that part have a startup probe. */
+  hasProbe: boolean;
   /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
   pairs: number;
   json: boolean;
@@ -180,6 +184,9 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
   --servers N        real-nodes: number of game servers, up to 100 (default 30)
+  --config           real-nodes: give the GameDeployment spec.config, and roll out new settings too
+  --probe            real-nodes: give the servers a startup probe that sends the game's query
+  --service          speed, real-nodes: put a Service in front of each workload
   --pairs N          run the parts N times under the latest release and under this checkout, in alternating order;
                      only for parts on simulated nodes, and needs a clone with its history
   --json             print JSON, with the CPU time of every process in every round; tables go to standard error
@@ -228,6 +235,9 @@ const OPTIONS = {
   'backup-mib': { type: 'string', default: '1024' },
   'downtime-rounds': { type: 'string', default: '3' },
   servers: { type: 'string', default: '30' },
+  config: { type: 'boolean', default: false },
+  probe: { type: 'boolean', default: false },
+  service: { type: 'boolean', default: false },
   pairs: { type: 'string', default: '0' },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -285,6 +295,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     servers: readCount('--servers', values.servers, 1, 100),
+    hasConfig: values.config,
+    hasProbe: values.probe,
+    hasService: values.service,
     pairs: readCount('--pairs', values.pairs, 0),
     json: values.json,
     help: values.help,

@@ -153,7 +153,7 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
   const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
   const realNodes = shouldRun('real-nodes', REAL_NODE_PREREQUISITES, options)
-    ? await measureRealNodes(options.servers, options.rounds, run)
+    ? await measureRealNodes(options, options.rounds, run)
     : undefined;
   if (realNodes) print(formatRealNodesReport(realNodes));
   return { vm, migration, backup, downtime, realNodes };

@@ -71,6 +71,13 @@ export function buildWorkload({
   return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
 }
 
+export const buildService = (name: string, port: object = { port: 7777 }): object => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name, namespace: NAMESPACE },
+  spec: { selector: { app: name }, ports: [port] },
+});
+
 export async function applyObject({ stack }: Pick<Operator, 'stack'>, object: object): Promise<void> {
   await kubectl(stack, ['apply', '-f', '-'], JSON.stringify(object));
 }

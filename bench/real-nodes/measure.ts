@@ -11,7 +11,7 @@ import { NATIVE_CONTROLLERS, startNativeControllers } from '../native-controller
 import { PodWatch } from '../pod-watch.ts';
 import { listTurns, type Turn } from '../rounds.ts';
 import { applyObject, NAMESPACE } from '../workloads.ts';
-import { NAME } from './objects.ts';
+import { NAME, type Setup } from './objects.ts';
 import { applyVersion, measureRoll, type RealTestbed, type Roll, waitForPodCount } from './roll.ts';
 import { ServerBrowser } from './server-browser.ts';
 
@@ -27,15 +27,23 @@ const SETUP = {
   userAgent: 'bench',
 } as const;
 
-export type Rolls = Record<'image' | 'settings', Roll>;
+export interface Rolls {
+  image: Roll;
+  /** Without `spec.config`, new settings need new pods. */
+  settings?: Roll;
+}
 
-export interface RealNodesResult {
-  servers: number;
+export interface RealNodesResult extends Setup {
   turns: (Turn & Rolls)[];
 }
 
 /** All turns share one cluster, and each creates its own servers. */
-export async function measureRealNodes(servers: number, rounds: number, run: RunOptions): Promise<RealNodesResult> {
+export async function measureRealNodes(
+  { servers, hasService, hasConfig, hasProbe }: Setup,
+  rounds: number,
+  run: RunOptions,
+): Promise<RealNodesResult> {
+  const setup = { servers, hasService, hasConfig, hasProbe };
   const controllerEntry = await compileController(run.log, run.signal, run.checkout);
   return withOperator({ ...SETUP, ...run, controllerEntry }, async (operator) => {
     const { stack, cluster } = operator;
@@ -50,9 +58,9 @@ export async function measureRealNodes(servers: number, rounds: number, run: Run
       const turns: RealNodesResult['turns'] = [];
       for (const { round, contender } of listTurns({ contenders: ['native', 'in-place'], rounds })) {
         const log: Log = (line) => run.log(`round ${round}, ${contender}: ${line}`);
-        turns.push({ round, contender, ...(await measureTurn({ operator, browser, contender, servers }, log)) });
+        turns.push({ round, contender, ...(await measureTurn({ operator, browser, contender, ...setup }, log)) });
       }
-      return { servers, turns };
+      return { ...setup, turns };
     } finally {
       browser.close();
       podWatch.stop();
@@ -81,8 +89,8 @@ async function measureTurn(testbed: RealTestbed, log: Log): Promise<Rolls> {
   await applyVersion(testbed, { image: 1, settings: 1 });
   const image = await measureRoll(testbed, { image: 2, settings: 1 });
   log(`a new image took ${image.seconds.toFixed(1)} s`);
-  const settings = await measureRoll(testbed, { image: 2, settings: 2 });
-  log(`new settings took ${settings.seconds.toFixed(1)} s`);
+  const settings = testbed.hasConfig ? await measureRoll(testbed, { image: 2, settings: 2 }) : undefined;
+  if (settings) log(`new settings took ${settings.seconds.toFixed(1)} s`);
   const ref = { namespace: NAMESPACE, name: NAME };
   if (contender === 'native') await operator.cluster.delete(deployments, ref);
   else await operator.cluster.delete(gameDeployments, ref);

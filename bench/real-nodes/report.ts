@@ -19,7 +19,7 @@ function rollLines(change: keyof Rolls): Line<Turn & Rolls>[] {
   const line = (label: string, read: (roll: Roll, turn: Turn) => number): Line<Turn & Rolls> => ({
     label: `${change}: ${label}`,
     digits: 1,
-    value: (turn) => read(turn[change], turn),
+    value: (turn) => read(turn[change]!, turn),
   });
   return [
     { ...line('whole time, s', ({ seconds }) => seconds), ofNative: { aim: 'at most 0.5' } },
@@ -31,8 +31,8 @@ function rollLines(change: keyof Rolls): Line<Turn & Rolls>[] {
   ];
 }
 
-export const formatRealNodesReport = ({ servers, turns }: RealNodesResult): string =>
+export const formatRealNodesReport = ({ servers, hasService, hasConfig, turns }: RealNodesResult): string =>
   [
-    `${servers} DDNet servers on ${NODES} real nodes, ${budgetOf(servers)} at a time. A client queries each every ${QUERY_INTERVAL_MS} ms.`,
-    formatComparison(turns, [...rollLines('image'), ...rollLines('settings')]),
+    `${servers} DDNet servers on ${NODES} real nodes, ${budgetOf(servers)} at a time, ${hasService ? 'with' : 'without'} a Service. A client queries each every ${QUERY_INTERVAL_MS} ms.`,
+    formatComparison(turns, [...rollLines('image'), ...(hasConfig ? rollLines('settings') : [])]),
   ].join('\n\n');

@@ -1,4 +1,5 @@
 /** Applies one version of the servers, and measures its rollout. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { isReady } from '../../core/pods/predicates.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { waitFor } from '../../devstack/wait.ts';
@@ -7,15 +8,14 @@ import type { Contender } from '../contenders.ts';
 import { type CpuTime, cpuTimePerUnit } from '../cpu-time.ts';
 import { applyObject, isWorkloadReady, NAMESPACE } from '../workloads.ts';
 import { listDowntimeSeconds, type PodAnswers } from './downtime.ts';
-import { buildManifests, NAME, serverNameOf, type Version } from './objects.ts';
+import { buildManifests, NAME, type Setup, serverNameOf, type Version } from './objects.ts';
 import type { Server, ServerBrowser } from './server-browser.ts';
 import { readTreeCpuTime } from './tree-cpu-time.ts';
 
-export interface RealTestbed {
+export interface RealTestbed extends Setup {
   operator: Operator;
   browser: ServerBrowser;
   contender: Contender;
-  servers: number;
 }
 
 export interface Roll {
@@ -28,6 +28,9 @@ export interface Roll {
   /** By pod: its states, each after the seconds since the apply. */
   timelines: Record<string, string[]>;
 }
+
+/** The kubelet takes up one change of a pod each second, so the end of one rollout would delay the start of the next. */
+const REST_MS = 3_000;
 
 const containerOf = ({ pod }: Server): string | undefined => pod.status?.containerStatuses?.[0]?.containerID;
 
@@ -49,7 +52,7 @@ export async function applyVersion(testbed: RealTestbed, version: Version): Prom
     const late = browser.existing().find((server) => !isUpdated(server));
     throw new Error(`${late?.pod.metadata.name} has ${late?.name ?? 'no answer'}: ${late?.states.at(-1)?.state}`);
   };
-  await applyObject(operator, buildManifests(contender, servers, version));
+  await applyObject(operator, buildManifests(contender, testbed, version));
   await waitFor(check, { what: `the rollout of ${JSON.stringify(version)}`, timeoutMs: 60_000 + servers * 3_000 });
 }
 
@@ -59,6 +62,7 @@ export async function waitForPodCount(browser: ServerBrowser, count: number): Pr
 
 export async function measureRoll(testbed: RealTestbed, version: Version): Promise<Roll> {
   const { operator, browser, servers } = testbed;
+  await delay(REST_MS);
   const cpuBefore = readTreeCpuTime(operator);
   browser.forgetHistory();
   const before = new Set(browser.existing());

@@ -8,7 +8,7 @@ import { waitUntilQuiet } from '../quiet.ts';
 import { measureRounds, type RoundOptions, type TurnResult } from '../rounds.ts';
 import { median } from '../statistics.ts';
 import { deleteGroup, type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
-import { benchImage } from '../workloads.ts';
+import { applyObject, benchImage, buildService } from '../workloads.ts';
 import { timeReplacements } from './replace.ts';
 
 /**
@@ -26,6 +26,8 @@ export interface SpeedOptions extends RoundOptions {
   /** The size of a small workload. */
   podsEach: number;
   edits: number;
+  /** A Service selects the pods of each workload. */
+  hasService: boolean;
 }
 
 export interface EditCost {
@@ -62,15 +64,23 @@ export async function measureSpeed(options: SpeedOptions, run: RunOptions): Prom
   return { pods, workloads, podsEach, turns };
 }
 
-async function measureRows(testbed: Testbed, { rows, pods, workloads, podsEach, edits }: SpeedOptions): Promise<Rows> {
+async function applyServices({ operator }: Testbed, group: Group): Promise<void> {
+  const items = Array.from({ length: group.workloads }, (_, index) => buildService(workloadName(group, index)));
+  await applyObject(operator, { apiVersion: 'v1', kind: 'List', items });
+}
+
+async function measureRows(testbed: Testbed, options: SpeedOptions): Promise<Rows> {
+  const { rows, pods, workloads, podsEach, edits, hasService } = options;
   const result: Rows = {};
   // Created for any choice of rows, so that none pays for the leader election or for the first request of its kind.
   let current: Group = { prefix: 'small', workloads: 1, podsEach };
+  if (hasService) await applyServices(testbed, current);
   await waitUntilQuiet(testbed);
   await timeCreate(testbed, current);
   if (rows.includes('replace')) result.replaceMs = await timeReplacements(testbed, podsEach, benchImage(1));
   if (rows.includes('edit')) result.edit = await measureEdits(testbed, current, edits);
   const replaceGroup = async (group: Group): Promise<Timing> => {
+    if (hasService) await applyServices(testbed, group);
     await deleteGroup(testbed, current);
     current = group;
     return timeCreate(testbed, group);
