@@ -106,9 +106,10 @@ export const describePlayerWaits = (workloads: Workload[]): string[] =>
 
 function describeGate({ readinessGate }: Workload): string[] {
   if (readinessGate === undefined) return [];
-  const { closes, staysOpen, reason } = readinessGate;
+  const { closes, staysOpen, unknown, reason } = readinessGate;
   const forPods = (pods: number): string => (closes > 0 && staysOpen > 0 ? ` for ${count(pods, 'pod')}` : '');
   return [
+    ...(unknown > 0 ? ['unknown, because you may not list Services or PodDisruptionBudgets'] : []),
     ...(closes > 0 ? [`closes before the restart${forPods(closes)}${reason ? `, because ${reason}` : ''}`] : []),
     ...(staysOpen > 0
       ? [`stays open${forPods(staysOpen)}, because no Service or PodDisruptionBudget relies on it`]

@@ -97,7 +97,8 @@ function planClaimForPlayers(input: OfferInput): Changes | undefined {
   const { pod, node, nowMs } = input;
   if (!needsClaimForPlayers(input) || !isActive(pod) || node === undefined || !isNodeReady(node)) return undefined;
   if (getReadinessGateState(pod) === 'closed' || inPlaceStageOf(pod, nowMs).stage === 'next') return undefined;
-  if (isDelivering(imagePatchOf(pod)?.delivery)) return undefined;
+  const { pending, delivery } = imagePatchOf(pod) ?? {};
+  if (pending !== undefined || isDelivering(delivery)) return undefined;
   return {
     labels: { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM },
     annotations: {

@@ -6,8 +6,7 @@ import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.t
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { findNamedContainers } from '../pods/game-containers.ts';
-import { isRestartingWithOpenGate } from '../pods/in-place/readiness.ts';
-import { inPlaceStageOf } from '../pods/in-place/state.ts';
+import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
 import { isMuteSinceUpdate, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
@@ -50,8 +49,7 @@ export function isStopped(stop: Stop): boolean {
 export function hasCrashedEntirely({ pod, nowMs }: Stop): boolean {
   const states = (pod.status?.containerStatuses ?? []).map(({ state }) => state);
   if (states.some((state) => state?.running !== undefined)) return false;
-  const isUpdating =
-    getReadinessGateState(pod) === 'closed' || isRestartingWithOpenGate(pod, inPlaceStageOf(pod, nowMs));
+  const isUpdating = getReadinessGateState(pod) === 'closed' || awaitsRestartWithOpenGate(pod, nowMs);
   return !isUpdating || states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
 }
 

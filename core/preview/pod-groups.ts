@@ -4,8 +4,8 @@ import { POD_ACTIONS, type PodAction, type PodChange, type PodGroup, type Previe
 export interface PodEvent extends PodChange {
   /** Absent for a pod that does not exist yet. */
   pod?: string;
-  /** Of a restart in place. */
-  gate?: { closes: boolean; reason?: string };
+  /** Of a restart in place. `closes` is absent if that is unknown. */
+  gate?: { closes?: boolean; reason?: string };
 }
 
 export function groupEvents(events: readonly PodEvent[]): PodGroup[] {

@@ -105,7 +105,7 @@ export interface WorkloadPreview extends Findings {
   /** The pods of `steps` whose hook waits for players, or for a game that has stopped answering. */
   waitsForPlayers?: { occupied: string[]; silent: string[] };
   /** Counts the restarts in place. `reason` is that of the first pod whose gate closes. */
-  readinessGate?: { closes: number; staysOpen: number; reason?: string };
+  readinessGate?: { closes: number; staysOpen: number; unknown: number; reason?: string };
   steps: PreviewStep[];
 }
 

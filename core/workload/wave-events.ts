@@ -92,9 +92,16 @@ const EVENT_RULES: readonly EventRule[] = [
   { name: 'release', matches: isAct('release'), reason: 'SuccessfulRelease', prefix: 'Released' },
   {
     name: 'start-in-place-update',
-    matches: (move) => move.act === 'close-gate' || leavesGateOpen(move),
+    matches: (move) => (move.act === 'close-gate' && !move.isLate) || leavesGateOpen(move),
     reason: 'UpdatingPodInPlace',
     prefix: 'Started the in-place update of',
+  },
+  {
+    name: 'close-gate-late',
+    matches: (move) => 'isLate' in move,
+    reason: 'UpdatingPodInPlace',
+    hasDetails: true,
+    prefix: 'Closed the readiness gate of',
   },
   {
     name: 'patch-with-open-gate',

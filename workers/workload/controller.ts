@@ -19,6 +19,7 @@ import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
+import { watchReaderChanges } from './reader-changes.ts';
 import { scanRollouts } from './rollout-scan.ts';
 import { findStaleKeys, isSettledWorkload, isWaitingForRelease } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
@@ -42,6 +43,7 @@ export function createWorkloadController(
       const subscriptions = [
         limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
         ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
+        ...watchReaderChanges(ports, queue),
         ...warnAboutLongNames(ports),
         claimPolicy.onChange(() => {
           for (const fleet of stores.gameDeployments.list().filter(isFleet))

@@ -63,6 +63,8 @@ function getLabelsAfter({ pod, from, to }: Restart): Record<string, string> {
   return { ...Object.fromEntries(kept), ...to?.metadata?.labels };
 }
 
+export const UNKNOWN_READERS = 'the Services and PodDisruptionBudgets are unknown';
+
 /** Completes "The gate closes because". Undefined if it can stay open. */
 export function findWhyGateCloses(restart: Restart): string | undefined {
   const { workload, pod, listReaders } = restart;
@@ -74,7 +76,7 @@ export function findWhyGateCloses(restart: Restart): string | undefined {
   const other = pod.spec.readinessGates?.find(({ conditionType }) => conditionType !== READINESS_GATE);
   if (other !== undefined) return `the pod has the readiness gate ${other.conditionType}`;
   const readers = listReaders?.();
-  if (readers === undefined) return 'the Services and PodDisruptionBudgets are unknown';
+  if (readers === undefined) return UNKNOWN_READERS;
   if (readers.length === 0) return undefined;
   const labelSets = [pod.metadata.labels, getLabelsAfter(restart)];
   return readers.find(({ selector }) => labelSets.some((labels) => matchesLabelSelector(selector, labels)))?.reason;

@@ -3,12 +3,26 @@
  * Ready may never change at all. So where an update has left the gate open, Holdfast acts as if it had closed it.
  */
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
+import { containerStatusOf } from '../containers.ts';
 import { readyConditionOf } from '../predicates.ts';
-import { type InPlaceStage, imagePatchOf } from './state.ts';
+import type { RecordedContainer } from './completion.ts';
+import { type InPlaceStage, imagePatchOf, inPlaceStageOf } from './state.ts';
 
 /** Whether an update that has left the gate open has yet to restart a container, or to confirm that. */
 export const isRestartingWithOpenGate = (pod: Pod, { stage }: InPlaceStage): boolean =>
   (stage === 'restarting' || stage === 'next') && imagePatchOf(pod)?.leavesGateOpen === true;
+
+/**
+ * Whether the kubelet has yet to report one of that update's new containers. The stage alone also matches a container that
+ * fails long after its update.
+ */
+export function awaitsRestartWithOpenGate(pod: Pod, nowMs: number): boolean {
+  if (!isRestartingWithOpenGate(pod, inPlaceStageOf(pod, nowMs))) return false;
+  const { pending, lastContainerStatuses = {} } = imagePatchOf(pod) ?? {};
+  const isUnreported = ([name, { containerID }]: [string, RecordedContainer]): boolean =>
+    (containerStatusOf(pod, name)?.containerID ?? containerID) === containerID;
+  return pending !== undefined || Object.entries(lastContainerStatuses).some(isUnreported);
+}
 
 export function trustedReadyOf(pod: Pod, stage: InPlaceStage): Condition | undefined {
   const ready = readyConditionOf(pod);

@@ -2,7 +2,7 @@
 import { decideStop } from '../../game-stop/decide.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { findWhyGateCloses } from '../../pods/in-place/gate-need.ts';
-import { isRestartingWithOpenGate } from '../../pods/in-place/readiness.ts';
+import { awaitsRestartWithOpenGate } from '../../pods/in-place/readiness.ts';
 import { conditionOf, getReadinessGateState } from '../../pods/predicates.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
@@ -38,14 +38,14 @@ export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: 
 /** A Service can appear in the middle of an update, for instance from the same apply. */
 export function planLateClose(snapshot: PlanSnapshot, view: PodView): Move | undefined {
   const { pod, stage, revision, isNodeReady } = view;
-  if (getReadinessGateState(pod) !== 'open' || !isRestartingWithOpenGate(pod, stage)) return undefined;
+  const { workload, nowMs } = snapshot.input;
+  if (getReadinessGateState(pod) !== 'open' || !awaitsRestartWithOpenGate(pod, nowMs)) return undefined;
   // The kubelet knows of this restart, and keeps the pod unready by itself.
   if (stage.stage === 'restarting' && conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
   const reason = explainClosedGate(snapshot, view, revision);
   if (reason === undefined) return undefined;
-  const { workload, nowMs } = snapshot.input;
   const decision = decideStop({ cause: 'nextContainer', pod, workload, isNodeReady, nowMs, restarts: [] });
   if (decision.next !== 'stop') return undefined;
-  const { permit } = decision;
-  return { act: 'close-gate', ...buildMoveBase(view, reason), revision, thenPatch: false, spends: false, permit };
+  const item = { ...buildMoveBase(view, reason), revision, spends: false, permit: decision.permit };
+  return { act: 'close-gate', ...item, thenPatch: false, isLate: true };
 }

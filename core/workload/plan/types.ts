@@ -75,9 +75,9 @@ export type Move =
     })
   /**
    * Sets the readiness gate to False. With `thenPatch`, the image patch follows in the same activity, without a grace
-   * period.
+   * period. With `isLate`, the update has begun with an open gate.
    */
-  | (StopItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean })
+  | (StopItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean; isLate?: true })
   /**
    * Patches the images, revision label and state annotation in one write. Disruptive if the pod is still serving, as in
    * a hot patch. A reload is hot too. New ConfigMap contents take further patches, which have `isFollowUp`.

@@ -651,7 +651,7 @@ spec:
                       type: object
                       properties:
                         gracePeriodSeconds:
-                          description: Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. Then the gate closes only if a Service, a PodDisruptionBudget or a hook relies on it.
+                          description: Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
@@ -2233,7 +2233,7 @@ spec:
                       type: object
                       properties:
                         gracePeriodSeconds:
-                          description: Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. Then the gate closes only if a Service, a PodDisruptionBudget or a hook relies on it.
+                          description: Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.
                           type: integer
                           minimum: 0
                           maximum: 2147483647

@@ -1,5 +1,6 @@
 /** The main path of `holdfast plan`. The full tier has the seeded edits, the other kinds and the other ways to apply. */
 import { expect, test } from 'vitest';
+import { GATE_CLOSED_REASON } from '../../../core/well-known-keys.ts';
 import { orderWrites, readAuditLog } from '../../support/audit/audit-log.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
@@ -33,6 +34,32 @@ test('a removed variable is planned as the recreation that follows, and the plan
   const { deleted, created, imagePatched } = await readPodWrites(cluster, 'lobby', mark);
   expect(deleted).toEqual([...new Set(stdout.match(/lobby-\w{5}\b/g))].sort());
   expect([deleted.length, created.length, imagePatched.length]).toEqual([2, 2, 0]);
+});
+
+test('the readiness gate closes only once a Service selects the pods, as the plan says', async () => {
+  const at = (image: string) =>
+    aManifest('rooms', { spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } }, container: { image } });
+  const spec = { selector: { app: 'rooms' }, ports: [{ port: 7777 }] };
+  const service = {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'rooms', namespace: cluster.namespace },
+    spec,
+  };
+  const listGateWrites = async () =>
+    (await readAuditLog(cluster.stack.auditLogPath, cluster.namespace)).filter(({ requestObject }) =>
+      JSON.stringify(requestObject ?? {}).includes(`"reason":"${GATE_CLOSED_REASON}"`),
+    );
+  await applyToTheEnd(cluster, at('game:1'));
+  expect((await runPlan(cluster, at('game:2'))).stdout).toMatch(/gate +stays open/);
+  await applyToTheEnd(cluster, at('game:2'));
+  expect(await listGateWrites()).toEqual([]);
+
+  const { stdout } = await runPlan(cluster, listOf([service, at('game:3')]));
+  expect(stdout).toMatch(/gate +closes before the restart, because Service rooms selects the pod/);
+  await cluster.apply(service);
+  await applyToTheEnd(cluster, at('game:3'));
+  expect(await listGateWrites()).not.toEqual([]);
 });
 
 if (IS_FULL)

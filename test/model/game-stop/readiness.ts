@@ -1,6 +1,6 @@
 /** The invariants about the condition Ready: who is protected by the gate, and that Holdfast itself trusts no stale value. */
-import { isOffered } from '../../../core/claims/claim.ts';
-import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import { isClaimed, isOffered } from '../../../core/claims/claim.ts';
+import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -23,8 +23,13 @@ export function forgetFinishedRestarts(world: World, pod: Pod): void {
   if (!isRecovering(world, pod)) world.serverOf(pod).restarting.clear();
 }
 
-export const findEarlyOffer = (world: World, before: Pod, after: Pod): string | undefined =>
-  !isOffered(before) && isOffered(after) && isRecovering(world, after) ? 'a restarting pod was offered' : undefined;
+export function findEarlyOffer(world: World, before: Pod, after: Pod): string | undefined {
+  // Nothing would finish the update of a claimed pod.
+  if (!isClaimed(before) && isClaimed(after) && imagePatchOf(after)?.pending) return 'a half-updated pod was claimed';
+  return !isOffered(before) && isOffered(after) && isRecovering(world, after)
+    ? 'a restarting pod was offered'
+    : undefined;
+}
 
 const isHealthy = (world: World, pod: Pod) =>
   conditionOf(pod, 'Ready')?.status === 'True' &&

@@ -1,5 +1,7 @@
 /** The invariants allow a slow way too. These cases say when the fast one is taken. */
 import { expect, it } from 'vitest';
+import { isClaimed } from '../../../core/claims/claim.ts';
+import { awaitsRestartWithOpenGate } from '../../../core/pods/in-place/readiness.ts';
 import { getReadinessGateState, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
@@ -65,4 +67,24 @@ it('the status does not count a pod whose restart the kubelet has yet to report'
   await script.holdfast.step();
   expect(isReady(script.pod)).toBe(true);
   expect(script.holdfast.plan?.counts).toMatchObject({ updated: 1, ready: 0, available: 0 });
+});
+
+it('a fleet does not claim a pod for a player who joins between its containers', async () => {
+  const { script } = await start({ kind: 'fleet', readers: 'none', policy: 'OrderedReady', sidecar: 'first' }, 'r4');
+  script.world.faults.add('sidecarPull');
+  await script.run(() => revisionOf(script.pod) === 'r4');
+  script.setPlayers(1);
+  await script.run();
+  script.world.faults.clear();
+  await script.run();
+  expect(isClaimed(script.pod)).toBe(false);
+  await script.expectToWaitAndFinish();
+});
+
+it('a crash after an update with an open gate is not taken for that update', async () => {
+  const { script } = await start({ readers: 'none', sidecar: 'none' }, 'r2');
+  await script.run();
+  script.world.faults.add('gameCrash');
+  await script.run();
+  expect(awaitsRestartWithOpenGate(script.pod, script.world.api.nowMs)).toBe(false);
 });
