@@ -16,8 +16,8 @@ test.concurrent('a ConfigMap and a template are one revision, in either order', 
   await world.setRules('third');
   await world.holdfast('status');
   expect(await world.rules()).toEqual(['third', 'third']);
-  expect(await world.restarts()).toEqual(['2,0', '2,0']);
   expect((await world.get('controllerrevisions')).items).toHaveLength(3);
+  expect(await world.restarts()).toEqual(['2,0', '2,0']);
 });
 
 test.concurrent('a reload restarts nothing, and a return to earlier content reuses its revision', async ({

@@ -68,7 +68,9 @@ test.concurrent('an eviction asks once more after the hook has passed', async ({
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
   const evict = async () =>
     (await cluster.stack.api('POST', `/api/v1/namespaces/default/pods/${name}/eviction`, eviction)).status;
+  node.serverOf(pod).players = 1;
   expect(await evict()).toBe(429);
+  node.serverOf(pod).players = 0;
   await node.untilRun(pod, 'Successful');
   node.serverOf(pod).players = 1;
   expect(await evict()).toBe(429);
