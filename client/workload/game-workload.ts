@@ -2,8 +2,9 @@
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
 import { recordedQueryOf } from '../../core/players/recorded-query.ts';
+import { isTrustedReady } from '../../core/pods/in-place/readiness.ts';
 import { mayHavePlayers } from '../../core/pods/player-state.ts';
-import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
+import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
@@ -56,7 +57,7 @@ export function countByRevision(pods: Pod[]): RevisionCount[] {
   const counts = [...Map.groupBy(pods.filter(isActive), revisionOf)].map(([name, all]): RevisionCount => {
     const unclaimed = all.filter((pod) => !isClaimed(pod));
     const [free, claimed] = [all.filter(isFree).length, all.length - unclaimed.length];
-    const ready = unclaimed.filter(isReady).length;
+    const ready = unclaimed.filter((pod) => isTrustedReady(pod, Date.now())).length;
     return { name, pods: unclaimed.length, ready, ...(free + claimed > 0 && { free, claimed }) };
   });
   return counts.sort((left, right) => left.name.localeCompare(right.name));

@@ -1,7 +1,7 @@
 /** Decides when pods that are not ready need a person. Game workloads and Deployments use the same rules. */
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
-import { trustedReadyOf } from '../pods/in-place/readiness.ts';
-import { imagePatchOf, inPlaceStageOf } from '../pods/in-place/state.ts';
+import { isTrustedReady } from '../pods/in-place/readiness.ts';
+import { imagePatchOf } from '../pods/in-place/state.ts';
 import { conditionOf, FAILURE_WAITING_REASONS, isActive, isScheduled, readyConditionOf } from '../pods/predicates.ts';
 import type { Reason } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -45,7 +45,7 @@ export function findPodTrouble(
   let recheckAtMs: number | undefined;
   const previous = readAttention(stored);
   for (const pod of pods) {
-    if (!isActive(pod) || trustedReadyOf(pod, inPlaceStageOf(pod, nowMs))?.status === 'True') continue;
+    if (!isActive(pod) || isTrustedReady(pod, nowMs)) continue;
     const suspect = { ...examinePod(pod, previous), name: pod.metadata.name };
     if (suspect.dueAtMs > nowMs) recheckAtMs = Math.min(recheckAtMs ?? suspect.dueAtMs, suspect.dueAtMs);
     else if (first === undefined || compare(suspect, first) < 0) first = suspect;

@@ -32,9 +32,9 @@ function toServiceReader(service: Service): ReadyReader[] {
   const { metadata, spec } = service;
   if (spec?.type === 'ExternalName' || isApiServer(service)) return [];
   const hasSelector = Object.keys(spec?.selector ?? {}).length > 0;
-  const claim = hasSelector ? 'selects the pod' : 'has no selector, and may route to any pod';
+  const effect = hasSelector ? 'selects the pod' : 'has no selector, and may route to any pod';
   return [
-    { reason: `Service ${metadata.name} ${claim}`, selector: withSteadyKeys({ matchLabels: spec?.selector ?? {} }) },
+    { reason: `Service ${metadata.name} ${effect}`, selector: withSteadyKeys({ matchLabels: spec?.selector ?? {} }) },
   ];
 }
 
@@ -48,7 +48,7 @@ export const listReadyReaders = (services: readonly Service[], budgets: readonly
   ...budgets.flatMap(toBudgetReader),
 ];
 
-export interface Restart {
+interface Restart {
   workload: GameWorkload;
   pod: Pod;
   /** Those of the pod's revision and of its next one. */

@@ -30,3 +30,6 @@ export function trustedReadyOf(pod: Pod, stage: InPlaceStage): Condition | undef
   const lastTransitionTime = imagePatchOf(pod)?.updateTimestamp;
   return { type: 'Ready', status: 'False', message: 'its restart is not confirmed', lastTransitionTime };
 }
+
+export const isTrustedReady = (pod: Pod, nowMs: number): boolean =>
+  trustedReadyOf(pod, inPlaceStageOf(pod, nowMs))?.status === 'True';

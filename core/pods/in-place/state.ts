@@ -235,5 +235,5 @@ export const canOpenReadinessGate = (pod: Pod, nowMs: number): boolean =>
   getReadinessGateState(pod) === 'absent' ||
   (getReadinessGateState(pod) === 'closed' && isGateDue(inPlaceStageOf(pod, nowMs)));
 
-export const isGateDue = (stage: InPlaceStage): boolean =>
+const isGateDue = (stage: InPlaceStage): boolean =>
   stage.stage === 'restarted' || (stage.stage === 'restarting' && stage.mayOpenGate === true);

@@ -1,4 +1,5 @@
 /** What the tests of configuration read from pods, and wait for. */
+import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isActive, isReady } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
@@ -25,10 +26,13 @@ export const identityOf = ({ metadata, status }: Pod) => ({ uid: metadata.uid, i
 export const restartsOf = ({ status }: Pod) =>
   Object.fromEntries((status?.containerStatuses ?? []).map(({ name, restartCount }) => [name, restartCount]));
 
+/** With its gate open, a pod is Ready in the middle of its update. */
+const isSettled = (pod: Pod) => isActive(pod) && isReady(pod) && !isPatchPending(pod, Date.now());
+
 /** Returns the pods once there are `count`, and each is ready and accepted. */
 export const waitForPods = (developer: Commands, count: number, accepts = (_pod: Pod) => true) =>
   eventually(`${count} pods are ready`, () => listPods(developer), {
-    until: (pods) => pods.length === count && pods.every((pod) => isActive(pod) && isReady(pod) && accepts(pod)),
+    until: (pods) => pods.length === count && pods.every((pod) => isSettled(pod) && accepts(pod)),
   });
 
 /** For a workload with one pod. Returns that pod once the rollout that `edit` starts is complete. */
