@@ -10,6 +10,7 @@ import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import type { DeploymentBenchOptions } from './deployments/measure.ts';
 import type { FleetOptions } from './fleet/measure.ts';
 import { type LargeClusterOptions, VARIANTS } from './large-cluster/measure.ts';
+import type { Setup } from './real-nodes/objects.ts';
 import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind, POD_SHAPES, type PodShape } from './workloads.ts';
@@ -42,7 +43,7 @@ export const PARTS = [
 ] as const;
 export type Part = (typeof PARTS)[number];
 
-export interface BenchArguments extends SpeedOptions {
+export interface BenchArguments extends SpeedOptions, Setup {
   parts: readonly Part[];
   kind: Kind;
   podShape: PodShape;
@@ -86,12 +87,6 @@ export interface BenchArguments extends SpeedOptions {
   backupMiB: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
-  /** Number of game servers in the `real-nodes` part. */
-  servers: number;
-  /** The GameDeployment of that part has `spec.config`. */
-  hasConfig: boolean;
-  /** The servers of that part have a startup probe. */
-  hasProbe: boolean;
   /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
   pairs: number;
   json: boolean;
@@ -128,7 +123,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        migration  a VM migration against bare qemu; needs root too          3 minutes
                        backup     a backup of a VM against bare restic                      8 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
-                       real-nodes  a real game's rollouts, against native; needs root      10 minutes
+                       real-nodes  a real game's rollouts, against native; needs root       3 minutes
   --contenders A,B   speed, growth: native, rolling, in-place, argo-rollouts
                      (default: all for speed, the first two for growth)
   --rounds N         speed, deployments, capacity, replicas, backup, real-nodes: rounds; the report has their median and range (default 3)
@@ -185,6 +180,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                      downtime: repetitions of each update (default 3)
   --servers N        real-nodes: number of game servers, up to 100 (default 30)
   --config           real-nodes: give the GameDeployment spec.config, and roll out new settings too
+  --no-players       real-nodes: leave spec.players out of the GameDeployment
   --probe            real-nodes: give the servers a startup probe that sends the game's query
   --service          speed, real-nodes: put a Service in front of each workload
   --pairs N          run the parts N times under the latest release and under this checkout, in alternating order;
@@ -236,6 +232,7 @@ const OPTIONS = {
   'downtime-rounds': { type: 'string', default: '3' },
   servers: { type: 'string', default: '30' },
   config: { type: 'boolean', default: false },
+  'no-players': { type: 'boolean', default: false },
   probe: { type: 'boolean', default: false },
   service: { type: 'boolean', default: false },
   pairs: { type: 'string', default: '0' },
@@ -296,6 +293,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     servers: readCount('--servers', values.servers, 1, 100),
     hasConfig: values.config,
+    countsPlayers: !values['no-players'],
     hasProbe: values.probe,
     hasService: values.service,
     pairs: readCount('--pairs', values.pairs, 0),

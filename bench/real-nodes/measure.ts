@@ -39,11 +39,11 @@ export interface RealNodesResult extends Setup {
 
 /** All turns share one cluster, and each creates its own servers. */
 export async function measureRealNodes(
-  { servers, hasService, hasConfig, hasProbe }: Setup,
+  { servers, hasService, hasConfig, hasProbe, countsPlayers }: Setup,
   rounds: number,
   run: RunOptions,
 ): Promise<RealNodesResult> {
-  const setup = { servers, hasService, hasConfig, hasProbe };
+  const setup = { servers, hasService, hasConfig, hasProbe, countsPlayers };
   const controllerEntry = await compileController(run.log, run.signal, run.checkout);
   return withOperator({ ...SETUP, ...run, controllerEntry }, async (operator) => {
     const { stack, cluster } = operator;

@@ -13,6 +13,8 @@ export interface Setup {
   /** The GameDeployment has `spec.config`. */
   hasConfig: boolean;
   hasProbe: boolean;
+  /** The GameDeployment has `spec.players`. */
+  countsPlayers: boolean;
 }
 
 export interface Version {
@@ -42,7 +44,7 @@ function buildPodSpec({ image }: Version, configMap: string, hasProbe: boolean):
 
 /** The ConfigMap and the workload. A Deployment gets a new ConfigMap for new settings, as Kustomize generates it. */
 export function buildManifests(contender: Contender, setup: Setup, version: Version): object {
-  const { servers, hasService, hasConfig, hasProbe } = setup;
+  const { servers, hasService, hasConfig, hasProbe, countsPlayers } = setup;
   const configMap = contender === 'native' ? `${NAME}-${version.settings}` : NAME;
   const data = { 'server.cfg': `sv_name ${serverNameOf(version)}\n` };
   const labels = { app: NAME };
@@ -51,7 +53,7 @@ export function buildManifests(contender: Contender, setup: Setup, version: Vers
   const budget = { maxUnavailable: budgetOf(servers), maxSurge: 0 };
   const inPlace = {
     updateStrategy: { type: 'InplaceUpdate', ...budget },
-    players: { protocol: 'Teeworlds', port: 'game' },
+    ...(countsPlayers && { players: { protocol: 'Teeworlds', port: 'game' } }),
     ...(hasConfig && { config: [{ configMap, reload: false }] }),
   };
   const workload =
