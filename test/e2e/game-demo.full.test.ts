@@ -15,6 +15,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'the game demo', () => {
     expect(whilePlaying).toContain('Players: 1');
     expect(afterwards).toContain('which runs version 2.');
     expect(afterwards).toContain('resume by `admin` (verified): `the canary works`');
-    expect(afterwards?.match(/gamedeployment\/ddnet +Successful after .+, wait for the players/g)).toHaveLength(4);
+    expect(afterwards?.match(/gamedeployment\/ddnet +Successful after .+, wait for the players/g)).toHaveLength(1);
   });
 });

@@ -132,7 +132,8 @@ export class World {
     const isEmpty = !server.players.some(({ isCounted }) => isCounted);
     const isKnown =
       playerStateOf(after) === 'empty' ||
-      (playerStateOf(after) === 'starting' && needed.some((name) => !isUp(after, name)));
+      (playerStateOf(after) === 'starting' &&
+        after.spec.containers.some(({ name }) => needed.includes(name) && !isUp(after, name)));
     if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
