@@ -7,3 +7,9 @@ export const isGameStatefulSet = (workload: GameWorkload): workload is GameState
 
 /** An object that was stored under an earlier CRD can exceed the limit. */
 export const resolveReplicas = ({ replicas = 1 }: { replicas?: number }): number => Math.min(replicas, MAX_REPLICAS);
+
+export const updatesInPlace = ({
+  spec: { updateStrategy },
+}: {
+  spec: { updateStrategy?: { type?: string } };
+}): boolean => updateStrategy?.type === 'InplaceUpdate' || updateStrategy?.type === 'HotPatchUpdate';

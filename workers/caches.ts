@@ -39,12 +39,12 @@ import { noteBareSelector } from './bare-selectors.ts';
 import {
   controllerKey,
   podSimilarityKey,
-  trimBudget,
+  trimBudgetToSelector,
   trimClaim,
   trimNode,
   trimPod,
   trimRevision,
-  trimService,
+  trimServiceToSelector,
 } from './trim.ts';
 
 export interface CachePorts {
@@ -173,8 +173,8 @@ export function watchSharedStores(caches: Caches): Stores {
 export function watchReadyReaders(caches: Caches): ReaderStores {
   const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
   return {
-    services: caches.watch(services, { indexes: namespaceIndex, trim: trimService }),
-    budgets: caches.watch(budgetType, { indexes: namespaceIndex, trim: trimBudget }),
+    services: caches.watch(services, { indexes: namespaceIndex, trim: trimServiceToSelector }),
+    budgets: caches.watch(budgetType, { indexes: namespaceIndex, trim: trimBudgetToSelector }),
   };
 }
 

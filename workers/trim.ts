@@ -45,12 +45,12 @@ function hasForeignController(object: KubernetesObject): boolean {
 export const trimPod = (pod: Pod): Pod =>
   hasForeignController(pod) ? { metadata: ownedIdentityOf(pod), spec: NO_CONTAINERS } : pod;
 
-export const trimService = (service: Service): Service => ({
+export const trimServiceToSelector = (service: Service): Service => ({
   metadata: identityOf(service),
   spec: { type: service.spec?.type, selector: service.spec?.selector },
 });
 
-export const trimBudget = (budget: DisruptionBudget): DisruptionBudget => ({
+export const trimBudgetToSelector = (budget: DisruptionBudget): DisruptionBudget => ({
   kind: budget.kind,
   metadata: identityOf(budget),
   spec: { selector: budget.spec?.selector },

@@ -1,4 +1,5 @@
 /** Sends the images of an in-place update as a dry run, before the pod leaves service for them. */
+import { updatesInPlace } from '../../core/kinds.ts';
 import { findSpoiledRestart, REJECTION_ANNOTATION, restartRejectionOf } from '../../core/pods/in-place/admission.ts';
 import { type ContainerWrite, listContainerWrites } from '../../core/pods/in-place/container-writes.ts';
 import { diffRevisions } from '../../core/pods/in-place/diff.ts';
@@ -75,9 +76,8 @@ export async function withAdmissionCheck(
 function findRevision(item: Move, pod: Pod, { workload }: MoveSources): string | undefined {
   if (item.act === 'close-gate' || item.act === 'patch-images') return item.revision;
   if (item.act !== 'mark' || item.mark.kind !== 'update') return undefined;
-  const { type } = workload.spec.updateStrategy ?? {};
   const isSettled = item.mark.revision === revisionOf(pod) || item.mark.revision === restartRejectionOf(pod)?.revision;
-  return (type === 'InplaceUpdate' || type === 'HotPatchUpdate') && !isSettled ? item.mark.revision : undefined;
+  return updatesInPlace(workload) && !isSettled ? item.mark.revision : undefined;
 }
 
 function findUpdate(item: Move, pod: Pod, { tools, observed }: CheckContext): Update | undefined {

@@ -1,13 +1,14 @@
 /** Finds the kubelets that would restart a game with the old content of its ConfigMaps. */
+
 import { z } from 'zod';
 import { hasConfig } from '../../core/config-maps/template.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { gameDeployments, gameStatefulSets, nodes } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, listSome, orOk, skipped, warning } from './findings.ts';
 import { groupByKubeletSetting, type KubeletSetting } from './kubelets.ts';
-import { isInPlace } from './nodes.ts';
 import { argsOf, listAll } from './resources.ts';
 
 const SETTING = 'configMapAndSecretChangeDetectionStrategy';
@@ -18,7 +19,7 @@ const usesCache = (configz: unknown): boolean => configzSchema.parse(configz).ku
 
 export async function checkConfigCache({ client }: DoctorContext): Promise<Finding[]> {
   const workloads = [...(await listAll(client, gameDeployments)), ...(await listAll(client, gameStatefulSets))];
-  const users = workloads.filter(hasConfig).filter(isInPlace);
+  const users = workloads.filter(hasConfig).filter(updatesInPlace);
   if (users.length === 0) return [];
   const names = (await client.list(nodes)).items.filter(isNodeReady).map(({ metadata }) => metadata.name);
   const groups = await groupByKubeletSetting(client, names, usesCache);

@@ -1,4 +1,5 @@
 /** Compares the kubelets' versions with the features that the workloads use. */
+import { updatesInPlace } from '../../core/kinds.ts';
 import { hotPatchConfigOf } from '../../core/pods/hot-patch/config.ts';
 import { getMissingKubeletFeatures, type KubeletFeature } from '../../core/pods/kubelet-features.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -7,9 +8,6 @@ import { gameDeployments, gameStatefulSets, nodes } from '../../kubernetes/resou
 import type { DoctorContext } from './context.ts';
 import { type Finding, listSome, orOk, warning } from './findings.ts';
 import { argsOf, listAll } from './resources.ts';
-
-export const isInPlace = ({ spec }: GameWorkload): boolean =>
-  spec.updateStrategy?.type === 'InplaceUpdate' || spec.updateStrategy?.type === 'HotPatchUpdate';
 
 const usesHotPatch = ({ spec }: GameWorkload): boolean => hotPatchConfigOf(spec.template) !== undefined;
 
@@ -35,7 +33,7 @@ const missingOn = ({ status }: Node): KubeletFeature[] => getMissingKubeletFeatu
 /** Only warns, because each feature matters only for some changes. */
 export function judgeNodes(allNodes: Node[], workloads: GameWorkload[]): Finding[] {
   const findings = [...new Set(allNodes.flatMap(missingOn))].flatMap((feature) => {
-    const users = workloads.filter(isInPlace).filter(IS_USED_BY[feature.name]);
+    const users = workloads.filter(updatesInPlace).filter(IS_USED_BY[feature.name]);
     if (users.length === 0) return [];
     const oldNodes = allNodes.filter((node) => missingOn(node).includes(feature)).map(({ metadata }) => metadata.name);
     const names = users.map(argsOf);

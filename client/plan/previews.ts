@@ -3,6 +3,7 @@ import { hasConfig } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { listReadyReaders, type ReadyReader } from '../../core/pods/in-place/gate-need.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
@@ -68,8 +69,7 @@ const READER_TYPES: readonly ResourceType[] = [services, podDisruptionBudgets];
 
 /** Undefined if the user may not list them, or if the workload restarts nothing in place. */
 async function readReadyReaders(context: PreviewContext, workload: GameWorkload): Promise<ReadyReader[] | undefined> {
-  const { type } = workload.spec.updateStrategy ?? {};
-  if (type !== 'InplaceUpdate' && type !== 'HotPatchUpdate') return undefined;
+  if (!updatesInPlace(workload)) return undefined;
   const all = await listAfterApply(context, READER_TYPES, workload.metadata.namespace ?? '');
   if (!READER_TYPES.every((each) => context.reader.mayRead(each))) return undefined;
   return listReadyReaders(ofType(all, services), ofType(all, podDisruptionBudgets) as DisruptionBudget[]);

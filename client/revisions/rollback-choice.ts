@@ -3,6 +3,7 @@
 import { listContentChanges } from '../../core/config-maps/keys.ts';
 import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { findContainer } from '../../core/pods/containers.ts';
 import { diffRevisions, type RevisionDiff, resizeOf } from '../../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
@@ -125,7 +126,7 @@ function describeChange(history: History, entry: HistoryEntry): string {
   const { type = 'RollingUpdate', inPlaceUpdateStrategy } = workload.spec.updateStrategy ?? {};
   const from = revisionTemplateOf(workload);
   const diff = diffRevisions(from, template);
-  const isInPlace = type === 'InplaceUpdate' || type === 'HotPatchUpdate';
+  const isInPlace = updatesInPlace(workload);
   const replacement = switchesBack(history, entry) ? 'the newer pods are removed' : 'pods are recreated';
   const recreation = type === 'OnDelete' ? 'pods are updated only when they are deleted' : replacement;
   const isResized = resizeOf(diff) !== undefined;

@@ -1,8 +1,10 @@
 /** The diff of two revisions as a person reads it. Comment lines stand for the annotation with the hashes of ConfigMaps. */
+
 import { type ConfigChange, describeConfigChange, readConfigChanges } from '../../core/config-maps/changes.ts';
 import { snapshotName } from '../../core/config-maps/copies.ts';
 import { listContentChanges } from '../../core/config-maps/keys.ts';
 import { contentsOf, withoutContents } from '../../core/config-maps/template.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { diffRevisions, listPatchedContainers } from '../../core/pods/in-place/diff.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -62,7 +64,7 @@ function describeContainers({ workload, from, to }: Comparison): string[] {
   if ([from, to].flatMap(contentsOf).some(({ hash }) => hash === undefined)) return [];
   const type = workload.spec.updateStrategy?.type;
   const diff = diffRevisions(from, to);
-  if (diff.kind !== 'images' || (type !== 'InplaceUpdate' && type !== 'HotPatchUpdate')) return ['This needs new pods'];
+  if (diff.kind !== 'images' || !updatesInPlace(workload)) return ['This needs new pods'];
   const isHot = type === 'HotPatchUpdate' && diff.restarts === undefined;
   const patched = listPatchedContainers(diff);
   const reloaded = (diff.reloads ?? []).filter((name) => !patched.includes(name));

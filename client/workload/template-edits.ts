@@ -1,5 +1,7 @@
 /** Edits the pod template with the user's credentials, which starts an ordinary rollout. */
+
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -104,8 +106,7 @@ export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number, 
 /** @throws UserFacingError if the workload would get new pods instead. */
 export function requestInPlaceRestart(workload: WorkloadView, nowMs: number): TemplateEdit {
   const { type = 'RollingUpdate' } = workload.spec.updateStrategy ?? {};
-  if (type === 'InplaceUpdate' || type === 'HotPatchUpdate')
-    return requestRestart(workload, nowMs, RESTARTED_IN_PLACE_AT);
+  if (updatesInPlace(workload)) return requestRestart(workload, nowMs, RESTARTED_IN_PLACE_AT);
   const cause =
     workload.kind === 'Deployment'
       ? 'a Deployment always recreates its pods'

@@ -11,7 +11,7 @@ import type {
   PodSpec,
   PodTemplateSpec,
 } from '../../crds/kubernetes.ts';
-import { resolveReplicas } from '../kinds.ts';
+import { resolveReplicas, updatesInPlace } from '../kinds.ts';
 import { listConfigMapNames, renameConfigMaps } from './references.ts';
 import { type Content, contentsOf } from './template.ts';
 
@@ -52,8 +52,7 @@ export function withSnapshots(pod: Pod): Pod {
 
 /** The storage that own copies would take. 0 if the pods are recreated anyway. */
 export function countCopyBytes({ kind, spec, status }: GameWorkload, contents: readonly Content[]): number {
-  const type = spec.updateStrategy?.type;
-  if (type !== 'InplaceUpdate' && type !== 'HotPatchUpdate') return 0;
+  if (!updatesInPlace({ spec })) return 0;
   const claimed = kind === 'GameDeployment' ? (status?.fleet?.claimed ?? 0) : 0;
   // An empty ConfigMap still needs a copy, to which a key can be added.
   const bytes = contents.reduce((sum, content) => sum + (content.bytes || 1), 0);

@@ -83,13 +83,11 @@ export function readySinceMs(pod: Pod, ready = readyConditionOf(pod)): number | 
   return parseTimestampMs(ready.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 }
 
-/**
- * When the pod started serving, in epoch milliseconds. Undefined unless it is active and Ready and its readiness gate
- * is not closed.
- */
-export function servingSinceMs(pod: Pod, since = readySinceMs(pod)): number | undefined {
-  return since === undefined || !isActive(pod) || isReadinessGateClosed(pod) ? undefined : since;
-}
+/** Whether the pod serves if it is Ready. That condition lags behind a deletion and behind a closed gate. */
+export const servesIfReady = (pod: Pod): boolean => isActive(pod) && !isReadinessGateClosed(pod);
+
+/** When the pod started serving, in epoch milliseconds. Undefined if it does not serve. */
+export const servingSinceMs = (pod: Pod): number | undefined => (servesIfReady(pod) ? readySinceMs(pod) : undefined);
 
 /** A restart that the kubelet has not reported in time, or that no probe has noticed, leaves Ready as it was. */
 function lastStartMs({ status }: Pod): number {

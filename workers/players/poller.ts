@@ -29,6 +29,8 @@ import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
 const INTERVAL_MS = 10_000;
 /** A rollout waits for the first answer. */
 const STARTING_INTERVAL_MS = 1_000;
+/** Some games listen a moment after their start. */
+const FIRST_RETRY_MS = 500;
 /** Queries are due together, at multiples of this. Waking the process costs more than a query does. */
 const TICK_MS = 250;
 /** A silent server takes a socket for 2 s. */
@@ -198,8 +200,8 @@ export class PlayerPoller {
     if ('players' in answer && answer.warning && !signal.aborted) this.#warnOutdated(pod, workload, answer.warning);
     // The jitter spreads the queries that a new leader starts together.
     const isAwaited = state === 'starting' || (state === 'silent' && isWatched);
-    // Some games listen a moment after their start.
-    const awaitedMs = state === 'starting' && unansweredMs < STARTING_INTERVAL_MS ? 2 * TICK_MS : STARTING_INTERVAL_MS;
+    const awaitedMs =
+      state === 'starting' && unansweredMs < STARTING_INTERVAL_MS ? FIRST_RETRY_MS : STARTING_INTERVAL_MS;
     const intervalMs = isAwaited && !isOverdue ? awaitedMs : INTERVAL_MS;
     const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
     return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };

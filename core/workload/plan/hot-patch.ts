@@ -1,5 +1,6 @@
 /** Plans hot patches and reloads. They leave the readiness gate alone. */
 
+import { updatesInPlace } from '../../kinds.ts';
 import { containerStatusOf } from '../../pods/containers.ts';
 import { hasLoader, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { isReload, type RevisionDiff } from '../../pods/in-place/diff.ts';
@@ -18,7 +19,7 @@ export const STARTUP_WAIT_MS = 60_000;
  */
 export function isHotPatch({ input }: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): boolean {
   const type = input.workload.spec.updateStrategy?.type;
-  if (isReload(diff)) return type === 'InplaceUpdate' || type === 'HotPatchUpdate';
+  if (isReload(diff)) return updatesInPlace(input.workload);
   if (type !== 'HotPatchUpdate' || diff.kind !== 'images' || diff.restarts !== undefined) return false;
   const loaded = loadedContainerOf(pod);
   return loaded === undefined

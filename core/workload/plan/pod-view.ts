@@ -22,7 +22,7 @@ import {
   minReadyAtMs,
   readySinceMs,
   revisionOf,
-  servingSinceMs,
+  servesIfReady,
 } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { isSelectedForDeletionByBcs } from './hooks/inherited-runs.ts';
@@ -112,7 +112,7 @@ function buildPodView(
   const stage = inPlaceStageOf(pod, input.nowMs);
   const ready = trustedReadyOf(pod, stage);
   const readySince = readySinceMs(pod, ready);
-  const servingSince = readySince === undefined ? undefined : servingSinceMs(pod, readySince);
+  const servingSince = servesIfReady(pod) ? readySince : undefined;
   const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod, stage) : undefined;
   return {
     pod,

@@ -3,6 +3,7 @@
 import { fleetOf } from '../../claims/claim.ts';
 import { findExitedContainers } from '../../claims/exit.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
+import { updatesInPlace } from '../../kinds.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,
@@ -94,10 +95,7 @@ function withGateRequirement(snapshot: PlanSnapshot, view: PodView, diff: Revisi
   return { kind: 'other', where: 'spec.readinessGates', cause };
 }
 
-const getStrategyType = ({ input }: PlanSnapshot) => input.workload.spec.updateStrategy?.type;
-
-export const isInPlaceStrategy = (snapshot: PlanSnapshot): boolean =>
-  getStrategyType(snapshot) === 'InplaceUpdate' || getStrategyType(snapshot) === 'HotPatchUpdate';
+export const isInPlaceStrategy = ({ input }: PlanSnapshot): boolean => updatesInPlace(input.workload);
 
 /** Whether the update deletes the pod and creates a new one. */
 export const isRecreated = (snapshot: PlanSnapshot, { kind }: RevisionDiff): boolean =>
