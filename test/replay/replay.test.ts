@@ -10,6 +10,7 @@ import {
 } from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
 import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
+import { NO_OP_SINKS } from '../support/workflow-sinks.ts';
 import { RELEASES } from './releases.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
@@ -29,18 +30,12 @@ beforeAll(async () => {
 
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
 
-/** A replay calls no sink, but logs an error for each use of one that is not registered. */
-const sinks = {
-  signals: { ignored: { fn: () => {} } },
-  waves: { interrupt: { fn: () => {} } },
-  runs: { tookTask: { fn: () => {} } },
-};
-
 /** Uses one worker, because starting one takes longer than a replay. */
 async function replay(texts: string[]): Promise<ReplayResult[]> {
   const histories = texts.map((text) => ({ workflowId: 'replayed', history: JSON.parse(text) as unknown }));
   const replayed: ReplayResult[] = [];
-  for await (const result of Worker.runReplayHistories({ workflowBundle, sinks }, histories)) replayed.push(result);
+  const options = { workflowBundle, sinks: NO_OP_SINKS };
+  for await (const result of Worker.runReplayHistories(options, histories)) replayed.push(result);
   return replayed;
 }
 

@@ -22,6 +22,7 @@ import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { bundleOnce } from '../../support/workflow-bundles.ts';
+import { NO_OP_SINKS } from '../../support/workflow-sinks.ts';
 import { fakeRollout } from './fake-rollout.ts';
 import { HookTarget } from './hook-target.ts';
 
@@ -76,7 +77,7 @@ export class HookFixture {
     ]);
     const worker = await Worker.create({
       ...{ connection: native, identity: TEST_IDENTITY },
-      ...{ workflowBundle: bundle, taskQueue: WORKFLOW_QUEUE },
+      ...{ workflowBundle: bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE },
     });
     const client = new Client({ connection, identity: TEST_IDENTITY });
     const fixture = new HookFixture({ stack, target, client, connections: [connection, native], bundle, worker });
@@ -192,7 +193,7 @@ export class HookFixture {
    */
   async replay({ workflowId }: HookRunHandle, runId?: string): Promise<number> {
     const history = await this.client.workflow.getHandle(workflowId, runId).fetchHistory();
-    await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, workflowId);
+    await Worker.runReplayHistory({ workflowBundle: this.#bundle, sinks: NO_OP_SINKS }, history, workflowId);
     if (process.env.EXPORT_HISTORIES !== undefined) await this.#export(workflowId, runId);
     return history.events?.length ?? 0;
   }

@@ -21,6 +21,7 @@ import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
 import { bundleOnce } from '../../support/workflow-bundles.ts';
+import { NO_OP_SINKS } from '../../support/workflow-sinks.ts';
 import { type FakeWorkloadArgs, fakeWorkload, receivedQuery } from './fake-workload.ts';
 
 /** Runs whose histories every later release must replay. Regenerate them with EXPORT_HISTORIES=1. */
@@ -84,8 +85,7 @@ export class RolloutFixture {
     const signals = createSignalActivities({ messenger: createSignalSender(this.client) });
     const localActivities = { closeRollout: activities.closeRollout, verifySender: async () => false, ...signals };
     const bundle = { workflowBundle: this.#bundle, activities: localActivities };
-    const sinks = { signals: { ignored: { fn: () => undefined } } };
-    const workflows = { ...shared, ...bundle, sinks, taskQueue: WORKFLOW_QUEUE };
+    const workflows = { ...shared, ...bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE };
     for (const options of [workflows, { ...shared, activities, taskQueue: MOVE_QUEUE }]) {
       const worker = await Worker.create(options);
       this.#workers.push({ worker, ended: worker.run() });
@@ -147,11 +147,7 @@ export class RolloutFixture {
   /** Replays the run against the current code. Saves the history if EXPORT_HISTORIES is set. */
   async replay(testRollout: TestRollout, name = testRollout.name): Promise<void> {
     const history = await testRollout.handle.fetchHistory();
-    await Worker.runReplayHistory(
-      { workflowBundle: this.#bundle, sinks: { signals: { ignored: { fn: () => {} } } } },
-      history,
-      testRollout.id,
-    );
+    await Worker.runReplayHistory({ workflowBundle: this.#bundle, sinks: NO_OP_SINKS }, history, testRollout.id);
     if (process.env.EXPORT_HISTORIES === undefined || !SAVED_HISTORIES.has(name)) return;
     const json = await this.cli('workflow', 'show', '--workflow-id', testRollout.id, '--output', 'json');
     saveHistory(`rollout-${name}`, json);
