@@ -13,7 +13,7 @@ const CONTROLLER_START_MS = 30_000;
 export const isDraining = (node: Node | undefined): boolean => node !== undefined && findLeavingTaints(node).length > 0;
 
 export interface ReplicaInput {
-  /** An admission server or a controller on a node that is being drained. */
+  /** An admission server, a controller or an allocator on a node that is being drained. */
   pod: Pod;
   /** All pods of its component. */
   replicas: readonly Pod[];
@@ -44,11 +44,12 @@ const missingSince = ({ metadata, status }: Pod): string | undefined =>
   metadata.creationTimestamp;
 
 export const isAdmissionServer = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'admission';
+export const isAllocator = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'allocator';
 
 /** A controller is unready without Temporal, but still runs the hooks of evictions. */
 function isWorking(pod: Pod): boolean {
   if (isTerminating(pod)) return false;
-  if (isAdmissionServer(pod)) return isReady(pod);
+  if (isAdmissionServer(pod) || isAllocator(pod)) return isReady(pod);
   return (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
 }
 
@@ -62,5 +63,6 @@ function canTakeOver(pod: Pod, nowMs: number): boolean {
 }
 
 export const describeHeldReplica = (pod: Pod): string =>
-  `Pod ${pod.metadata.name} is the last working replica, and drains need it to wait for players. It can go once another ` +
+  `Pod ${pod.metadata.name} is the last working replica, and ` +
+  `${isAllocator(pod) ? 'matchmakers need it' : 'drains need it to wait for players'}. It can go once another ` +
   `replica can take over. If none can within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;

@@ -5,12 +5,12 @@ import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 
 const namespace = 'holdfast-system';
-const aServer = (name: string, status: object) => ({
+const aServer = (name: string, status: object, component = 'admission') => ({
   metadata: {
     name,
     namespace,
     uid: name,
-    labels: { [COMPONENT_LABEL]: 'admission' },
+    labels: { [COMPONENT_LABEL]: component },
     creationTimestamp: iso(NOW - RECOVERY_MS),
   },
   spec: { nodeName: 'node' },
@@ -52,3 +52,35 @@ test.each([
     expect(client.delete).toHaveBeenCalledTimes(deletions);
   },
 );
+
+test('the last allocator outlasts a waiting drain, and is deleted before the last admission server', async () => {
+  const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  const all = ['admission', 'allocator'].flatMap((name) => [
+    aServer(name, ready, name),
+    aServer(`${name}-replacement`, { phase: 'Pending' }, name),
+  ]);
+  const deleted: string[] = [];
+  const client = {
+    get: async ({ kind }: { kind: string }, { name }: { name: string }) =>
+      kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : all.find((pod) => pod.metadata.name === name),
+    list: async (_: unknown, { labelSelector }: { labelSelector: string }) => ({
+      items: all.filter(({ metadata }) => labelSelector.endsWith(metadata.labels[COMPONENT_LABEL])),
+    }),
+    delete: async (_: unknown, { name }: { name: string }) => deleted.push(name),
+  };
+  let nowMs = NOW;
+  const ports = { client, removalScope: 'drains', ownNamespace: namespace, isEnforcing: true, resultValidMs: 60_000 };
+  const lastMatchEndsMs = NOW + 120_000;
+  const plugin = createLastReplicaPlugin({ ...ports, nowMs: () => nowMs } as never, () => nowMs < lastMatchEndsMs);
+  const drainUntil = async (endMs: number) => {
+    for (; nowMs < endMs; nowMs += 5_000)
+      for (const name of ['admission', 'allocator'].filter((each) => !deleted.includes(each))) {
+        const request = { namespace, subResource: 'eviction', object: { metadata: { name } } };
+        await plugin(request as never, new AbortController().signal);
+      }
+  };
+  await drainUntil(lastMatchEndsMs);
+  expect(deleted).toEqual([]);
+  await drainUntil(lastMatchEndsMs + 120_000);
+  expect(deleted).toEqual(['allocator', 'admission']);
+});

@@ -1,17 +1,23 @@
 /**
  * The plugin that orders a drain which leaves no node for Holdfast: the last admission server and the last controller go
  * after the game servers. Their PodDisruptionBudgets alone would keep the first forever, and let the second go as soon
- * as Temporal has gone.
+ * as Temporal has gone. The last allocator, through which matches are released, is treated like the first.
  */
 
-import { decideLastReplica, describeHeldReplica, isAdmissionServer, RECOVERY_MS } from '../../core/admission/drains.ts';
+import {
+  decideLastReplica,
+  describeHeldReplica,
+  isAdmissionServer,
+  isAllocator,
+  RECOVERY_MS,
+} from '../../core/admission/drains.ts';
 import { COMPONENT_LABEL, podSelectorOf } from '../../crds/api.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { findPodOnDrainingNode } from './draining-node.ts';
 import { type AdmissionPlugin, ALLOWED, isEviction, readTarget } from './plugin.ts';
 import type { PodRemovalPorts } from './pod-removal.ts';
 
-const COMPONENTS = ['admission', 'controller'];
+const COMPONENTS = ['admission', 'controller', 'allocator'];
 
 export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
   const { client, ownNamespace, isEnforcing, nowMs, resultValidMs, removalScope } = ports;
@@ -34,10 +40,13 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     asked.set(component, { sinceMs, lastMs: nowMs() });
     // A drain sends all its evictions at once, so those of its game servers may not have been refused yet.
     const mayWait = isDrainWaiting() || (isEnforcing && nowMs() - sinceMs < resultValidMs);
-    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: mayWait, recoveryMs, nowMs: nowMs() });
+    // Only an admission server can let the last allocator go, so it must not leave first.
+    const allocatorAskedMs = asked.get('allocator')?.lastMs ?? Number.NEGATIVE_INFINITY;
+    const isNeeded = mayWait || (isAdmissionServer(pod) && nowMs() - allocatorAskedMs < resultValidMs);
+    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: isNeeded, recoveryMs, nowMs: nowMs() });
     if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
     // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
-    if (decision === 'release' && isAdmissionServer(pod) && removalScope === 'drains')
+    if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains')
       await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });
     return ALLOWED;
   };

@@ -183,7 +183,7 @@ rules:
   {{- if contains "last-replica" $plugins }}
   - { apiGroups: [""], resources: [pods], verbs: [list] }
   {{- if $isForDrains }}
-  # The last admission server deletes itself if its PodDisruptionBudget would block a drain forever.
+  # The last admission server deletes itself, and the last allocator, if a PodDisruptionBudget would block a drain forever.
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
   {{- end }}
   {{- end }}
