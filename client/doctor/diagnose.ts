@@ -1,6 +1,7 @@
 /** Runs the checks of an installation. None of them changes anything. */
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { WithTemporal } from '../connections.ts';
+import { checkAllocator } from './allocator.ts';
 import { checkArgoCd } from './argo-cd.ts';
 import { checkArgoCdSync } from './argo-cd-sync.ts';
 import { checkBackups } from './backups.ts';
@@ -70,6 +71,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     temporal: () => withTemporal((temporal) => checkTemporal(context, temporal)),
     'temporal-pods': async () => checkTemporalPods(context, await temporalServer),
     'temporal-tls': async () => checkTemporalCertificates(context, await temporalServer),
+    allocator: () => checkAllocator(context),
     nodes: () => checkNodes(context),
     flux: () => checkFlux(context),
     ...vms,

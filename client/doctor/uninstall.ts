@@ -10,6 +10,7 @@ import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
 import { pinOf } from '../../core/deployment/traffic/selectors.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
+import { ALLOCATOR_LEASE_NAMESPACE, ALLOCATOR_SECRETS } from '../../core/installation/allocator.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
@@ -42,7 +43,7 @@ import {
 import type { DoctorContext } from './context.ts';
 import { type CheckResult, type Finding, listSome, orOk, problem, runChecks, warning } from './findings.ts';
 import { findLeftoverDisks } from './leftover-disks.ts';
-import { argsOf, ignoreForbidden, listAll, typeOf } from './resources.ts';
+import { argsOf, builtIn, ignoreForbidden, listAll, typeOf } from './resources.ts';
 import { evictionWebhookOf, readConfiguration } from './webhook.ts';
 
 const CAUTIONS: Readonly<Record<string, string>> = {
@@ -57,6 +58,7 @@ const UNMANAGED: [ResourceType, string][] = [
   [secrets, 'holdfast-temporal-server'],
   [secrets, 'holdfast-temporal-client'],
   [secrets, 'holdfast-admission-kept'],
+  ...Object.values(ALLOCATOR_SECRETS).map((name): [ResourceType, string] => [secrets, name]),
   [configMaps, DEFAULTS_CONFIG_MAP],
 ];
 
@@ -227,6 +229,7 @@ async function findLeftovers({
   const found = await Promise.all([
     ...expected.map((object) => findObject(client, typeOf(object), object.metadata)),
     ...UNMANAGED.map(([type, name]) => findObject(client, type, { namespace, name }).catch(ignoreForbidden)),
+    findObject(client, builtIn('', 'Namespace'), { name: ALLOCATOR_LEASE_NAMESPACE }).catch(ignoreForbidden),
   ]);
   const isKept = ({ kind, metadata }: KubernetesObject): boolean =>
     release === undefined ||

@@ -1,0 +1,13 @@
+/** The names that the chart gives the allocator's objects, for the controller and the doctor. */
+
+/** Of the Deployment, its ServiceAccount and its RoleBinding in each served namespace. */
+export const ALLOCATOR_NAME = 'holdfast-allocator';
+export const ALLOCATOR_LEASE_NAMESPACE = 'holdfast-allocator';
+/** Of the Role and the RoleBinding in that namespace. */
+export const ALLOCATOR_LEASE_ROLE = 'holdfast-allocator-leases';
+
+export const ALLOCATOR_SECRETS = {
+  authority: 'holdfast-allocator-ca',
+  server: 'holdfast-allocator-server',
+  client: 'holdfast-allocator-client',
+} as const;
