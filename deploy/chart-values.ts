@@ -96,6 +96,19 @@ const dashboard = z.strictObject({
   resources: object,
 });
 
+const DNS_NAME_OR_IP = /^([a-z0-9]([a-z0-9.-]*[a-z0-9])?|([0-9a-f]{0,4}:){2,7}[0-9a-f]{0,4})$/;
+
+const allocator = z.strictObject({
+  namespaces: z.array(text.regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/)),
+  replicas: z.int32().min(0),
+  idKey: text,
+  listName: name,
+  service: z.strictObject({ type: z.enum(['ClusterIP', 'NodePort', 'LoadBalancer']), annotations: labels }).partial(),
+  tls: z.strictObject({ enabled: flag, extraHosts: z.array(text.regex(DNS_NAME_OR_IP)), secretName: text }).partial(),
+  clientAuth: z.strictObject({ enabled: flag, secretName: text }).partial(),
+  resources: object,
+});
+
 const hooks = z.strictObject({
   providers: z.array(z.enum(SELECTABLE_PROVIDERS)),
   jobServiceAccounts: z.array(text.regex(SERVICE_ACCOUNT_RULE)),
@@ -136,6 +149,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
     metricsFrom: objects,
     admissionFrom: objects,
     dashboardFrom: objects,
+    allocatorFrom: objects,
     egress: objects,
   }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
@@ -146,6 +160,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
   dashboard: dashboard.partial().optional(),
+  allocator: allocator.partial().optional(),
   argoCd: z.strictObject({ namespace: text.regex(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/).optional() }).optional(),
   deployments: z
     .strictObject({

@@ -49,6 +49,8 @@ export interface ControllerConfig {
   hasEvictionWebhook: boolean;
   /** The size of the trial Temporal's volume, as a quantity. Empty with any other Temporal. Only the chart sets this. */
   trialVolumeSize: string;
+  /** The names for the allocator's certificate. If empty, the controller issues none. Only the chart sets this. */
+  allocatorHosts: string[];
   /** Absent unless VMs are enabled. */
   vms?: VmConfig;
   /** Absent unless Deployments are managed. */
@@ -214,6 +216,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     admissionSecret: read<string>(ADMISSION_SECRET),
     hasEvictionWebhook: env.HOLDFAST_EVICTION_WEBHOOK === 'true',
     trialVolumeSize: env.HOLDFAST_TRIAL_VOLUME_SIZE ?? '',
+    allocatorHosts: (env.HOLDFAST_ALLOCATOR_HOSTS ?? '').split(',').filter(Boolean),
     vms: readVmConfig(read),
     deployments: readDeploymentConfig(read),
     admission: readAdmissionConfig(read),

@@ -110,6 +110,8 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
     shutdown.add(() => admission.stop());
   }
   if (config.admissionSecret !== '') startCertificateRepair(ports, config, shutdown);
+  if (config.allocatorHosts.length > 0)
+    await (await import('./allocator-certificates.ts')).startAllocatorCertificates(ports, config, shutdown);
   const { temporal, workers } = await manager.start(FEATURES);
   state.workers = workers;
   log.info(

@@ -63,6 +63,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "GameDeployment {{ $labels.namespace }}/{{ $labels.name }} has no free pod, so no match can start."
+      # A full fleet has the alert above. `for` exceeds the range, so that one burst does not alert.
+      - alert: HoldfastAllocatorFailing
+        expr: sum by (namespace) (increase(holdfast_allocator_requests_total{code=~"unavailable|aborted|deadline_exceeded|internal"}[2m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The allocator keeps failing calls for {{ $labels.namespace }}. See its log, and holdfast doctor.
+      - alert: HoldfastAllocatorCannotWatch
+        expr: min by (namespace) (holdfast_allocator_watch_up) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: An allocator cannot watch the pods of {{ $labels.namespace }}. See holdfast doctor.
       - alert: HoldfastReleaseStalled
         expr: max by (namespace, name, reason) (holdfast_release_stalled) == 1
         for: 10m

@@ -153,6 +153,34 @@ dashboard:
   # If empty, requests of 100m CPU and 256Mi, and a limit of 1Gi.
   resources: {}
 
+# The endpoint at which matchmakers get servers of a fleet, over gRPC or REST. See docs/reference/allocator.md.
+allocator:
+  # The namespaces whose fleets it serves. They must exist. If empty, there is no allocator. Needs Kubernetes 1.30.
+  namespaces: []
+  replicas: 2
+  # The key in a request's metadata that holds its ID, for clients that cannot send the header Idempotency-Key.
+  idKey: ""
+  # The name of the Agones list that shows the claims of a server.
+  listName: matches
+  service:
+    # LoadBalancer or NodePort for a matchmaker outside the cluster. Add the address that it calls to tls.extraHosts.
+    type: ClusterIP
+    annotations: {}
+  tls:
+    # If false, clientAuth.enabled must be false too.
+    enabled: true
+    # More DNS names and IP addresses for the certificate that Holdfast issues.
+    extraHosts: []
+    # A Secret with tls.crt and tls.key, used instead of that certificate.
+    secretName: ""
+  clientAuth:
+    # If false, anyone who reaches the Service can take every free server and release any claim.
+    enabled: true
+    # A Secret whose keys each hold CAs or self-signed client certificates in PEM, trusted instead of Holdfast's CA.
+    secretName: ""
+  # If empty, requests of 100m CPU and 128Mi, and a limit of 1Gi.
+  resources: {}
+
 argoCd:
   # The namespace of Argo CD's Applications. If set, a pod ends syncs that wait for a rollout once a newer commit
   # supersedes them. Needs Kubernetes 1.30. See docs/guides/argo-cd.md.
@@ -216,7 +244,9 @@ networkPolicy:
   admissionFrom: []
   # NetworkPolicy peers that may call the dashboard: your login proxy. If empty, all may.
   dashboardFrom: []
-  # Egress rules for the controller, the admission server and the dashboard. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
+  # NetworkPolicy peers that may call the allocator: your matchmakers. If empty, all may.
+  allocatorFrom: []
+  # Egress rules for the controller, the admission server, the allocator and the dashboard. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
   # The controller and the admission server may also reach the pods of game workloads, to count their players.
   egress: []
 

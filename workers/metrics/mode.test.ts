@@ -192,8 +192,9 @@ describe('the small mode', () => {
     const { groups } = parse(readFileSync(new URL('../../deploy/chart/alerts.yaml', import.meta.url), 'utf8')) as {
       groups: { rules: { expr: string }[] }[];
     };
+    // The allocator has only one mode.
     const names = groups.flatMap(({ rules }) =>
-      rules.flatMap(({ expr }) => expr.match(/\b(bkbcs|holdfast)_\w+/g) ?? []),
+      rules.flatMap(({ expr }) => expr.match(/\b(bkbcs|holdfast)_(?!allocator_)\w+/g) ?? []),
     );
     const listLabels = (mode: MetricsMode): unknown[] => {
       const { registry } = new Fixture(mode).metrics;

@@ -127,6 +127,10 @@ spec:
             - name: HOLDFAST_ADMISSION_SECRET
               value: {{ . }}
             {{- end }}
+            {{- with include "holdfast.allocatorHosts" . }}
+            - name: HOLDFAST_ALLOCATOR_HOSTS
+              value: {{ quote . }}
+            {{- end }}
             {{- if include "holdfast.usesTls" . }}
             - name: TEMPORAL_TLS
               value: "true"

@@ -22,11 +22,11 @@ metadata:
   labels: {{ merge (dict) (.Values.serviceMonitor.labels | default dict) (include "holdfast.labels" . | fromYaml) | toJson }}
 spec:
   selector:
-    # The Services of the controllers and of the admission server.
+    # The Services of the controllers, the admission server and the allocator.
     matchLabels:
       app.kubernetes.io/name: holdfast
     matchExpressions:
-      - { key: app.kubernetes.io/component, operator: In, values: [controller, admission] }
+      - { key: app.kubernetes.io/component, operator: In, values: [controller, admission, allocator] }
   endpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval }}

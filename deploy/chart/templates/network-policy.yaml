@@ -47,6 +47,29 @@ spec:
       {{- end }}
   egress: {{ toJson $egress }}
 {{- end }}
+{{- if include "holdfast.hasAllocator" . }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-allocator
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "holdfast.selector" "allocator" | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 10251, protocol: TCP }]
+      {{- with .Values.networkPolicy.metricsFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+    - ports: [{ port: 8443, protocol: TCP }]
+      {{- with .Values.networkPolicy.allocatorFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+{{- end }}
 {{- if include "holdfast.hasDashboard" . }}
 ---
 apiVersion: networking.k8s.io/v1

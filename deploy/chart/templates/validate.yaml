@@ -58,6 +58,26 @@
   {{- $_ := required "dashboard.publicUrl is required: set it to the address of the login proxy" .Values.dashboard.publicUrl }}
 {{- end }}
 
+{{- if include "holdfast.hasAllocator" . }}
+  {{- if semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version }}
+    {{- fail "allocator.namespaces needs Kubernetes 1.30 or newer" }}
+  {{- end }}
+  {{- if and (include "holdfast.allocatorUses" (list . "clientAuth")) (not (include "holdfast.allocatorUses" (list . "tls"))) }}
+    {{- fail "without allocator.tls.enabled no client can be checked: to admit every caller, also set allocator.clientAuth.enabled=false" }}
+  {{- end }}
+  {{- if has "holdfast-allocator" (append .Values.allocator.namespaces .Release.Namespace) }}
+    {{- fail "the namespace holdfast-allocator is only for the allocator's Leases: use others for the release and in allocator.namespaces" }}
+  {{- end }}
+  {{- /* Otherwise Helm would fail at the RoleBinding, halfway through. `--create-namespace` acts after this check. */}}
+  {{- if not (include "holdfast.lacksLookup" .) }}
+    {{- range without .Values.allocator.namespaces .Release.Namespace }}
+      {{- if ne (lookup "v1" "Namespace" "" . | dig "status" "phase" "") "Active" }}
+        {{- fail (printf "allocator.namespaces: the namespace %s does not exist, or is being deleted: create it, or remove it from the list" .) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- range .Values.hookKinds }}
   {{- if regexMatch `^secrets\.[^.]+=` . }}
     {{- fail "hookKinds may not include Secrets, because HookRuns show what a hook reads" }}

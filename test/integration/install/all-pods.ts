@@ -10,6 +10,7 @@ export const ALL_PODS = {
 const FEATURES = {
   crds: { install: false },
   dashboard: { enabled: true, publicUrl: 'https://holdfast.example.com' },
+  allocator: { namespaces: ['default'] },
   argoCd: { namespace: 'argocd' },
   vm: { enabled: true, agentImage: IMAGE, runtimeImage: IMAGE },
 };

@@ -1,8 +1,9 @@
-/** The Secrets of the chart's Temporal, over the years. */
+/** The Secrets of the chart's Temporal and of the allocator, over the years. */
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, isIP } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { beforeEach, expect, test } from 'vitest';
+import { keepAllocatorCertificates } from '../../../workers/allocator-certificates.ts';
 import { keepCertificates } from '../../../workers/temporal/built-in/certificates.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 
@@ -14,8 +15,8 @@ const keep = (daysAgo = 0) => keepCertificates(fixture.cluster, fixture.namespac
 
 type Files = Record<string, string>;
 
-async function read() {
-  const { items } = await fixture.get('secrets', ...NAMES);
+async function read(names = NAMES) {
+  const { items } = await fixture.get('secrets', ...names);
   const [ca, server, client] = items.map(({ data }: { data: Files }) =>
     Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)])),
   );
@@ -23,11 +24,11 @@ async function read() {
 }
 
 /** Rejects unless each side accepts the other. */
-async function shakeHands(serverFiles: Files, clientFiles: Files) {
+async function shakeHands(serverFiles: Files, clientFiles: Files, host = `holdfast-temporal.${fixture.namespace}.svc`) {
   const toOptions = (files: Files) => ({ ca: files['ca.crt'], cert: files['tls.crt'], key: files['tls.key'] });
   const server = createServer({ ...toOptions(serverFiles), requestCert: true }, (socket) => socket.end('admitted'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const servername = `holdfast-temporal.${fixture.namespace}.svc`;
+  const servername = isIP(host) ? undefined : host;
   const { port } = server.address() as AddressInfo;
   try {
     expect(String(await connect({ ...toOptions(clientFiles), host: '127.0.0.1', port, servername }).toArray())).toBe(
@@ -100,4 +101,23 @@ test('a damaged certificate is replaced, but a damaged authority is only reporte
   await shakeHands(server, client);
   await damage(NAMES[0]!);
   await expect(keep()).rejects.toThrow('secret/holdfast-temporal-ca has no self-signed tls.crt');
+});
+
+test('a new host of the allocator changes only the certificate of the server, and a client of years ago is admitted', async () => {
+  const keepFor = async (daysAgo: number, ...hosts: string[]) => {
+    await keepAllocatorCertificates(fixture.cluster, fixture.namespace, hosts, Date.now() - daysAgo * DAY_MS);
+    return read(NAMES.map((name) => name.replace('temporal', 'allocator')));
+  };
+  const first = await keepFor(2_000, 'localhost');
+  const hosts = ['localhost', '127.0.0.1', '2001:db8::1', 'match.example.com'];
+  const extended = await keepFor(1_999, ...hosts);
+  expect(extended).toEqual({ ...first, server: expect.not.objectContaining(first.server) });
+  expect(await keepFor(1_998, ...hosts)).toEqual(extended);
+  // As after a rollback.
+  expect(await keepFor(1_997, 'localhost')).toEqual(extended);
+
+  const renewed = await keepFor(0, ...hosts);
+  expect(renewed.client['tls.crt']).not.toBe(first.client['tls.crt']);
+  for (const { server } of [extended, renewed])
+    for (const host of ['127.0.0.1', 'match.example.com']) await shakeHands(server, first.client, host);
 });

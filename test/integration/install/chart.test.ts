@@ -51,7 +51,7 @@ describe('rendering', () => {
     expect(template.metadata.labels).toMatchObject(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels);
     expect(Object.keys(objects)).toContain('StatefulSet/holdfast-temporal');
     expect(Object.keys(objects).join()).not.toMatch(
-      /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused|dashboard/,
+      /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused|dashboard|allocator/,
     );
     expect(JSON.stringify(objects['ClusterRole/holdfast'])).not.toContain('pods/exec');
     expect(Object.keys(objects).join()).not.toMatch(/exec/);
@@ -237,6 +237,8 @@ describe('rendering', () => {
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
     [{ dashboard: { enabled: true } }, 'dashboard.publicUrl is required'],
     [{ dashboard: { publicUrl: 'https://example.com/?holdfast' } }, '/dashboard/publicUrl'],
+    [{ allocator: { namespaces: ['games'] } }, 'allocator.namespaces needs Kubernetes 1.30'],
+    [{ allocator: { tls: { extraHosts: ['example.com:443'] } } }, '/allocator/tls/extraHosts/0'],
     [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
   ])('%j is rejected', async (values, message) => {
     await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);

@@ -38,6 +38,7 @@ const silent = (alert: string, when: string, ...input: Series[]): AlertCase => (
 const [ZERO, ONE, CLOCK] = ['0+0x60', '1+0x60', '0+60x60'];
 const OBJECT = { namespace: 'games', name: 'lobby' };
 const WORKLOAD = { kind: 'GameDeployment', ...OBJECT };
+const GAMES = { namespace: 'games' };
 const WEST = { cluster: 'west' };
 
 const waiting = (reason: ReadyReason, values = CLOCK): Series =>
@@ -46,6 +47,8 @@ const pods = (revision: string, state: string, values: string): Series =>
   series('fleet_pods', { ...OBJECT, revision, state }, values);
 const failedRequests = (values: string): Series =>
   series('bells_total', { reason: 'spec', result: 'failed' }, [values, ZERO]);
+const allocations = (code: string, values: string): Series =>
+  series('allocator_requests_total', { ...GAMES, method: 'allocate', code }, [values, ZERO]);
 const refusedCreates = (values: string): Series =>
   series('moves_total', { act: 'create', result: 'refused' }, [values, ZERO]);
 
@@ -131,6 +134,11 @@ const fleets = [
   ),
   silent('NoFreePod', 'one revision has one', pods('a', 'free', ZERO), pods('b', 'free', ONE), waiting('FleetFull')),
   silent('NoFreePod', 'the fleet is scaled to zero', pods('a', 'free', ZERO)),
+  fires('AllocatorFailing', 'calls keep failing', 6, GAMES, allocations('unavailable', '0+2x60')),
+  silent('AllocatorFailing', 'they fail for two minutes', allocations('unavailable', '0 9 18+0x58')),
+  silent('AllocatorFailing', 'the fleet is full', allocations('resource_exhausted', '0+2x60')),
+  fires('AllocatorCannotWatch', 'on one replica', 5, GAMES, series('allocator_watch_up', GAMES, [ONE, ZERO])),
+  silent('AllocatorCannotWatch', 'it recovers in time', series('allocator_watch_up', GAMES, '1 0 0 1+0x57')),
 ];
 
 const vms = [

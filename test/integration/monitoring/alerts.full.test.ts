@@ -112,6 +112,8 @@ test("the series of the cases have exactly the labels of the controller's metric
   exposeOutageMode(registry, () => false);
   exposeVmMetrics(registry, 'full', stores);
   exposeReleaseMetrics(registry, 'full', store);
-  for (const { metric, labels } of CASES.flatMap(({ series }) => series))
+  for (const { metric, labels } of CASES.filter(({ alert }) => !alert.includes('Allocator')).flatMap(
+    ({ series }) => series,
+  ))
     expect(registry.getSingleMetric(metric), metric).toHaveProperty('labelNames', Object.keys(labels));
 });

@@ -1,6 +1,7 @@
-/** Makes the certificates of the chart's Temporal. Node.js can read certificates, but not sign them. */
+/** Makes the certificates that Holdfast issues. Node.js can read certificates, but not sign them. */
 import 'reflect-metadata';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
 /** Both in PEM. */
@@ -47,11 +48,12 @@ export function issueCertificate(
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
   const isServer = hosts.length > 0;
+  const names = hosts.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }) as const);
   const extensions = [
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension(isServer ? [clientAuth, serverAuth] : [clientAuth]),
     ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
-    ...(isServer ? [new x509.SubjectAlternativeNameExtension(hosts.map((value) => ({ type: 'dns', value })))] : []),
+    ...(isServer ? [new x509.SubjectAlternativeNameExtension(names)] : []),
   ];
   const fields = { subject: `CN=${name}`, issuer: issuer.subjectName, extensions };
   return sign(fields, newKey(), createPrivateKey(authority.key), lifetime);
@@ -66,6 +68,12 @@ export function readExpiryMs({ certificate, key }: KeyPair, authority: KeyPair):
   } catch {
     return undefined;
   }
+}
+
+/** @throws if the certificate cannot be parsed. */
+export function coversHosts({ certificate }: KeyPair, hosts: readonly string[]): boolean {
+  const parsed = new X509Certificate(certificate);
+  return hosts.every((host) => (isIP(host) ? parsed.checkIP(host) : parsed.checkHost(host, { subject: 'never' })));
 }
 
 const toPublicKey = (key: KeyObject): x509.PublicKey =>
