@@ -46,8 +46,10 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     const decision = decideLastReplica({ pod, replicas, isDrainWaiting: isNeeded, recoveryMs, nowMs: nowMs() });
     if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
     // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
-    if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains')
+    if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {
       await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });
+      asked.delete(component);
+    }
     return ALLOWED;
   };
 }

@@ -1,7 +1,7 @@
 /** The admission server with the chart's defaults. It runs in this process, so that a test can move its clock. */
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { RECOVERY_MS } from '../../../core/admission/drains.ts';
+import { isAdmissionServer, RECOVERY_MS } from '../../../core/admission/drains.ts';
 import { stateOf } from '../../../core/claims/claim.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
@@ -71,17 +71,19 @@ test('a drain does not hold up the deletion of a namespace', async () => {
   await game.untilRemoved();
 });
 
-test('a drain of the only node takes the last admission server after the last player', async () => {
-  const objects = await renderChart(cluster, { safeDefaults: true });
-  const items = ['Deployment', 'PodDisruptionBudget'].map((kind) => objects[`${kind}/holdfast-admission`]);
+test('a drain of the only node takes the last allocator and admission server after the last player', async () => {
+  const objects = await renderChart(cluster, { safeDefaults: true, allocator: { namespaces: ['default'] } });
+  const names = ['holdfast-admission', 'holdfast-allocator'];
+  const workloads = names.flatMap((name) => [`Deployment/${name}`, `PodDisruptionBudget/${name}`]);
+  const items = ['ServiceAccount/holdfast-allocator', ...workloads].map((key) => objects[key]);
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
-  await cluster.kubectl('rollout', 'status', `--namespace=${SYSTEM}`, 'deployment/holdfast-admission');
+  await cluster.kubectl('rollout', 'status', `--namespace=${SYSTEM}`, 'deployment', ...names);
   const game = await newGame('only-node', { nodeName: 'node-3' });
   const servers = async (): Promise<Pod[]> =>
     (await cluster.get('pods', `--namespace=${SYSTEM}`, '--field-selector=spec.nodeName=node-3')).items;
   const evictLastServer = async () => {
-    const [pod] = await eventually('one server is left', servers, { until: (pods) => pods.length === 1 });
-    const { name } = pod!.metadata;
+    const left = await eventually('one of each is left', servers, { until: (pods) => pods.length === 2 });
+    const { name } = left.find(isAdmissionServer)!.metadata;
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     return await installation.stack.api('POST', `/api/v1/namespaces/${SYSTEM}/pods/${name}/eviction`, eviction);
   };
