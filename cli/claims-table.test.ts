@@ -5,6 +5,7 @@ import { toHistory } from '../client/revisions/history.ts';
 import { chooseRollbackTarget, describeRollback } from '../client/revisions/rollback-choice.ts';
 import { countByRevision } from '../client/workload/game-workload.ts';
 import type { HistoryEntry, WorkloadView } from '../client/workload/view.ts';
+import { listClaims } from '../core/claims/matches.ts';
 import { ADDRESS_ANNOTATION } from '../core/pods/host-ports.ts';
 import { aFleetPod } from '../test/support/fixtures/fleet-pods.ts';
 import { aWorkload, NOW, revision } from '../test/support/fixtures/pods.ts';
@@ -29,7 +30,12 @@ const workload: WorkloadView = {
 };
 
 test('the page counts claimed pods apart, and lists their addresses', () => {
-  const overview = { workload, revisions: counts, rollout: { from: 'nothing' as const }, claims: [toClaim(old)] };
+  const overview = {
+    workload,
+    revisions: counts,
+    rollout: { from: 'nothing' as const },
+    claims: [toClaim(old, listClaims(old)[0]!)],
+  };
   const page = renderRollout(overview, NOW, 120).replace(/ +/g, ' ');
   expect(page).toContain('Pods: 1 free, 2 claimed (1 on old revisions)');
   expect(page).toContain('1/2 updated and ready\nREVISION UNCLAIMED FREE CLAIMED ROLE\nr1 0 0 1\nr2 1 1 1 stable');
@@ -57,7 +63,7 @@ test('a match on the previous revision does not look like a rollback in progress
 
 test('the table is short, and survives an edited annotation', () => {
   const pod = claimedAt({ ports: { '\u001b[2J': 1 }, addresses: [null] });
-  const text = renderClaims(Array(12).fill(toClaim(pod)), NOW, 200);
+  const text = renderClaims(Array(12).fill(toClaim(pod, listClaims(pod)[0]!)), NOW, 200);
   expect(text).not.toContain('\u001b');
   expect(text.split('\n').slice(11)).toEqual(['and 2 newer, which -o json lists']);
 });

@@ -2,9 +2,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { claimPod, NO_FREE_POD_EXIT_CODE, unclaimPods } from '../client/claims/claim.ts';
 import { listAddress, toClaim } from '../client/claims/describe.ts';
-import { claimDataOf } from '../core/claims/claim.ts';
+import { findOpenClaim } from '../core/claims/matches.ts';
 import { isLabelValue } from '../core/util/label-syntax.ts';
-import { MAX_CLAIM_DATA_BYTES } from '../crds/api.ts';
+import { MAX_CLAIM_DATA_BYTES, SHARED_CLAIM } from '../crds/api.ts';
 import { type DataFlags, readClaimData } from './claims-data.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption, toTargetArgs } from './options.ts';
@@ -24,9 +24,11 @@ Examples:
   holdfast claim gd/match --id match-4711 -l version=2 -l version=1
 
 A pod on a node that is cordoned or about to be removed is taken last. Otherwise the first selector that matches a
-free pod decides, and then the node with the most claims. An empty selector matches every pod.
+pod decides, then the pod with the most claims (fleet.claimsPerPod), and then the node with the most claimed pods.
+An empty selector matches every pod.
 
-Repeating the command returns the same pod while its claim lasts. Do not run it twice at once with one ID.
+Repeating the command returns the same pod while its claim lasts. Two commands with one ID at the same time can each
+get a pod; the allocator prevents that.
 Exit code ${NO_FREE_POD_EXIT_CODE} means that no pod is free, or none that matches a selector.`;
 
 const UNCLAIM_HELP = `
@@ -65,6 +67,7 @@ export function addClaimCommands(program: Command): void {
 }
 
 function parseId(text: string): string {
+  if (text === SHARED_CLAIM) throw new InvalidArgumentError('Holdfast reserves this ID.');
   if (text !== '' && isLabelValue(text)) return text;
   throw new InvalidArgumentError(
     'Expected 1 to 63 letters, digits, "-", "_" or ".", with a letter or digit at each end.',
@@ -76,7 +79,8 @@ async function claim(name: string, { id, ...flags }: ClaimFlags): Promise<CliOut
   const { pod, isNew } = await withCluster(flags, (client, namespace) =>
     claimPod(client, { namespace, name }, id, options),
   );
-  const data = { ...toClaim(pod), namespace: pod.metadata.namespace, isNew, data: claimDataOf(pod) };
+  const held = findOpenClaim(pod, id)!;
+  const data = { ...toClaim(pod, held), namespace: pod.metadata.namespace, isNew, data: held.data };
   const header = `pod/${data.pod} ${isNew ? 'claimed' : 'already claimed'} as ${id}`;
   return { text: [header, ...listAddress(data)].join('\n  '), data };
 }

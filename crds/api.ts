@@ -66,6 +66,17 @@ export const CLAIMED_AT_ANNOTATION = 'holdfast.dev/claimed-at';
 export const CLAIM_DATA_ANNOTATION = 'holdfast.dev/claim-data';
 /** Holds a roster of 100 players. Each update of the pod sends the data again, to etcd and to every watcher of pods. */
 export const MAX_CLAIM_DATA_BYTES = 16_384;
+/** The value of `CLAIM_LABEL` on a pod whose claims are in keys with `SHARED_CLAIM_PREFIX`. */
+export const SHARED_CLAIM = 'holdfast.shared';
+/** With a claim's ID, a label and an annotation of a shared pod. The annotation has the time, and after a space any data. */
+export const SHARED_CLAIM_PREFIX = 'claims.holdfast.dev/';
+/** For all such annotations of a pod. Kubernetes allows four times as much for all annotations. */
+export const MAX_SHARED_CLAIM_BYTES = 65_536;
+export const MAX_CLAIMS_PER_POD = 200;
+/** On a pod of a fleet with `claimsPerPod`, while it takes claims: how many it may hold. */
+export const OPEN_LABEL = 'holdfast.dev/open';
+/** "true" on a claimed pod whose revision is no longer wanted. */
+export const OUTDATED_LABEL = 'holdfast.dev/outdated';
 /** "true" on a free pod whose node is cordoned or about to be removed. Claimants take such a pod last. */
 export const LEAVING_LABEL = 'holdfast.dev/leaving';
 /** What a pod's game has last said about its players. See `PlayerState`. */

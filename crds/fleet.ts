@@ -1,6 +1,6 @@
 /** `spec.fleet` and `status.fleet` of a GameDeployment, whose pods a matchmaker claims. */
 import { z } from 'zod';
-import { MAX_REPLICAS, STATE_LABEL } from './api.ts';
+import { MAX_CLAIMS_PER_POD, MAX_REPLICAS, STATE_LABEL } from './api.ts';
 import type { IntOrString, PodTemplateSpec } from './kubernetes.ts';
 import { count } from './primitives.ts';
 import type { Rule } from './rule.ts';
@@ -16,6 +16,14 @@ export const fleetSchema = z
       .describe(
         'Age of a claim at which the pre-delete hook runs. The pod is deleted only if the hook succeeds. By default a ' +
           'claim does not expire.',
+      ),
+    claimsPerPod: count
+      .min(1)
+      .max(MAX_CLAIMS_PER_POD)
+      .optional()
+      .describe(
+        'Number of matches that one pod can host. A claimed pod with room is taken before a free one, unless it is ' +
+          'outdated or its node is leaving. By default a claim takes the whole pod.',
       ),
   })
   .optional()

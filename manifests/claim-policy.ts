@@ -9,7 +9,11 @@ import {
   CLAIMED_AT_ANNOTATION,
   GAME_DEPLOYMENT,
   MAX_CLAIM_DATA_BYTES,
+  MAX_SHARED_CLAIM_BYTES,
+  OPEN_LABEL,
   PLAYERS_CLAIM,
+  SHARED_CLAIM,
+  SHARED_CLAIM_PREFIX,
   STATE_LABEL,
 } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
@@ -27,6 +31,7 @@ type Field = (version: Version) => string;
 
 const state: Field = (version) => `${version}.metadata.?labels[?"${STATE_LABEL}"]`;
 const id: Field = (version) => `${version}.metadata.?labels[?"${CLAIM_LABEL}"]`;
+const places: Field = (version) => `${version}.metadata.?labels[?"${OPEN_LABEL}"]`;
 const annotation =
   (key: string): Field =>
   (version) =>
@@ -44,12 +49,18 @@ const hasVerb = (verb: string): string => `${inNamespace('', 'pods')}.check("${v
 const HOUR_MINUTE = '([01][0-9]|2[0-3]):[0-5][0-9]';
 const RFC_3339 = `^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T${HOUR_MINUTE}:[0-5][0-9]([.][0-9]+)?(Z|[+-]${HOUR_MINUTE})$`;
 
+const mapOf = (version: Version, field: 'labels' | 'annotations'): string =>
+  `${version}.metadata.?${field}.orValue({})`;
+const IS_SHARED_KEY = `key.startsWith("${SHARED_CLAIM_PREFIX}")`;
+
 /** A CEL list of the keys that were added, removed or changed. */
-function changedKeys(field: 'labels' | 'annotations', except: string[]): string {
-  const [before, after] = ['oldObject', 'object'].map((version) => `${version}.metadata.?${field}.orValue({})`);
-  const keys = `${before}.filter(key, !(key in ${after})) + ${after}.filter(key, ${after}[?key] != ${before}[?key])`;
-  return `(${keys}).filter(key, !(key in ${JSON.stringify(except)}))`;
+function changedKeys(field: 'labels' | 'annotations'): string {
+  const [before, after] = [mapOf('oldObject', field), mapOf('object', field)];
+  return `${before}.filter(key, !(key in ${after})) + ${after}.filter(key, ${after}[?key] != ${before}[?key])`;
 }
+
+const without = (keys: string, except: string[]): string =>
+  `(${keys}).filter(key, !(key in ${JSON.stringify(except)}) && !${IS_SHARED_KEY})`;
 
 /** The policy sees every pod update in the cluster. Without this, each would evaluate all validations and messages. */
 const MATCH_CONDITION = {
@@ -63,8 +74,16 @@ const VARIABLES = {
   isClaimant: `${hasVerb(CLAIM_VERB)} && !${hasVerb('update')}`,
   // Players do not wait for an offer.
   isForPlayers: `${id('object')}.orValue("") == "${PLAYERS_CLAIM}" && !(${hasState('oldObject', 'claimed')}) && !variables.isClaimant`,
-  labels: changedKeys('labels', [STATE_LABEL, CLAIM_LABEL]),
-  annotations: changedKeys('annotations', [CLAIMED_AT_ANNOTATION, CLAIM_DATA_ANNOTATION, ...Object.keys(KEEP_NODE)]),
+  isShared: `variables.isClaimed && ${id('object')}.orValue("") == "${SHARED_CLAIM}"`,
+  shares: `${mapOf('object', 'labels')}.filter(key, ${IS_SHARED_KEY})`,
+  newShares: `variables.shares.filter(key, !(key in ${mapOf('oldObject', 'labels')}))`,
+  changedAnnotations: changedKeys('annotations'),
+  labels: without(changedKeys('labels'), [STATE_LABEL, CLAIM_LABEL]),
+  annotations: without('variables.changedAnnotations', [
+    CLAIMED_AT_ANNOTATION,
+    CLAIM_DATA_ANNOTATION,
+    ...Object.keys(KEEP_NODE),
+  ]),
 };
 
 /** `Invalid` lets a client tell a pod that cannot be claimed from a lack of permission. */
@@ -74,13 +93,50 @@ const forNewClaims = (expression: string, message: string): object => ({
   reason: 'Invalid',
 });
 
+const forNewShares = (expression: string, message: string): object => ({
+  expression: `size(variables.newShares) == 0 || ${expression}`,
+  message,
+  reason: 'Invalid',
+});
+
+const IS_RUNNING = '!has(oldObject.metadata.deletionTimestamp)';
+const IS_READY =
+  'oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True")';
+const SHARE = 'object.metadata.?annotations[?key].orValue("")';
+const TIME = `${claimedAt('object')}.orValue("")`;
+
+const SHARE_VALIDATIONS = [
+  forNewClaims(
+    '!variables.isShared || size(variables.newShares) > 0',
+    `The ID ${SHARED_CLAIM} needs a label ${SHARED_CLAIM_PREFIX}ID.`,
+  ),
+  forNewShares(
+    'variables.isShared',
+    `A label ${SHARED_CLAIM_PREFIX}ID needs a claimed pod with the label ${CLAIM_LABEL}=${SHARED_CLAIM}.`,
+  ),
+  forNewShares(`(${IS_RUNNING} && ${IS_READY})`, 'The pod cannot be claimed: it is terminating or not Ready.'),
+  forNewShares(
+    `(${places('oldObject')}.orValue("").matches("^[0-9]{1,9}$") && size(variables.shares) <= int(${places('oldObject')}.orValue("0")))`,
+    `The pod cannot be claimed: its label ${OPEN_LABEL} allows no further claim.`,
+  ),
+  forNewShares(
+    `variables.newShares.all(key, ${SHARE} == ${TIME} || ${SHARE}.startsWith(${TIME} + " "))`,
+    `The annotation ${SHARED_CLAIM_PREFIX}ID must have the time of ${CLAIMED_AT_ANNOTATION}, and any data after a space.`,
+  ),
+  forNewShares(
+    `variables.newShares.all(key, size(bytes(${SHARE})) <= size(${TIME}) + 1 + ${MAX_CLAIM_DATA_BYTES})`,
+    `The data of a claim may have at most ${MAX_CLAIM_DATA_BYTES} bytes.`,
+  ),
+  forNewShares(
+    `variables.shares.map(key, size(bytes(${SHARE}))).sum() <= ${MAX_SHARED_CLAIM_BYTES}`,
+    `The annotations ${SHARED_CLAIM_PREFIX}* of a pod may have at most ${MAX_SHARED_CLAIM_BYTES} bytes together.`,
+  ),
+];
+
 const CLAIM_VALIDATIONS = [
   forNewClaims(hasState('oldObject', 'free'), `The pod cannot be claimed: its label ${STATE_LABEL} is not free.`),
-  forNewClaims('!has(oldObject.metadata.deletionTimestamp)', 'The pod cannot be claimed: it is terminating.'),
-  forNewClaims(
-    'oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True")',
-    'The pod cannot be claimed: it is not Ready.',
-  ),
+  forNewClaims(IS_RUNNING, 'The pod cannot be claimed: it is terminating.'),
+  forNewClaims(IS_READY, 'The pod cannot be claimed: it is not Ready.'),
   forNewClaims(`${id('object')}.orValue("") != ""`, `A claim needs an ID in the label ${CLAIM_LABEL}.`),
   {
     // A pod that was claimed without this policy may have no valid time, and must still accept other updates.
@@ -139,6 +195,11 @@ const CLAIMANT_VALIDATIONS = [
     `variables.isNewClaim || ${isUnchanged(data)} || (!variables.isClaimed && ${isAbsent(data)})`,
     `"${CLAIM_DATA_ANNOTATION} at any other time"`,
   ),
+  forClaimants(
+    `variables.changedAnnotations.all(key, !${IS_SHARED_KEY} || key in variables.newShares || !(key in variables.shares || key in ${mapOf('object', 'annotations')}))`,
+    `"an annotation ${SHARED_CLAIM_PREFIX}ID without its label"`,
+  ),
+  forClaimants('variables.isShared || size(variables.shares) == 0', '"the state of a pod that has other claims"'),
 ];
 
 /** The role comes last and is never installed alone: without the policy, its `patch` could change an image. */
@@ -149,7 +210,7 @@ export const claimObjects = (): KubernetesObject[] => [
     },
     matchConditions: [MATCH_CONDITION],
     variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
-    validations: [...CLAIMANT_VALIDATIONS, ...CLAIM_VALIDATIONS],
+    validations: [...CLAIMANT_VALIDATIONS, ...CLAIM_VALIDATIONS, ...SHARE_VALIDATIONS],
   }),
   object(
     `${RBAC_GROUP}/v1`,

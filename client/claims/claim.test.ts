@@ -34,9 +34,10 @@ function serve(pods: Pod[], workload: GameDeployment = aWorkload({ fleet: { maxP
   const server = { faults: [] as ((apply: () => Pod) => Pod)[], mayPatch: true, patched: [] as string[] };
   const matches = ({ metadata: { labels = {} } }: Pod, selector: string) =>
     selector.includes(' in ') ||
-    selector.split(',').every((term) => labels[term.split('=')[0]!] === term.split('=')[1]);
+    selector.split(',').every((term) => labels[term.split('=')[0]!] === (term.split('=')[1] ?? ''));
   const client = {
-    get: async () => workload,
+    get: async ({ kind }: { kind: string }, { name }: { name: string }) =>
+      kind === 'Pod' ? structuredClone(pods.find(({ metadata }) => metadata.name === name)) : workload,
     create: async () => ({ status: { allowed: server.mayPatch } }),
     list: async (_: unknown, { labelSelector }: { labelSelector: string }) => ({
       items: structuredClone(pods.filter((each) => matches(each, labelSelector))),
@@ -50,7 +51,7 @@ function serve(pods: Pod[], workload: GameDeployment = aWorkload({ fleet: { maxP
         const annotations = Object.entries({ ...found.metadata.annotations, ...body.metadata.annotations });
         found.metadata.annotations = Object.fromEntries(annotations.filter(([, value]) => value !== null));
         found.metadata.resourceVersion += '1';
-        return found;
+        return structuredClone(found);
       };
       return server.faults.shift()?.(apply) ?? apply();
     },
@@ -144,7 +145,7 @@ describe('claimPod', () => {
 
   test('gives up after many conflicts', async () => {
     const server = serve([pod('p-0')]);
-    server.faults.push(...Array(30).fill(fail('conflict', 409)));
+    server.faults.push(...Array(100).fill(fail('conflict', 409)));
     await expect(claimPod(server.client, REF, 'm')).rejects.toMatchObject({ exitCode: 3 });
   });
 

@@ -1,11 +1,10 @@
 /** What the CLI and the dashboard say about claimed pods. */
-import { claimedAtMs } from '../../core/claims/claim.ts';
+import type { HeldClaim } from '../../core/claims/matches.ts';
 import { type Address, readAddress } from '../../core/pods/host-ports.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
-import { CLAIM_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import type { WorkloadView } from '../workload/view.ts';
@@ -34,12 +33,12 @@ export interface Claim extends Address {
   claimedAt: string;
 }
 
-export const toClaim = (pod: Pod): Claim => ({
-  id: pod.metadata.labels?.[CLAIM_LABEL],
+export const toClaim = (pod: Pod, { id, atMs }: HeldClaim): Claim => ({
+  id: id || undefined,
   pod: pod.metadata.name,
   node: pod.spec.nodeName,
   revision: revisionOf(pod),
-  claimedAt: formatRfc3339(claimedAtMs(pod)),
+  claimedAt: formatRfc3339(atMs),
   ...addressOf(pod),
 });
 

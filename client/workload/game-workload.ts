@@ -1,6 +1,7 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
+import { listClaims } from '../../core/claims/matches.ts';
 import { recordedQueryOf } from '../../core/players/recorded-query.ts';
 import { isTrustedReady } from '../../core/pods/in-place/readiness.ts';
 import { mayHavePlayers } from '../../core/pods/player-state.ts';
@@ -35,7 +36,9 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
         judgeRollout: () => judgeGameWorkload(workload),
         countPods,
         async listClaims() {
-          const claims = (await listOnce()).filter((pod) => isClaimed(pod) && isActive(pod)).map(toClaim);
+          const claims = (await listOnce())
+            .filter(isActive)
+            .flatMap((pod) => listClaims(pod).map((claim) => toClaim(pod, claim)));
           return claims.sort((left, right) => left.claimedAt.localeCompare(right.claimedAt));
         },
         listServers: async () => await readServers(client, await listOnce()),

@@ -1,7 +1,7 @@
 /** Decides whether evicting or deleting a pod must wait at all. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
+import { fleetOf, isClaimed, isOffered, isOpen, isRetired } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
 import { hasCrashedEntirely, hasExited } from '../game-stop/evidence.ts';
 import { needsQuery } from '../game-stop/last-check.ts';
@@ -18,7 +18,7 @@ export const ALLOW_REMOVAL_ANNOTATION = 'holdfast.dev/allow-removal';
 export interface Protection {
   /** The claim must end. */
   isHeldByClaim?: boolean;
-  /** The pod must be labeled `retired`, or it could be claimed between the review and its removal. */
+  /** The pod must be labeled `retired`, or be closed if it is shared. Otherwise it could be claimed between the review and its removal. */
   mustRetire?: boolean;
   /** `decideRemoval` must judge the pod's HookRuns and players. */
   mustAsk?: boolean;
@@ -44,7 +44,8 @@ export function getProtection(stop: Stop): Protection {
   if (decision.next === 'claim') return { isHeldByClaim: true };
   const mustAsk = decision.next !== 'stop' || needsQuery(decision.permit);
   // An offer outlasts `spec.fleet` until the leader withdraws it.
-  const isClaimable = isOffered(pod) || (fleetOf(workload) !== undefined && !isRetired(pod) && !isClaimed(pod));
+  const isClaimable =
+    isOffered(pod) || isOpen(pod) || (fleetOf(workload) !== undefined && !isRetired(pod) && !isClaimed(pod));
   const mayServe = stop.isNodeReady && hasStarted(pod) && !hasCrashedEntirely(stop) && !hasExited(stop);
   return { ...(isClaimable && mayServe && !stop.isOverridden && { mustRetire: true }), ...(mustAsk && { mustAsk }) };
 }

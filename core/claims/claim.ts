@@ -3,7 +3,9 @@ import {
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
+  OPEN_LABEL,
   PLAYERS_CLAIM,
+  SHARED_CLAIM,
   STATE_LABEL,
 } from '../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../crds/game-deployment.ts';
@@ -28,6 +30,12 @@ export const isClaimed = (pod: Pod): boolean => stateOf(pod) === 'claimed';
 export const isClaimedForPlayers = (pod: Pod): boolean =>
   isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === PLAYERS_CLAIM;
 
+/** Whether the pod's claims are those of `fleet.claimsPerPod`. */
+export const isShared = (pod: Pod): boolean => isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === SHARED_CLAIM;
+
+/** Whether the pod takes further claims as long as it has room. */
+export const isOpen = (pod: Pod): boolean => isShared(pod) && pod.metadata.labels?.[OPEN_LABEL] !== undefined;
+
 /** Whether a matchmaker holds the claim. */
 export const isClaimedForMatch = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayers(pod);
 
@@ -44,7 +52,7 @@ export const isRetired = (pod: Pod): boolean => stateOf(pod) === 'retired';
 export const isListedForDeletion = ({ metadata }: Pod, workload: GameWorkload): boolean =>
   workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(metadata.name) === true;
 
-/** Without the annotation, the pod's creation is the only bound that is known. */
+/** On a shared pod, the time of its latest claim. Without the annotation, the pod's creation is the only bound that is known. */
 export const claimedAtMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[CLAIMED_AT_ANNOTATION]) || parseTimestampMs(metadata.creationTimestamp) || 0;
 
@@ -84,6 +92,7 @@ export const buildUnclaimPatch = (pod: Pod): object => ({
   },
 });
 
+/** Keeps new claims off the pod. One that has claims keeps them. */
 export const buildRetirePatch = (pod: Pod): object => ({
-  metadata: { ...preconditions(pod), labels: { [STATE_LABEL]: 'retired' } },
+  metadata: { ...preconditions(pod), labels: isOpen(pod) ? { [OPEN_LABEL]: null } : { [STATE_LABEL]: 'retired' } },
 });

@@ -10,6 +10,7 @@ import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predi
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion } from './claim.ts';
 import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
+import { formatClaimIds } from './matches.ts';
 import { OFFER_ANNOTATION } from './spent.ts';
 
 /** Values of the metric label `reason`. */
@@ -142,5 +143,5 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
 
 export const describeFailedMatch = (pod: Pod, cause: string): { reason: string; message: string } => ({
   reason: 'MatchFailed',
-  message: `The match of claim "${claimIdOf(pod)}" on pod ${pod.metadata.name} failed: ${cause}.`,
+  message: `The match of claim ${formatClaimIds(pod)} on pod ${pod.metadata.name} failed: ${cause}.`,
 });

@@ -5,6 +5,8 @@ import {
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
   LEAVING_LABEL,
+  OPEN_LABEL,
+  OUTDATED_LABEL,
   PLAYERS_CLAIM,
   STATE_LABEL,
 } from '../../crds/api.ts';
@@ -23,8 +25,19 @@ import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
-import { claimedAtMs, isClaimed, isClaimedForPlayers, isListedForDeletion, isOffered, isRetired } from './claim.ts';
+import {
+  claimedAtMs,
+  isClaimed,
+  isClaimedForPlayers,
+  isListedForDeletion,
+  isOffered,
+  isOpen,
+  isRetired,
+  isShared,
+} from './claim.ts';
 import { findGameContainers } from './exit.ts';
+import { isSharedClaimKey, listClaimIds, placesOf } from './matches.ts';
+import { isOutdated, mayStayOpen, mustEmpty } from './places.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
 export interface OfferInput {
@@ -108,8 +121,12 @@ function planClaimForPlayers(input: OfferInput): Changes | undefined {
   };
 }
 
-const hasClaimEnded = (input: OfferInput): boolean =>
-  isClaimedForPlayers(input.pod) ? isActive(input.pod) && !needsClaimForPlayers(input) : hasRestartedSinceClaim(input);
+function hasClaimEnded(input: OfferInput): boolean {
+  const { pod } = input;
+  if (isClaimedForPlayers(pod)) return isActive(pod) && !needsClaimForPlayers(input);
+  // A claimant may release its part of a shared pod by removing only its own label.
+  return listClaimIds(pod).length === 0 || hasRestartedSinceClaim(input);
+}
 
 function planState(input: OfferInput): Changes | undefined {
   const { pod, node } = input;
@@ -132,6 +149,40 @@ function planState(input: OfferInput): Changes | undefined {
 function planClaimData(pod: Pod, state: Changes | undefined): Keys | undefined {
   if (pod.metadata.annotations?.[CLAIM_DATA_ANNOTATION] === undefined) return undefined;
   return isClaimed(pod) && state === undefined ? undefined : { [CLAIM_DATA_ANNOTATION]: null };
+}
+
+/** Removes the keys of the shared claims that have ended. */
+function planSharedClaims(pod: Pod, state: Changes | undefined): Changes {
+  const { labels = {}, annotations = {} } = pod.metadata;
+  const isKept = (key: string): boolean => state === undefined && isShared(pod) && key in labels;
+  const remove = (keys: Keys): Keys =>
+    Object.fromEntries(
+      Object.keys(keys).flatMap((key) => (isSharedClaimKey(key) && !isKept(key) ? [[key, null]] : [])),
+    );
+  return { labels: remove(labels), annotations: remove(annotations) };
+}
+
+/** The value of `OPEN_LABEL` after the change `state`. A free pod needs one in any case, because it sets the form of its claim. */
+function countPlaces({ pod, workload, node, nowMs }: OfferInput, state: Changes | undefined): number | undefined {
+  if (!offersPods(workload) || node === undefined) return undefined;
+  const { claimsPerPod } = workload.spec.fleet ?? {};
+  if (claimsPerPod === undefined) return undefined;
+  if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
+    return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
+  return state === undefined && isShared(pod) && mayStayOpen(pod, workload, node, nowMs) ? claimsPerPod : undefined;
+}
+
+function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
+  const { pod, workload } = input;
+  if (!isActive(pod)) return {};
+  const isTold = isClaimed(pod) && state === undefined && offersPods(workload) && isOutdated(pod, workload);
+  const wanted = {
+    [OPEN_LABEL]: countPlaces(input, state)?.toString() ?? null,
+    [OUTDATED_LABEL]: isTold ? 'true' : null,
+  };
+  return Object.fromEntries(
+    Object.entries(wanted).filter(([key, value]) => (pod.metadata.labels?.[key] ?? null) !== value),
+  );
 }
 
 /** As of after the change `state`. A fleet's new pod waits for its first offer, which saves a write. */
@@ -158,16 +209,21 @@ export function planOffer(input: OfferInput): object | undefined {
   const autoscalers = isActive(input.pod)
     ? planAutoscalerAnnotations(input.pod, findOccupancy(input, state), input.evictionWaits === true)
     : undefined;
-  if ((address ?? state ?? data ?? autoscalers) === undefined) return undefined;
-  const annotations = { ...address, ...data, ...autoscalers, ...state?.annotations };
-  return { metadata: { ...preconditions(input.pod), ...state, annotations } };
+  const ended = planSharedClaims(input.pod, state);
+  const labels = { ...ended.labels, ...planPlaces(input, state), ...state?.labels };
+  const annotations = { ...address, ...data, ...autoscalers, ...ended.annotations, ...state?.annotations };
+  const hasLabels = Object.keys(labels).length > 0;
+  if (!hasLabels && Object.keys(annotations).length === 0) return undefined;
+  return { metadata: { ...preconditions(input.pod), ...(hasLabels && { labels }), annotations } };
 }
 
-/** Makes a move's patch withdraw the offer too, so that no claim can follow it. The status subresource also takes labels. */
+/** Makes a move's patch withdraw the offer too, or close a shared pod, so that no claim can follow it. The status subresource also takes labels. */
 export function withoutOffer(body: object, pod: Pod): object {
-  if (!isOffered(pod)) return body;
+  if (!isOffered(pod) && !isOpen(pod)) return body;
+  const withdrawal: Changes = isOffered(pod) ? WITHDRAWAL : {};
+  const closing = placesOf(pod) === undefined ? {} : { [OPEN_LABEL]: null };
   const { metadata } = body as { metadata?: Changes };
-  const labels = { ...metadata?.labels, ...WITHDRAWAL.labels };
-  const annotations = { ...metadata?.annotations, ...WITHDRAWAL.annotations };
+  const labels = { ...metadata?.labels, ...withdrawal.labels, ...closing };
+  const annotations = { ...metadata?.annotations, ...withdrawal.annotations };
   return { ...body, metadata: { ...metadata, labels, annotations } };
 }

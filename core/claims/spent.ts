@@ -32,7 +32,9 @@ const isReleased = (pod: Pod): boolean =>
   stateOf(pod) === undefined && pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
 
 /** Without this rule, old servers that come back after each match would keep a rollout from ending. */
-function isRevisionWanted(revision: string, { workload: { status = {} }, abortedRevision }: SpentInput): boolean {
+export function isRevisionWanted(revision: string, input: Omit<SpentInput, 'isListed'>): boolean {
+  const { workload, abortedRevision } = input;
+  const { status = {} } = workload;
   // A new workload has pods before it has a status.
   if (status.updateRevision === undefined) return true;
   const keepsStable = abortedRevision !== undefined || (status.updateStrategy?.partition ?? 0) > 0;

@@ -4,7 +4,8 @@ import { describeUnanswered } from '../hooks/unanswered.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { isNodeReady } from '../pods/predicates.ts';
 import { claimExpiresAtMs } from './claim.ts';
-import { type ClaimContext, claimIdOf } from './end.ts';
+import type { ClaimContext } from './end.ts';
+import { formatClaimIds } from './matches.ts';
 
 /** Says why nothing tells whether the match of this expired claim is over. Undefined if its hook gets answers. */
 export function findWhyUnanswered(pod: Pod, { workload, node, hookRuns, nowMs }: ClaimContext): string | undefined {
@@ -17,5 +18,5 @@ export function findWhyUnanswered(pod: Pod, { workload, node, hookRuns, nowMs }:
 
 export const describeUnansweredClaim = (pod: Pod, why: string): { reason: string; message: string } => ({
   reason: 'ClaimUnanswered',
-  message: `Claim "${claimIdOf(pod)}" on pod ${pod.metadata.name} has expired, and its server does not answer, so the pod stays claimed: ${why}.`,
+  message: `Claim ${formatClaimIds(pod)} on pod ${pod.metadata.name} has expired, and its server does not answer, so the pod stays claimed: ${why}.`,
 });

@@ -164,7 +164,7 @@ export interface PodRow {
   node?: string;
   /** What its game last said, unless `state` tells. */
   players?: string;
-  /** The ID of its claim, unless Holdfast holds that itself. */
+  /** The IDs of its claims, with commas, unless Holdfast holds the claim itself. */
   claim?: string;
   /** Its host ports and the addresses of its node. A free or claimed pod without host ports has its own IPs. */
   address?: string[];

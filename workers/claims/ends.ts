@@ -12,6 +12,7 @@ import {
   isSameClaim,
   judgeClaimEnd,
 } from '../../core/claims/end.ts';
+import { listClaimIds } from '../../core/claims/matches.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
@@ -58,11 +59,19 @@ class OpenClaims {
       return;
     }
     if (claim !== undefined && !(isSameClaim(claim.pod, pod) && this.#isOpen(pod))) this.#end(claim, pod);
-    if (isClaimedForMatch(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
-      const workload = findFleet(this.#ports.stores, pod);
-      if (workload !== undefined) this.#counters.countClaim(workload);
-    }
+    const before = kind === 'modified' && isSameClaim(change.previous, pod) ? listClaimIds(change.previous) : [];
+    if (isClaimedForMatch(pod)) this.#countChanges(pod, before);
     this.track(pod);
+  }
+
+  /** The claims of a shared pod come and go while the pod stays claimed. */
+  #countChanges(pod: Pod, before: readonly string[]): void {
+    const workload = findFleet(this.#ports.stores, pod);
+    if (workload === undefined) return;
+    const after = listClaimIds(pod);
+    for (const id of after) if (!before.includes(id)) this.#counters.countClaim(workload);
+    if (!this.#byUid.has(pod.metadata.uid)) return;
+    for (const id of before) if (!after.includes(id)) this.#counters.countEnd(workload, 'released');
   }
 
   track(pod: Pod): void {
@@ -91,7 +100,7 @@ class OpenClaims {
   #report(pod: Pod, end: ClaimEnd | undefined): void {
     const workload = findFleet(this.#ports.stores, pod);
     if (workload === undefined || end === undefined) return;
-    this.#counters.countEnd(workload, end.reason);
+    for (const _ of listClaimIds(pod)) this.#counters.countEnd(workload, end.reason);
     if (end.cause !== undefined) this.#warn(pod, end.cause);
   }
 

@@ -2,8 +2,9 @@
 
 import { CONTROLLER_INDEX, NODE_INDEX, type Ports } from '../../activities/ports.ts';
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
-import { stateOf } from '../../core/claims/claim.ts';
+import { isOpen, stateOf } from '../../core/claims/claim.ts';
 import { offersPods, planOffer } from '../../core/claims/offer.ts';
+import { closesAtMs, isUpdateTakingOver } from '../../core/claims/places.ts';
 import { findAbortedRevision } from '../../core/claims/spent.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
@@ -20,9 +21,20 @@ import { type Key, startLoop } from '../reconcile-loop.ts';
 const MAX_CONCURRENT_PATCHES = 16;
 const RECHECK_MS = 250;
 
-/** The fields that can withdraw an offer, or change what autoscalers are told. The pods that wait for one are checked again anyway. */
-const offerProjection = (workload: GameWorkload): string =>
-  JSON.stringify([workload.metadata.generation, offersPods(workload), findAbortedRevision(workload)]);
+/**
+ * The fields that can withdraw an offer, make a pod outdated, or change what autoscalers are told. The pods that wait for an
+ * offer are checked again anyway.
+ */
+function offerProjection(workload: GameWorkload): string {
+  const { currentRevision, updateRevision, updateStrategy } = workload.status ?? {};
+  const rollout = offersPods(workload) && [
+    currentRevision,
+    updateRevision,
+    updateStrategy?.partition,
+    isUpdateTakingOver(workload),
+  ];
+  return JSON.stringify([workload.metadata.generation, rollout, findAbortedRevision(workload)]);
+}
 
 type OfferPorts = Pick<Ports, 'client' | 'stores' | 'log' | 'nowMs'> & { evictionWaits(pod: Pod): boolean };
 
@@ -63,20 +75,27 @@ class Offers {
   readonly #refused = new WeakSet<Pod>();
   #hasWarned = false;
   /**
-   * The UIDs to check without an event: at first all, and then the ready pods of fleets that are not offered. Time alone
-   * can change that, as with `minReadySeconds`.
+   * When to check a pod without an event, by UID: at first all, and then those that time alone can change. `minReadySeconds`
+   * delays an offer, and `claimSeconds` closes a shared pod.
    */
-  readonly #waiting: Set<string | undefined>;
+  readonly #dueAtMs: Map<string | undefined, number>;
 
   constructor(ports: OfferPorts) {
     this.#ports = ports;
-    this.#waiting = new Set(ports.stores.pods.list().map(({ metadata }) => metadata.uid));
+    this.#dueAtMs = new Map(ports.stores.pods.list().map(({ metadata }) => [metadata.uid, 0]));
   }
 
   takeWaiting(): Pod[] {
-    const pods = [...this.#waiting].flatMap((uid = '') => this.#ports.stores.pods.getByUid(uid) ?? []);
-    this.#waiting.clear();
-    return pods;
+    const { stores, nowMs } = this.#ports;
+    const now = nowMs();
+    const due: Pod[] = [];
+    for (const [uid, atMs] of this.#dueAtMs) {
+      const pod = stores.pods.getByUid(uid ?? '');
+      if (pod !== undefined && atMs > now) continue;
+      this.#dueAtMs.delete(uid);
+      if (pod !== undefined) due.push(pod);
+    }
+    return due;
   }
 
   /** Returns the patch that the pod needs, if any. */
@@ -87,7 +106,9 @@ class Offers {
     const workload = isControlledBy(pod, owner?.metadata.uid) ? owner : undefined;
     const node = pod.spec.nodeName ? stores.nodes.get({ name: pod.spec.nodeName }) : undefined;
     if (offersPods(workload) && stateOf(pod) === undefined && isActive(pod) && isReady(pod))
-      this.#waiting.add(pod.metadata.uid);
+      this.#dueAtMs.set(pod.metadata.uid, 0);
+    if (offersPods(workload) && isOpen(pod) && isActive(pod) && workload.spec.fleet?.claimSeconds !== undefined)
+      this.#dueAtMs.set(pod.metadata.uid, closesAtMs(pod, workload));
     const isAnnotationRefused = this.#refused.has(pod);
     return planOffer({ pod, workload, node, nowMs: nowMs(), evictionWaits: evictionWaits(pod), isAnnotationRefused });
   }

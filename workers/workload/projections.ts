@@ -3,6 +3,7 @@
  * ignored.
  */
 
+import { isSharedClaimKey } from '../../core/claims/matches.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { REJECTION_ANNOTATION } from '../../core/pods/in-place/admission.ts';
@@ -87,7 +88,10 @@ export function podProjection(pod: Pod): string {
   return JSON.stringify([
     uid,
     deletionTimestamp,
-    Object.entries(labels).sort(),
+    // The planner sees a shared pod as claimed, however many matches it has.
+    Object.entries(labels)
+      .filter(([key]) => !isSharedClaimKey(key))
+      .sort(),
     controller,
     status?.phase,
     spec.nodeName,

@@ -2,6 +2,7 @@
 import { addressOf, listAddress } from '../../../client/claims/describe.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { isClaimed, isClaimedForPlayers, isOffered, stateOf } from '../../../core/claims/claim.ts';
+import { listClaimIds } from '../../../core/claims/matches.ts';
 import { readAddress } from '../../../core/pods/host-ports.ts';
 import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../../core/pods/player-state.ts';
@@ -14,7 +15,6 @@ import {
   isTerminal,
   isTerminating,
 } from '../../../core/pods/predicates.ts';
-import { CLAIM_LABEL } from '../../../crds/api.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../crds/workload-status.ts';
@@ -50,7 +50,7 @@ export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowM
       players: describeGame(pod, standing),
       images: listRunningImages(pod),
       node: pod.spec.nodeName,
-      claim: hasClaimant(pod) ? pod.metadata.labels?.[CLAIM_LABEL] : undefined,
+      claim: hasClaimant(pod) ? listClaimIds(pod).join(', ') || undefined : undefined,
       address: describeAddress(pod),
       restarts,
       createdAt,

@@ -27,10 +27,18 @@ spec:
       expression: authorizer.group("").resource("pods").namespace(request.namespace).check("claim").allowed() && !authorizer.group("").resource("pods").namespace(request.namespace).check("update").allowed()
     - name: isForPlayers
       expression: object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.players" && !(oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "claimed") && !variables.isClaimant
+    - name: isShared
+      expression: variables.isClaimed && object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.shared"
+    - name: shares
+      expression: object.metadata.?labels.orValue({}).filter(key, key.startsWith("claims.holdfast.dev/"))
+    - name: newShares
+      expression: variables.shares.filter(key, !(key in oldObject.metadata.?labels.orValue({})))
+    - name: changedAnnotations
+      expression: oldObject.metadata.?annotations.orValue({}).filter(key, !(key in object.metadata.?annotations.orValue({}))) + object.metadata.?annotations.orValue({}).filter(key, object.metadata.?annotations.orValue({})[?key] != oldObject.metadata.?annotations.orValue({})[?key])
     - name: labels
-      expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]))
+      expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]) && !key.startsWith("claims.holdfast.dev/"))
     - name: annotations
-      expression: (oldObject.metadata.?annotations.orValue({}).filter(key, !(key in object.metadata.?annotations.orValue({}))) + object.metadata.?annotations.orValue({}).filter(key, object.metadata.?annotations.orValue({})[?key] != oldObject.metadata.?annotations.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]))
+      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
   validations:
     - expression: "!variables.isClaimant || object.spec == oldObject.spec"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "spec" + "."'
@@ -65,6 +73,12 @@ spec:
     - expression: '!variables.isClaimant || variables.isNewClaim || object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || (!variables.isClaimed && !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue())'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/claim-data at any other time" + "."'
       reason: Forbidden
+    - expression: '!variables.isClaimant || variables.changedAnnotations.all(key, !key.startsWith("claims.holdfast.dev/") || key in variables.newShares || !(key in variables.shares || key in object.metadata.?annotations.orValue({})))'
+      messageExpression: '"A claimant may only claim and release pods, and may not change " + "an annotation claims.holdfast.dev/ID without its label" + "."'
+      reason: Forbidden
+    - expression: "!variables.isClaimant || variables.isShared || size(variables.shares) == 0"
+      messageExpression: '"A claimant may only claim and release pods, and may not change " + "the state of a pod that has other claims" + "."'
+      reason: Forbidden
     - expression: '!variables.isNewClaim || variables.isForPlayers || oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "free"'
       message: "The pod cannot be claimed: its label holdfast.dev/state is not free."
       reason: Invalid
@@ -85,6 +99,27 @@ spec:
       reason: Invalid
     - expression: object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || size(bytes(object.metadata.?annotations[?"holdfast.dev/claim-data"].orValue(""))) <= 16384
       message: The annotation holdfast.dev/claim-data may have at most 16384 bytes.
+      reason: Invalid
+    - expression: "!variables.isNewClaim || variables.isForPlayers || !variables.isShared || size(variables.newShares) > 0"
+      message: The ID holdfast.shared needs a label claims.holdfast.dev/ID.
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || variables.isShared
+      message: A label claims.holdfast.dev/ID needs a claimed pod with the label holdfast.dev/claim=holdfast.shared.
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || (!has(oldObject.metadata.deletionTimestamp) && oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True"))
+      message: "The pod cannot be claimed: it is terminating or not Ready."
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || (oldObject.metadata.?labels[?"holdfast.dev/open"].orValue("").matches("^[0-9]{1,9}$") && size(variables.shares) <= int(oldObject.metadata.?labels[?"holdfast.dev/open"].orValue("0")))
+      message: "The pod cannot be claimed: its label holdfast.dev/open allows no further claim."
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || variables.newShares.all(key, object.metadata.?annotations[?key].orValue("") == object.metadata.?annotations[?"holdfast.dev/claimed-at"].orValue("") || object.metadata.?annotations[?key].orValue("").startsWith(object.metadata.?annotations[?"holdfast.dev/claimed-at"].orValue("") + " "))
+      message: The annotation claims.holdfast.dev/ID must have the time of holdfast.dev/claimed-at, and any data after a space.
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || variables.newShares.all(key, size(bytes(object.metadata.?annotations[?key].orValue(""))) <= size(object.metadata.?annotations[?"holdfast.dev/claimed-at"].orValue("")) + 1 + 16384)
+      message: The data of a claim may have at most 16384 bytes.
+      reason: Invalid
+    - expression: size(variables.newShares) == 0 || variables.shares.map(key, size(bytes(object.metadata.?annotations[?key].orValue("")))).sum() <= 65536
+      message: The annotations claims.holdfast.dev/* of a pod may have at most 65536 bytes together.
       reason: Invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -309,6 +309,12 @@ spec:
                       minimum: 1
                       maximum: 2147483647
                       format: int32
+                    claimsPerPod:
+                      description: Number of matches that one pod can host. A claimed pod with room is taken before a free one, unless it is outdated or its node is leaving. By default a claim takes the whole pod.
+                      type: integer
+                      minimum: 1
+                      maximum: 200
+                      format: int32
                 hostPorts:
                   description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change does not affect pods that are already scheduled. Cannot be used with `hostNetwork`.
                   maxItems: 16

@@ -6,6 +6,9 @@ import {
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
   MAX_CLAIM_DATA_BYTES,
+  OPEN_LABEL,
+  SHARED_CLAIM,
+  SHARED_CLAIM_PREFIX,
   STATE_LABEL,
 } from '../../../crds/api.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
@@ -54,7 +57,28 @@ const claimAnd = (annotations: object): Patch =>
 /** Each of these characters has two bytes. */
 const LARGEST_DATA = 'é'.repeat(MAX_CLAIM_DATA_BYTES / 2);
 
+/** The metadata of a shared pod with these annotations, by the IDs of its claims. */
+function sharedBy(values: Record<string, string | null>) {
+  const entries = Object.entries(values).map(([id, value]) => [SHARED_CLAIM_PREFIX + id, value] as const);
+  const { labels, annotations } = claimMetadata(SHARED_CLAIM, TIME);
+  return {
+    labels: { ...labels, ...Object.fromEntries(entries.map(([key, value]) => [key, value && ''])) },
+    annotations: { ...annotations, ...Object.fromEntries(entries) },
+  };
+}
+const share = (values: Record<string, string | null>): Patch => merge({ metadata: sharedBy(values) });
+const withPlaces = (metadata: { labels: object }, places = '2') => ({
+  ...metadata,
+  labels: { ...metadata.labels, [OPEN_LABEL]: places },
+});
+const LARGEST_SHARE = `${TIME} ${LARGEST_DATA}`;
+
 type Shape =
+  | 'free for two'
+  | 'open'
+  | 'open and unready'
+  | 'open with much data'
+  | 'closed'
   | 'free with old data'
   | 'claimed with data'
   | 'evictable'
@@ -72,6 +96,11 @@ const FREE = { labels: { app: 'match', [STATE_LABEL]: 'free' }, annotations: { n
 const METADATA: Record<Shape, object> = {
   bare: {},
   free: FREE,
+  'free for two': withPlaces(FREE),
+  open: withPlaces(sharedBy({ a: TIME })),
+  'open and unready': withPlaces(sharedBy({ a: TIME })),
+  'open with much data': withPlaces(sharedBy({ a: LARGEST_SHARE, b: LARGEST_SHARE, c: LARGEST_SHARE }), '9'),
+  closed: sharedBy({ a: TIME }),
   evictable: { ...FREE, annotations: { [SAFE_TO_EVICT]: 'true', [RECORD]: JSON.stringify(KEEP_NODE) } },
   'evictable by its template': { ...FREE, annotations: { [SAFE_TO_EVICT]: 'true' } },
   'free with old data': withData(FREE, 'old'),
@@ -98,6 +127,14 @@ const INVALID_CLAIMS: [string, Shape, Patch, string][] = [
   ['again with an invalid time', 'claimed', claim('match-1', '2027-13-05T19:00:00Z'), CLAIMED_AT_ANNOTATION],
   ['with a byte of data too many', 'free', claimWith(`${LARGEST_DATA}a`), 'at most 16384 bytes'],
   ['the data of an earlier claim', 'free with old data', claim(), 'of an earlier claim'],
+  ['a share of a pod that has no places', 'free', share({ b: TIME }), OPEN_LABEL],
+  ['a share of a closed pod', 'closed', share({ b: TIME }), OPEN_LABEL],
+  ['a share too many', 'open', share({ b: TIME, c: TIME }), OPEN_LABEL],
+  ['a share of an unready pod', 'open and unready', share({ b: TIME }), 'not Ready'],
+  ['no share', 'free for two', share({}), 'needs a label'],
+  ["a share that leaves the pod's time behind", 'open', share({ b: '2027-01-05T20:00:00Z' }), CLAIMED_AT_ANNOTATION],
+  ['a share with a byte too many', 'open', share({ b: `${LARGEST_SHARE}a` }), 'at most 16384 bytes'],
+  ['a share whose data the pod cannot hold', 'open with much data', share({ d: LARGEST_SHARE }), 'at most 65536 bytes'],
 ];
 
 const FORBIDDEN_CHANGES: [string, Shape, Patch, string][] = [
@@ -139,6 +176,11 @@ const FORBIDDEN_CHANGES: [string, Shape, Patch, string][] = [
   ['do-not-disrupt unasked', 'free', claimAnd({ [DO_NOT_DISRUPT]: 'true' }), DO_NOT_DISRUPT],
   ['what it is asked for', 'free', claimAnd({ ...KEEP_NODE, [RECORD]: JSON.stringify(KEEP_NODE) }), RECORD],
   ['the data with a release', 'claimed with data', releaseWith('new'), CLAIM_DATA_ANNOTATION],
+  ['a claim to a shared one', 'claimed', label({ [`${SHARED_CLAIM_PREFIX}b`]: '' }), 'other claims'],
+  ['a shared pod to one claim', 'open', claim(), 'other claims'],
+  ['the places', 'open', label({ [OPEN_LABEL]: '9' }), OPEN_LABEL],
+  ['the data of a share', 'open', share({ a: `${TIME} new` }), 'without its label'],
+  ['the state of a pod with shares', 'open', RELEASE, 'other claims'],
 ];
 
 function usePods(getStack: () => Devstack, namespace: string) {
@@ -150,7 +192,7 @@ function usePods(getStack: () => Devstack, namespace: string) {
     const spec = { schedulerName: 'none', containers: [{ name: 'game', image: 'game:1' }] };
     const pod = await clients.admin.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec } as Pod);
     if (shape === 'pending') return pod;
-    const status = { conditions: [{ type: 'Ready', status: shape === 'unready' ? 'False' : 'True' }] };
+    const status = { conditions: [{ type: 'Ready', status: shape.endsWith('unready') ? 'False' : 'True' }] };
     await clients.admin.patch(pods, metadata, merge({ status }), { subresource: 'status' });
     if (shape === 'terminating') await clients.admin.delete(pods, metadata);
     return pod;
@@ -216,6 +258,16 @@ export function testClaimPolicy(getStack: () => Devstack, namespace: string): vo
     expect(await send('claimant', await createPod('evictable'), claim())).toMatchObject({
       metadata: claimMetadata('match-1', TIME),
     });
+  });
+
+  test('claimants share a pod up to its places, and release their shares', async () => {
+    const pod = await createPod('free for two');
+    const results = await Promise.all([...'abcdef'].map((id) => send('claimant', pod, share({ [id]: LARGEST_SHARE }))));
+    const [first, last, ...others] = [...'abcdef'].filter((_, index) => !(results[index] instanceof Error));
+    expect(others).toEqual([]);
+    expect(await send('claimant', pod, label({ [SHARED_CLAIM_PREFIX + first]: null }))).not.toBeInstanceOf(Error);
+    const release = label({ [SHARED_CLAIM_PREFIX + last]: null, [STATE_LABEL]: null, [CLAIM_LABEL]: null });
+    expect(await send('claimant', pod, release)).toHaveProperty('metadata.labels', { app: 'match', [OPEN_LABEL]: '2' });
   });
 
   test('of claims that race for a pod, one wins', async () => {

@@ -5,8 +5,9 @@
 
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { isClaimed, isFree, isRetired } from '../../../claims/claim.ts';
-import { claimIdOf, describeFinalCrash } from '../../../claims/end.ts';
+import { describeFinalCrash } from '../../../claims/end.ts';
 import { findExitedContainers } from '../../../claims/exit.ts';
+import { formatClaimIds } from '../../../claims/matches.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { hasExited } from '../../../game-stop/evidence.ts';
@@ -194,7 +195,7 @@ function buildCleanup(snapshot: PlanSnapshot, view: PodView, reason: string): Mo
   const { phase, reason: podReason } = pod.status ?? {};
   const crash = describeFinalCrash(pod);
   if (!isClaimed(pod) || (phase !== 'Failed' && crash === undefined)) return planCleanupDelete(snapshot, view, reason);
-  const failure = `claim "${claimIdOf(pod)}": ${podReason ?? crash ?? phase}`;
+  const failure = `claim ${formatClaimIds(pod)}: ${podReason ?? crash ?? phase}`;
   return planCleanupDelete(snapshot, view, failure, { cause: 'failed-match' });
 }
 

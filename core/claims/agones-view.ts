@@ -1,0 +1,61 @@
+/** The labels and annotations that an Agones client expects a server to have. A request's own are the data of its claim. */
+import { CLAIM_DATA_ANNOTATION } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { controllerOf } from '../util/ownership.ts';
+import { fieldsOf } from '../util/plain-json.ts';
+import { isSharedClaimKey, listClaims, type NewClaim } from './matches.ts';
+
+export const FLEET_LABEL = 'agones.dev/fleet';
+export const LAST_ALLOCATED_ANNOTATION = 'agones.dev/last-allocated';
+
+type Strings = Record<string, string>;
+
+export interface Metadata {
+  labels: Strings;
+  annotations: Strings;
+}
+
+/** Clients send maps in any order, and a retry must give the same text. Undefined if there is nothing to store. */
+export function formatMetadata({ labels, annotations }: Metadata): string | undefined {
+  const isEmpty = Object.keys(labels).length + Object.keys(annotations).length === 0;
+  return isEmpty ? undefined : canonicalJson({ labels, annotations });
+}
+
+const stringsOf = (value: unknown): Strings =>
+  Object.fromEntries(
+    Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+  );
+
+/** Other claimants may store any text. */
+function parseMetadata({ data = '{}' }: NewClaim): Partial<Metadata> {
+  try {
+    const { labels, annotations } = fieldsOf(JSON.parse(data));
+    return { labels: stringsOf(labels), annotations: stringsOf(annotations) };
+  } catch {
+    return {};
+  }
+}
+
+const withoutClaims = (all: Strings = {}): Strings =>
+  Object.fromEntries(Object.entries(all).filter(([key]) => key !== CLAIM_DATA_ANNOTATION && !isSharedClaimKey(key)));
+
+/** Without a prototype, because a selector may ask for the label `constructor`. */
+const merge = (...parts: (Strings | undefined)[]): Strings => Object.assign(Object.create(null), ...parts);
+
+/** A later claim's value replaces an earlier one's. `latest` are claims that count as the last. */
+export function viewMetadata(pod: Pod, latest: readonly NewClaim[] = []): Metadata {
+  const claims = listClaims(pod);
+  const parts = [...claims, ...latest].map(parseMetadata);
+  const lastMs = claims.at(-1)?.atMs;
+  return {
+    labels: merge(withoutClaims(pod.metadata.labels), ...parts.map(({ labels }) => labels), {
+      [FLEET_LABEL]: controllerOf(pod)?.name ?? '',
+    }),
+    annotations: merge(
+      withoutClaims(pod.metadata.annotations),
+      ...parts.map(({ annotations }) => annotations),
+      lastMs === undefined ? {} : { [LAST_ALLOCATED_ANNOTATION]: new Date(lastMs).toISOString() },
+    ),
+  };
+}

@@ -1,0 +1,135 @@
+/** Reads and changes the claims of a pod, whether one claim has all of it or several share it. See docs/adr/0059-allocator.md. */
+import {
+  CLAIM_LABEL,
+  CLAIMED_AT_ANNOTATION,
+  OPEN_LABEL,
+  SHARED_CLAIM,
+  SHARED_CLAIM_PREFIX,
+  STATE_LABEL,
+} from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { keepNodeWith, managedKeysOf } from '../pods/autoscaler-annotations.ts';
+import { preconditions } from '../pods/in-place/patches.ts';
+import { isActive, isReady } from '../pods/predicates.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import { buildClaimPatch, buildUnclaimPatch, claimDataOf, claimedAtMs, isClaimed, isFree, isShared } from './claim.ts';
+import { hasGameExited } from './exit.ts';
+
+export interface NewClaim {
+  /** A label value. */
+  id: string;
+  /** Text for the server, of at most `MAX_CLAIM_DATA_BYTES`. */
+  data?: string;
+}
+
+export interface HeldClaim extends NewClaim {
+  atMs: number;
+}
+
+/** What one patch does to a pod. */
+export interface ClaimChange {
+  claims: readonly NewClaim[];
+  /** IDs that the pod has. */
+  releases: readonly string[];
+}
+
+const TIME_AND_SPACE_BYTES = '2027-01-05T19:00:00.000Z '.length;
+
+export const isSharedClaimKey = (key: string): boolean => key.startsWith(SHARED_CLAIM_PREFIX);
+
+const keyOf = (id: string): string => SHARED_CLAIM_PREFIX + id;
+
+/** A pod that was claimed without an ID has the empty one. */
+export function listClaimIds(pod: Pod): string[] {
+  const { labels = {} } = pod.metadata;
+  if (!isShared(pod)) return isClaimed(pod) ? [labels[CLAIM_LABEL] ?? ''] : [];
+  return Object.keys(labels)
+    .filter(isSharedClaimKey)
+    .map((key) => key.slice(SHARED_CLAIM_PREFIX.length));
+}
+
+function readClaim(pod: Pod, id: string): HeldClaim {
+  if (!isShared(pod)) return { id, atMs: claimedAtMs(pod), data: claimDataOf(pod) };
+  const text = pod.metadata.annotations?.[keyOf(id)] ?? '';
+  const space = text.indexOf(' ');
+  const [time, data] = space === -1 ? [text] : [text.slice(0, space), text.slice(space + 1)];
+  return { id, atMs: parseTimestampMs(time) || claimedAtMs(pod), data };
+}
+
+/** Oldest first. */
+export const listClaims = (pod: Pod): HeldClaim[] =>
+  listClaimIds(pod)
+    .map((id) => readClaim(pod, id))
+    .sort((a, b) => a.atMs - b.atMs);
+
+/** Undefined also if the match cannot be going on any more. A pod never comes back from that. */
+export function findOpenClaim(pod: Pod, id: string): HeldClaim | undefined {
+  const { labels = {} } = pod.metadata;
+  const hasClaim = isShared(pod) ? keyOf(id) in labels : isClaimed(pod) && labels[CLAIM_LABEL] === id;
+  return hasClaim && isActive(pod) && !hasGameExited(pod, undefined) ? readClaim(pod, id) : undefined;
+}
+
+/** For messages. */
+export function formatClaimIds(pod: Pod): string {
+  const [first = '', ...others] = listClaimIds(pod);
+  return others.length === 0 ? `"${first}"` : `"${first}" and ${others.length} more`;
+}
+
+/** How many claims the pod may share. Undefined if it takes one claim, or none. */
+export function placesOf({ metadata }: Pod): number | undefined {
+  const text = metadata.labels?.[OPEN_LABEL];
+  return text === undefined ? undefined : Number.parseInt(text, 10) || 0;
+}
+
+/** How many more claims the admission policy would let through. */
+export function countRoom(pod: Pod): number {
+  if (isFree(pod)) return placesOf(pod) ?? 1;
+  if (!isShared(pod) || !isActive(pod) || !isReady(pod)) return 0;
+  return Math.max(0, (placesOf(pod) ?? 0) - listClaimIds(pod).length);
+}
+
+const encoder = new TextEncoder();
+
+/** What these claims count toward `MAX_SHARED_CLAIM_BYTES`, at most. */
+export const countBytes = (claims: readonly NewClaim[]): number =>
+  claims.reduce((sum, { data = '' }) => sum + TIME_AND_SPACE_BYTES + encoder.encode(data).length, 0);
+
+/** The merge patch of a claimant. It applies only to this version of the pod, so a release cannot end another claim. */
+export function buildChangePatch(
+  pod: Pod,
+  change: ClaimChange,
+  nowMs: number,
+  autoscalerKeys: readonly string[] = managedKeysOf(pod),
+): object {
+  if (isClaimed(pod) ? isShared(pod) : placesOf(pod) !== undefined)
+    return buildSharedPatch(pod, change, nowMs, autoscalerKeys);
+  const [claim] = change.claims;
+  return claim ? buildClaimPatch(pod, claim.id, nowMs, claim.data, autoscalerKeys) : buildUnclaimPatch(pod);
+}
+
+/** The pod's own time is that of its newest claim, so no hook can end a match whose players are still on their way. */
+function buildSharedPatch(pod: Pod, change: ClaimChange, nowMs: number, autoscalerKeys: readonly string[]): object {
+  const { claims, releases } = change;
+  const time = new Date(nowMs).toISOString();
+  const keys = (valueFor: (claim: NewClaim) => string): Record<string, string | null> =>
+    Object.fromEntries([
+      ...releases.map((id) => [keyOf(id), null]),
+      ...claims.map((claim) => [keyOf(claim.id), valueFor(claim)]),
+    ]);
+  const isKept = claims.length > 0 || listClaimIds(pod).some((id) => !releases.includes(id));
+  return {
+    metadata: {
+      ...preconditions(pod),
+      labels: {
+        [STATE_LABEL]: isKept ? 'claimed' : null,
+        [CLAIM_LABEL]: isKept ? SHARED_CLAIM : null,
+        ...keys(() => ''),
+      },
+      annotations: {
+        ...(!isClaimed(pod) && keepNodeWith(autoscalerKeys)),
+        ...(claims.length > 0 && { [CLAIMED_AT_ANNOTATION]: time }),
+        ...keys(({ data }) => (data === undefined ? time : `${time} ${data}`)),
+      },
+    },
+  };
+}
