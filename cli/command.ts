@@ -1,6 +1,7 @@
 /** Assembles the `holdfast` commands. */
 import type { Command } from 'commander';
 import { addAdmissionCertificateCommand, addAdmissionCommand } from './admission.ts';
+import { addAllocatorCommand } from './allocator.ts';
 import { addArgoCdConfigCommand, addArgoCdWatcherCommand } from './argocd.ts';
 import { addAuditCommand } from './audit/command.ts';
 import { addClaimCommands } from './claims.ts';
@@ -28,6 +29,7 @@ export function buildProgram(): Command {
   addControllerCommand(program);
   addAdmissionCommand(program);
   addAdmissionCertificateCommand(program);
+  addAllocatorCommand(program);
   addSetupCommand(program);
   addInstallCommand(program);
   addDoctorCommand(program);

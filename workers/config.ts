@@ -62,7 +62,7 @@ export interface ControllerConfig {
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 type LogLevel = (typeof LOG_LEVELS)[number];
 
-const LISTEN = setting(
+export const LISTEN = setting(
   '--listen',
   'host:port',
   '0.0.0.0:10251',
@@ -97,7 +97,7 @@ const OUTAGE_AFTER = setting(
   integerBetween(5, 3_600),
   'how long Temporal may be unavailable before the leader replaces missing pods without it',
 );
-const LOG_LEVEL = setting(
+export const LOG_LEVEL = setting(
   '--log-level',
   'level',
   'info',
@@ -189,7 +189,7 @@ export const SETTINGS: readonly Setting[] = [
 
 /** Raw flag values, keyed by name without the leading dashes: `write-qps`. */
 export type Flags = Readonly<Record<string, string | boolean | undefined>>;
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** @throws UserFacingError with exit code 2 that names the invalid flag or variable. */
 export function readConfig(flags: Flags, env: Environment): ControllerConfig {
@@ -253,7 +253,7 @@ export function readAdmissionProcessConfig(flags: Flags, env: Environment): Admi
   return { ...config, admission, temporalNamespace };
 }
 
-function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flags: Flags, env: Environment): T {
+export function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flags: Flags, env: Environment): T {
   const fromFlag = flags[flag.slice(2)];
   const isFromFlag = fromFlag !== undefined;
   const value = isFromFlag ? String(fromFlag) : env[variable] || fallback;

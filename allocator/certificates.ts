@@ -1,0 +1,48 @@
+/** Reads the allocator's own certificate and the ones that it trusts. */
+import { X509Certificate } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
+import type { TlsConfig } from './config.ts';
+
+export interface Certificates {
+  cert: string;
+  key: string;
+  /** Undefined if clients need no certificate. */
+  ca: string[] | undefined;
+}
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+export const expiresAtMs = ({ cert }: Certificates): number => Date.parse(new X509Certificate(cert).validTo);
+
+/** @throws UserFacingError if a file is missing or invalid. */
+export async function readCertificates({ certDir, clientCaDir }: TlsConfig): Promise<Certificates> {
+  const fail = (what: string) => (cause: unknown) => {
+    throw new UserFacingError(`Cannot load ${what}: ${formatErrorLine(cause)}`, { cause });
+  };
+  const pair = await readKeyPair(certDir).catch(fail(`tls.crt and tls.key from ${certDir} (--cert-dir)`));
+  if (clientCaDir === undefined) return { ...pair, ca: undefined };
+  return {
+    ...pair,
+    ca: await readTrusted(clientCaDir).catch(fail(`the clients from ${clientCaDir} (--client-ca-dir)`)),
+  };
+}
+
+async function readKeyPair(dir: string): Promise<Omit<Certificates, 'ca'>> {
+  const pair = {
+    cert: await readFile(join(dir, 'tls.crt'), 'utf8'),
+    key: await readFile(join(dir, 'tls.key'), 'utf8'),
+  };
+  if (pair.cert === '' || pair.key === '') throw new Error('a file is empty');
+  createSecureContext(pair);
+  return pair;
+}
+
+/** The hidden entries of a Secret's volume are the kubelet's. A file without a certificate, such as a key, adds nothing. */
+async function readTrusted(dir: string): Promise<string[]> {
+  const names = (await readdir(dir)).filter((name) => !name.startsWith('.')).sort();
+  const texts = await Promise.all(names.map((name) => readFile(join(dir, name), 'utf8')));
+  return texts.flatMap((text) => text.match(PEM_CERTIFICATE) ?? []).map((pem) => new X509Certificate(pem).toString());
+}

@@ -1,0 +1,100 @@
+/** One watch and one claimant for each namespace that is served, and the sweep of their Leases. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Code, ConnectError } from '@connectrpc/connect';
+import type { Logger } from 'pino';
+import { Claimant } from '../client/claims/claimant.ts';
+import { FREE_OR_CLAIMED, readHolders } from '../client/claims/holders.ts';
+import { Intent, sweepIntents } from '../client/claims/intent.ts';
+import { formatErrorLine } from '../core/errors.ts';
+import { controllerOf } from '../core/util/ownership.ts';
+import { GAME_DEPLOYMENT } from '../crds/api.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { pause } from '../kubernetes/deadline.ts';
+import { pods } from '../kubernetes/resource-types.ts';
+import { ObjectStore } from '../kubernetes/store.ts';
+import { type Watch, WatchGroup } from '../kubernetes/watch-group.ts';
+import { podSimilarityKey } from '../workers/trim.ts';
+import type { AllocatorConfig } from './config.ts';
+import { invalid, quote } from './errors.ts';
+
+export interface NamespacePorts {
+  client: KubernetesClient;
+  log: Logger;
+  onConflict(namespace: string): void;
+}
+
+export interface ServedNamespace {
+  name: string;
+  claimant: Claimant;
+  store: ObjectStore<Pod>;
+  watch: Watch;
+  openIntent(id: string): Intent;
+}
+
+const SWEEP_MS = 60_000;
+
+const isOfFleet = (pod: Pod): boolean => controllerOf(pod)?.kind === GAME_DEPLOYMENT.kind;
+
+export class Namespaces {
+  readonly #ports: NamespacePorts & Pick<AllocatorConfig, 'leaseNamespace'>;
+  readonly #watches: WatchGroup;
+  readonly #byName: Map<string, ServedNamespace>;
+  readonly #stopped = new AbortController();
+  readonly #sweeping: Promise<void>;
+
+  constructor(
+    ports: NamespacePorts,
+    { namespaces, leaseNamespace }: Pick<AllocatorConfig, 'namespaces' | 'leaseNamespace'>,
+  ) {
+    this.#ports = { ...ports, leaseNamespace };
+    this.#watches = new WatchGroup(ports.client);
+    this.#byName = new Map(namespaces.map((name) => [name, this.#open(name)]));
+    this.#sweeping = this.#sweepUntilStopped();
+  }
+
+  list(): ServedNamespace[] {
+    return [...this.#byName.values()];
+  }
+
+  /** A request may leave out the name if there is only one. @throws ConnectError */
+  get(name: string): ServedNamespace {
+    const served = name === '' && this.#byName.size === 1 ? this.list()[0] : this.#byName.get(name);
+    if (served !== undefined) return served;
+    if (name === '') throw invalid('namespace', 'is required, because several namespaces are served');
+    const problem = `namespace: ${quote(name)} is not served. An administrator can add it to allocator.namespaces`;
+    throw new ConnectError(problem, Code.PermissionDenied);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    await Promise.all([this.#watches.stop(), this.#sweeping]);
+  }
+
+  #open(namespace: string): ServedNamespace {
+    const { client, log, onConflict } = this.#ports;
+    const store = new ObjectStore<Pod>({ similarityKey: podSimilarityKey });
+    const watch = this.#watches.add(pods, store, {
+      namespace,
+      labelSelector: FREE_OR_CLAIMED,
+      onWatchError: (error) => log.warn({ namespace, problem: formatErrorLine(error) }, 'cannot watch pods; retrying'),
+    });
+    const claimant = new Claimant({
+      ...{ client, sleep, nowMs: Date.now, random: Math.random },
+      listPods: () => store.list().filter(isOfFleet),
+      readHolders: async (id) => (await readHolders(client, namespace, id)).filter(isOfFleet),
+      onConflict: () => onConflict(namespace),
+    });
+    return { name: namespace, claimant, store, watch, openIntent: (id) => new Intent(this.#ports, namespace, id) };
+  }
+
+  /** The waits are random, so that replicas seldom delete the same Leases. */
+  async #sweepUntilStopped(): Promise<void> {
+    const { signal } = this.#stopped;
+    do {
+      await sweepIntents(this.#ports, (name) => this.#byName.get(name)?.store, signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#ports.log.warn({ problem: formatErrorLine(error) }, 'cannot delete old Leases');
+      });
+    } while (await pause(SWEEP_MS * (0.5 + Math.random()), signal));
+  }
+}
