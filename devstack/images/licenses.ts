@@ -27,6 +27,8 @@ export function completeNpmLicenses(project: string): void {
   const findText = (path: string): string => {
     // This license names no owner, so Holdfast's copy serves.
     if (packages[path]?.license === 'Apache-2.0') return join(CHECKOUT, 'LICENSE');
+    // Its one file under the BSD license, wire/varint.js, begins with that text.
+    if (path === 'node_modules/@bufbuild/protobuf') return join(CHECKOUT, 'LICENSE');
     // Both are published from one repository.
     if (path === 'node_modules/@temporalio/core-bridge')
       return join(project, 'node_modules/@temporalio/worker/LICENSE');

@@ -16,7 +16,7 @@ const HOLDFAST: CachedImage = {
   name: 'devstack/holdfast:1',
   definition: holdfastImage,
   sources: [
-    '{activities,cli,client,core,crds,dashboard,deploy,kubernetes,manifests,vm-agent,workers,workflows}/**',
+    '{activities,allocator,cli,client,core,crds,dashboard,deploy,kubernetes,manifests,vm-agent,workers,workflows}/**',
     '{package,tsconfig}*.json',
   ],
 };
