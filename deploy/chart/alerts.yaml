@@ -65,7 +65,7 @@ groups:
           summary: "GameDeployment {{ $labels.namespace }}/{{ $labels.name }} has no free pod, so no match can start."
       # A full fleet has the alert above. `for` exceeds the range, so that one burst does not alert.
       - alert: HoldfastAllocatorFailing
-        expr: sum by (namespace) (increase(holdfast_allocator_requests_total{code=~"unavailable|aborted|deadline_exceeded|internal"}[2m])) > 0
+        expr: sum by (namespace) (increase(holdfast_allocator_requests_total{code=~"unavailable|failed_precondition|aborted|deadline_exceeded|internal"}[2m])) > 0
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -135,6 +135,7 @@ const fleets = [
   silent('NoFreePod', 'one revision has one', pods('a', 'free', ZERO), pods('b', 'free', ONE), waiting('FleetFull')),
   silent('NoFreePod', 'the fleet is scaled to zero', pods('a', 'free', ZERO)),
   fires('AllocatorFailing', 'calls keep failing', 6, GAMES, allocations('unavailable', '0+2x60')),
+  fires('AllocatorFailing', 'it lacks a permission', 6, GAMES, allocations('failed_precondition', '0+2x60')),
   silent('AllocatorFailing', 'they fail for two minutes', allocations('unavailable', '0 9 18+0x58')),
   silent('AllocatorFailing', 'the fleet is full', allocations('resource_exhausted', '0+2x60')),
   fires('AllocatorCannotWatch', 'on one replica', 5, GAMES, series('allocator_watch_up', GAMES, [ONE, ZERO])),

@@ -1,8 +1,10 @@
 /** The alert rules under `promtool test rules`, whose simulated clock saves waiting for each `for`. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Registry } from 'prom-client';
 import { aroundAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { createAllocatorMetrics } from '../../../allocator/metrics.ts';
 import { factsOf, READY_REASONS, type ReadyReason } from '../../../core/reasons.ts';
 import { fetchProgram, type Program, prerequisiteOf } from '../../../devstack/fetch.ts';
 import { run } from '../../../devstack/run.ts';
@@ -101,7 +103,7 @@ test('every rule has a case in which it fires, and one in which it is silent', (
   expect(new Set(CASES.map((each) => `${each.alert} ${verbOf(each)}`))).toEqual(new Set(wanted));
 });
 
-test("the series of the cases have exactly the labels of the controller's metrics", () => {
+test('the series of the cases have exactly the labels of the exported metrics', () => {
   const metrics = createMetrics('full');
   const { registry } = metrics;
   const store = new ObjectStore<never>();
@@ -112,8 +114,7 @@ test("the series of the cases have exactly the labels of the controller's metric
   exposeOutageMode(registry, () => false);
   exposeVmMetrics(registry, 'full', stores);
   exposeReleaseMetrics(registry, 'full', store);
-  for (const { metric, labels } of CASES.filter(({ alert }) => !alert.includes('Allocator')).flatMap(
-    ({ series }) => series,
-  ))
-    expect(registry.getSingleMetric(metric), metric).toHaveProperty('labelNames', Object.keys(labels));
+  const all = Registry.merge([registry, createAllocatorMetrics([]).registry]);
+  for (const { metric, labels } of CASES.flatMap(({ series }) => series))
+    expect(all.getSingleMetric(metric), metric).toHaveProperty('labelNames', Object.keys(labels));
 });
