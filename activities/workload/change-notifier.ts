@@ -40,6 +40,7 @@ export class ChangeNotifier {
       ),
       stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),
       this.#subscribeToClaims(stores, workload),
+      // The reconcile request from workers/workload/reader-changes.ts wakes a sleeping workflow, but does not end this wait.
       ...[readers?.services, readers?.budgets].flatMap(
         (store) => store?.subscribe(NAMESPACE_INDEX, namespace, () => this.#notify()) ?? [],
       ),
