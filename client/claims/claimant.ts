@@ -6,7 +6,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { versionOf } from '../../kubernetes/object-identity.ts';
 import { type Intent, isAtTarget } from './intent.ts';
 import { isRefusal, readPod, type SendPorts, type Sent, sendChange } from './send.ts';
-import { WriteQueue, type WriteResult } from './write-queue.ts';
+import { type ReservedOn, WriteQueue, type WriteResult } from './write-queue.ts';
 
 export interface ClaimantPorts extends SendPorts {
   /** The free and the claimed pods, from a watch or a list. They may be out of date. */
@@ -125,14 +125,14 @@ export class Claimant {
     const { id, data, intent, signal } = request;
     const claim = { id, data };
     let chosen: Pod | undefined;
-    const choose = (): Pod | undefined => {
+    const choose = (reservedOn: ReservedOn): Pod | undefined => {
       signal?.throwIfAborted();
       const pods = this.listPods().map((pod) => this.#queue.versionInFlight(pod) ?? pod);
       chosen = pickPod({
         ...request,
         claim,
         pods: refusals.size === 0 ? pods : pods.filter(({ metadata }) => !refusals.has(metadata.uid)),
-        reservedOn: this.#queue.reservedOn,
+        reservedOn,
         isAvoided: (pod) => this.#refused.has(pod) || (losses.get(pod.metadata.uid) ?? 0) >= LOSSES_BEFORE_AVOIDING,
         random: this.#ports.random(),
       });

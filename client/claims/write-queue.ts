@@ -7,9 +7,12 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isSameVersion } from '../../kubernetes/object-identity.ts';
 import type { Sent } from './send.ts';
 
+/** The claims that are under way for a pod. */
+export type ReservedOn = (pod: Pod) => readonly NewClaim[];
+
 export interface Write {
   /** Called again each time the chosen pod has been written to. Undefined ends the write. */
-  choose(): Pod | undefined;
+  choose(reservedOn: ReservedOn): Pod | undefined;
   change: { claim: NewClaim } | { release: string };
   /** Runs before the patch of exactly this version. False ends the write. */
   prepare?(pod: Pod): Promise<boolean>;
@@ -56,7 +59,7 @@ export class WriteQueue {
   /** The version that a patch in flight was built on. A newer one could show the claims that `reservedOn` still counts. */
   versionInFlight = ({ metadata }: Pod): Pod | undefined => this.#byUid.get(metadata.uid)?.pod;
 
-  reservedOn = ({ metadata }: Pod): readonly NewClaim[] => {
+  readonly #reservedOn: ReservedOn = ({ metadata }) => {
     const queue = this.#byUid.get(metadata.uid);
     return queue === undefined ? NONE : claimsOf([...queue.batch, ...queue.next]);
   };
@@ -68,12 +71,20 @@ export class WriteQueue {
 
   #assign(entry: Entry): void {
     try {
-      const pod = entry.choose();
-      if (pod === undefined) entry.resolve({ kind: 'noPod' });
+      const pod = entry.choose(this.#reservedOn);
+      if (pod === undefined) this.#waitOrRefuse(entry);
       else this.#enqueue(entry, pod);
     } catch (error) {
       entry.reject(error);
     }
+  }
+
+  /** A reserved place stays free if its claim fails, or turns out to be the retry of one that has a pod. */
+  #waitOrRefuse(entry: Entry): void {
+    const pod = this.#byUid.size === 0 ? undefined : entry.choose(() => NONE);
+    const queue = pod && this.#byUid.get(pod.metadata.uid);
+    if (queue === undefined) entry.resolve({ kind: 'noPod' });
+    else queue.next.push(entry);
   }
 
   #enqueue(entry: Entry, pod: Pod): void {
