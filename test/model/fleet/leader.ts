@@ -10,6 +10,8 @@ import { applyPatch } from '../writes.ts';
 import type { FleetChecker } from './invariants.ts';
 import type { ModelNodes } from './nodes.ts';
 
+type LeaderChecker = Pick<FleetChecker, 'checkLeaderPatch'>;
+
 const MAX_LAG_MS = 3_000;
 
 /** Checks only the preconditions that the body has. Returns the pod before and after, unless the patch is refused. */
@@ -24,13 +26,13 @@ export function sendPatch(api: ModelApi, name: string, body: object): [Pod, Pod]
 
 export class ModelLeader {
   readonly #api: ModelApi;
-  readonly #checker: FleetChecker;
+  readonly #checker: LeaderChecker;
   readonly #cache: ModelWorker;
   readonly #inFlight: { name: string; body: object }[] = [];
   #workload: GameDeployment | undefined;
   #nodes = new Map<string, Node>();
 
-  constructor(api: ModelApi, checker: FleetChecker) {
+  constructor(api: ModelApi, checker: LeaderChecker) {
     this.#api = api;
     this.#checker = checker;
     this.#cache = new ModelWorker(api);
