@@ -30,6 +30,7 @@ export const PARTS = [
   'replicas',
   'release',
   'fleet',
+  'allocator',
   'traffic',
   'dashboard',
   'planner',

@@ -23,14 +23,18 @@ export interface ClusterOptions {
  * with its ServiceAccount. The native Deployment and ReplicaSet controllers are off: see native-controllers.ts.
  */
 export async function withSimulatedCluster<T>(
-  { pods, flags = {} }: { pods: number; flags?: OperatorFlags },
+  {
+    pods,
+    nodes = Math.ceil(pods / PODS_PER_NODE) + 1,
+    flags = {},
+  }: { pods: number; nodes?: number; flags?: OperatorFlags },
   { kubernetes, checkout, log, signal }: ClusterOptions,
   use: (operator: Operator) => Promise<T>,
 ): Promise<T> {
   const options = {
     // Prometheus would only compete for CPU.
     components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-    nodes: Math.ceil(pods / PODS_PER_NODE) + 1,
+    nodes,
     withoutDeploymentController: true,
     withoutReplicaSetController: true,
     audit: 'all-writes',

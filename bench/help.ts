@@ -28,6 +28,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        replicas   how two controller replicas share a bulk edit             8 minutes
                        release    a Release of many members, against no Release            17 minutes
                        fleet      writes, latency and history of a claim                    3 minutes
+                       allocator  a burst of claims, against bare patches                   4 minutes
                        traffic    time from an abort until the route has weight 0           2 minutes
                        dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
@@ -40,7 +41,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        real-nodes  a real game's rollouts, against native; needs root       3 minutes
   --contenders A,B   speed, growth: native, rolling, in-place, argo-rollouts
                      (default: all for speed, the first two for growth)
-  --rounds N         speed, deployments, capacity, replicas, backup, real-nodes: rounds; the report has their median and range (default 3)
+  --rounds N         speed, deployments, capacity, replicas, allocator, backup, real-nodes: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload

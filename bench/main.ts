@@ -25,7 +25,8 @@ import { measureDeployments } from './deployments/measure.ts';
 import { formatDeploymentReport } from './deployments/report.ts';
 import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
 import { formatDowntimeReport } from './downtime/report.ts';
-import { type FleetResult, measureFleet } from './fleet/measure.ts';
+import { formatBurstReport, measureBursts } from './fleet/burst.ts';
+import { measureFleet } from './fleet/measure.ts';
 import { formatFleetReport } from './fleet/report.ts';
 import { type GrowthOptions, type GrowthResult, measureGrowth } from './growth/measure.ts';
 import { formatGrowthReport } from './growth/report.ts';
@@ -95,9 +96,17 @@ async function runHooksPart(options: BenchArguments, run: RunOptions): Promise<H
   return withSimulatedCluster({ pods: 0 }, run, (operator) => measureHooks(operator, { hooks, seconds }, log));
 }
 
-async function runFleetPart({ parts, fleet }: BenchArguments, run: RunOptions): Promise<FleetResult | undefined> {
-  if (!parts.includes('fleet')) return undefined;
-  return withSimulatedCluster({ pods: fleet.pods }, run, (operator) => measureFleet(operator, fleet, log));
+async function runFleetParts(options: BenchArguments, run: RunOptions, print: Print): Promise<object> {
+  const { parts, rounds } = options;
+  const fleet = parts.includes('fleet')
+    ? await withSimulatedCluster({ pods: options.fleet.pods }, run, (operator) =>
+        measureFleet(operator, options.fleet, log),
+      )
+    : undefined;
+  if (fleet) print(formatFleetReport(fleet));
+  const allocator = parts.includes('allocator') ? await measureBursts(rounds, run) : undefined;
+  if (allocator) print(formatBurstReport(allocator));
+  return { fleet, allocator };
 }
 
 /** A missing prerequisite is an error only if no other part was requested. */
@@ -190,8 +199,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   if (replicas) print(formatReplicaReport(replicas));
   const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
   if (release) print(formatReleaseReport(release));
-  const fleet = await runFleetPart(options, run);
-  if (fleet) print(formatFleetReport(fleet));
+  const fleets = await runFleetParts(options, run, print);
   const traffic = parts.includes('traffic') ? await measureTraffic(options.aborts, run) : undefined;
   if (traffic) print(formatTrafficReport(traffic));
   const dashboard = await runDashboardPart(options, run);
@@ -214,7 +222,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     waiting,
     replicas,
     release,
-    fleet,
+    ...fleets,
     traffic,
     dashboard,
     planner,

@@ -1,17 +1,16 @@
 /** The `fleet` part: the cost of a claim in a fleet whose matches start and end at a steady rate. */
-import { copyFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../../devstack/build.ts';
 import type { Operator } from '../../devstack/operator.ts';
-import { run } from '../../devstack/run.ts';
-import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { workloadId } from '../../workflows/ids.ts';
 import { readWrites, type Writes } from '../audit-writes.ts';
 import { countChainEvents } from '../history.ts';
 import { median, quantile } from '../statistics.ts';
 import { NAMESPACE } from '../workloads.ts';
+import { connectAs, kubectl } from './accounts.ts';
 import { Replacements } from './replacements.ts';
 import { CLAIMS_PER_SECOND, RunningFleet, repeat } from './running-fleet.ts';
 
@@ -103,18 +102,3 @@ async function timeBarePatch(labeler: KubernetesClient, index: number): Promise<
 }
 
 const summarize = (ms: readonly number[]): Latency => ({ medianMs: median(ms), p99Ms: quantile(ms, 0.99) });
-
-const kubectl = ({ stack }: Operator, ...args: string[]): Promise<string> =>
-  run(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args]);
-
-/** An administrator would skip authorization and the API server's queues. */
-async function connectAs(operator: Operator, name: string, clusterRole: string): Promise<KubernetesClient> {
-  const kubeconfigPath = join(operator.stack.dir, `${name}.kubeconfig`);
-  copyFileSync(operator.stack.kubeconfig, kubeconfigPath);
-  await kubectl(operator, 'create', 'serviceaccount', name);
-  const binding = [`--clusterrole=${clusterRole}`, `--serviceaccount=${NAMESPACE}:${name}`];
-  await kubectl(operator, 'create', 'rolebinding', name, ...binding);
-  const token = (await kubectl(operator, 'create', 'token', name)).trim();
-  await kubectl(operator, '--kubeconfig', kubeconfigPath, 'config', 'set-credentials', 'devstack', `--token=${token}`);
-  return createKubernetesClient({ kubeconfigPath, userAgent: name, fieldManager: name });
-}

@@ -94,15 +94,21 @@ export function connectTo(port: number, identity: Certificate | null | 'plaintex
   };
 }
 
-/** Resolves once it is ready. `flags` are those of `holdfast allocator`, without their dashes. */
-export async function runAllocator(client: KubernetesClient, flags: Record<string, string>) {
-  const dir = mkdtempSync(join(tmpdir(), 'holdfast-allocator-'));
+/** Writes the files for `--cert-dir`. Returns the directory for `--client-ca-dir`. */
+export function writeCertificates(dir: string): string {
   const clientsDir = join(dir, 'clients');
   const server = makeCertificate({ name: 'allocator', issuer: AUTHORITY });
   mkdirSync(clientsDir);
   writeFileSync(join(dir, 'tls.crt'), server.cert);
   writeFileSync(join(dir, 'tls.key'), server.key);
   writeFileSync(join(clientsDir, 'ca.crt'), AUTHORITY.cert);
+  return clientsDir;
+}
+
+/** Resolves once it is ready. `flags` are those of `holdfast allocator`, without their dashes. */
+export async function runAllocator(client: KubernetesClient, flags: Record<string, string>) {
+  const dir = mkdtempSync(join(tmpdir(), 'holdfast-allocator-'));
+  const clientsDir = writeCertificates(dir);
   const addresses = { 'allocator-listen': '127.0.0.1:0', listen: '127.0.0.1:0' };
   const config = readAllocatorConfig({ ...addresses, 'cert-dir': dir, 'client-ca-dir': clientsDir, ...flags }, {});
   const shutdown = new Shutdown();

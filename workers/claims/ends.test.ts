@@ -234,3 +234,17 @@ test('a new leader does not repeat an end', async () => {
   match.cluster.remove('pods', 'lobby-a');
   expect(await settle()).toEqual(['claim', 'disrupted', 'the pod was deleted']);
 });
+
+test('counts each claim of a shared pod, and each end', async () => {
+  const { match, lead, settle } = createFixture(NEVER);
+  lead();
+  const share =
+    (...ids: string[]): PodChange =>
+    (pod) => {
+      claim('holdfast.shared')(pod);
+      const others = Object.entries(pod.metadata.labels!).filter(([key]) => !key.startsWith('claims.'));
+      pod.metadata.labels = Object.fromEntries([...others, ...ids.map((id) => [`claims.holdfast.dev/${id}`, ''])]);
+    };
+  for (const change of [share('a', 'b'), share('b', 'c'), exit('game', 0)]) match.write(change);
+  expect(await settle()).toEqual(['claim', 'claim', 'claim', 'released', 'completed', 'completed']);
+});

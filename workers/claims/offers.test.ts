@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { buildClaimPatch, isOffered } from '../../core/claims/claim.ts';
+import { buildClaimPatch, isOffered, isOpen } from '../../core/claims/claim.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
-import { safeToEvictOf } from '../../test/support/fixtures/claims.ts';
+import { aSharedPod, safeToEvictOf } from '../../test/support/fixtures/claims.ts';
 import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
@@ -93,4 +93,19 @@ test('removes "true" from a claimed pod if "false" is refused, and then rests', 
   cluster.put('pods', { ...free, metadata: { ...free.metadata, labels: { ...free.metadata.labels, ...labels } } });
   await after(60_000);
   expect([safeToEvictOf(cluster.pod('lobby-a')!), patch.mock.calls.length]).toEqual([undefined, 3]);
+});
+
+test('closes a shared pod without an event when its oldest claim expires', async () => {
+  const { cluster, start, after } = createFixture();
+  const fleet = cluster.put('gamedeployments', aWorkload({ fleet: { maxPods: 9, claimsPerPod: 4, claimSeconds: 10 } }));
+  const pod = aSharedPod('r2', { a: 1_000, b: 0 }).build();
+  cluster.put('pods', {
+    ...pod,
+    metadata: { ...pod.metadata, name: 'lobby-b', ownerReferences: [controllerReferenceTo(fleet)] },
+  });
+  start();
+  await after(8_900);
+  expect(isOpen(cluster.pod('lobby-b')!)).toBe(true);
+  await after(350);
+  expect(isOpen(cluster.pod('lobby-b')!)).toBe(false);
 });

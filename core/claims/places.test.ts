@@ -1,0 +1,85 @@
+import { expect, it } from 'vitest';
+import { OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
+import { aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
+import { MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { type OfferInput, planOffer, withoutOffer } from './offer.ts';
+import { OFFER_ANNOTATION } from './spent.ts';
+
+const node: Node = { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+const CORDONED = { node: { ...node, spec: { unschedulable: true } } };
+const fleet = (status: object = {}, spec: object = {}) => ({
+  workload: {
+    ...aWorkload({ fleet: { maxPods: 9, claimsPerPod: 4, claimSeconds: 100 }, ...spec }),
+    status: { currentRevision: 'r1', updateRevision: 'r2', ...status },
+  } as GameDeployment,
+});
+const SERVING = { fleet: { free: 1, claimed: 0, revisions: [{ name: 'r2', free: 1, claimed: 0 }] } };
+const planFor = (pod: { build(): Pod }, changes: Partial<OfferInput> = {}) =>
+  (planOffer({ pod: pod.build(), ...fleet(), node, nowMs: NOW, evictionWaits: true, ...changes }) as Pod | undefined)
+    ?.metadata;
+const shared = (revision = 'r2') => aSharedPod(revision, { a: 9_000, b: 0 });
+
+it.each<[string, Partial<OfferInput>]>([
+  ['its successor has not started', fleet()],
+  ['a canary step keeps it', fleet({ ...SERVING, updateStrategy: { partition: 1 } })],
+  [
+    'a failed hook has halted the rollout',
+    fleet({ ...SERVING, pauseConditions: [{ reason: 'PausedByStepBasedHook' }] }),
+  ],
+  ['the spec pauses the rollout', fleet(SERVING, { updateStrategy: { paused: true } })],
+])('a pod of the stable revision stays open while %s', (_, changes) => {
+  expect(planFor(shared('r1'), changes)).toBeUndefined();
+  expect(planFor(aSharedPod('r1', { a: 0 }, null), changes)?.labels).toEqual({ [OPEN_LABEL]: '4' });
+});
+
+it.each<[string, string, Partial<OfferInput>]>([
+  ['its successor serves', 'r1', fleet(SERVING)],
+  ['the rollout has finished', 'r1', fleet({ currentRevision: 'r2' })],
+  [
+    'its rollout is aborted',
+    'r2',
+    fleet({ conditions: [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] }),
+  ],
+])('a claimed pod is closed and told that it is outdated once %s', (_, revision, changes) => {
+  expect(planFor(shared(revision), changes)?.labels).toEqual({ [OPEN_LABEL]: null, [OUTDATED_LABEL]: 'true' });
+  expect(planFor(aClaimedPod(revision), changes)?.labels).toEqual({ [OUTDATED_LABEL]: 'true' });
+});
+
+it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
+  ['its node is cordoned', shared(), CORDONED],
+  ['its node is not Ready', shared(), { node: { ...node, status: {} } }],
+  ['its oldest claim has expired', aSharedPod('r2', { a: 100_000, b: 0 }), {}],
+  ['a hook is running for it', shared().annotated({ [MOVE_ANNOTATION]: '{"attempt":"1","hookRun":"a"}' }), {}],
+  ['a container has restarted', shared().annotated({ [OFFER_ANNOTATION]: '7' }), {}],
+  [
+    'podsToDelete names it',
+    shared().with(({ metadata }) => Object.assign(metadata, { name: 'p' })),
+    fleet({}, { scaleStrategy: { podsToDelete: ['p'] } }),
+  ],
+  ['claimsPerPod is removed', shared(), fleet({}, { fleet: { maxPods: 9 } })],
+])('a shared pod is closed, and keeps its claims, if %s', (_, pod, changes) => {
+  expect(planFor(pod, changes)?.labels).toEqual({ [OPEN_LABEL]: null });
+});
+
+it('a free pod has all places, or one if it would then have to empty', () => {
+  expect(planFor(aFreePod('r2'))?.labels).toEqual({ [OPEN_LABEL]: '4' });
+  expect(planFor(aFreePod('r2'), CORDONED)?.labels).toMatchObject({ [OPEN_LABEL]: '1' });
+  expect(planFor(aFreePod('r1'), fleet(SERVING))?.labels).toEqual({ [OPEN_LABEL]: '1' });
+});
+
+it('the leader finishes a release that has removed only a label', () => {
+  const without = (...ids: string[]) =>
+    shared().with(({ metadata }) => {
+      for (const id of ids) delete metadata.labels![`claims.holdfast.dev/${id}`];
+    });
+  expect(planFor(without('a'))).toEqual(expect.objectContaining({ annotations: { 'claims.holdfast.dev/a': null } }));
+  expect(planFor(without('a'))).not.toHaveProperty('labels');
+  expect(planFor(without('a', 'b'))?.labels).toMatchObject({ [STATE_LABEL]: null, [OPEN_LABEL]: null });
+});
+
+it('a move closes a shared pod in the same write', () => {
+  expect(withoutOffer({}, shared().build())).toEqual({ metadata: { labels: { [OPEN_LABEL]: null }, annotations: {} } });
+});

@@ -1,0 +1,95 @@
+/** Who may connect, and the limits. No pod is needed: "nothing is free" shows that a request was served. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { MAX_OPEN_REQUESTS } from '../../../allocator/service.ts';
+import { ApiError } from '../../../kubernetes/errors.ts';
+import { AUTHORITY, connectTo } from '../../support/allocator.ts';
+import { makeCertificate } from '../../support/certificates.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
+import { useAllocators } from './fixture.ts';
+
+const cluster = useSharedOperator('pods');
+const { start } = useAllocators(cluster);
+
+/** The codes of a call over gRPC, HTTP/1.1 and HTTP/2. */
+async function tryAll(...[port, identity]: Parameters<typeof connectTo>) {
+  await using first = connectTo(port, identity);
+  await using second = connectTo(port, identity, true);
+  const post = (client: typeof first) => client.post('/gameserverallocation', {}).catch(() => ({ code: 14 }));
+  return [await first.grpc('Allocate', {}), await post(first), await post(second)].map(({ code }) => code);
+}
+const [SERVED, REFUSED] = [8, 14].map((code) => [code, code, code]);
+
+test('only trusted certificates are served, and the set changes without a restart', async () => {
+  await using allocator = await start();
+  const { port, clientsDir } = allocator;
+  const selfSigned = makeCertificate({ name: 'self-signed' });
+  const expired = makeCertificate({ name: 'expired', issuer: AUTHORITY, notAfter: new Date(Date.now() - 1_000) });
+  expect(await tryAll(port)).toEqual(SERVED);
+  for (const identity of [null, 'plaintext', selfSigned, expired] as const)
+    expect(await tryAll(port, identity)).toEqual(REFUSED);
+  expect(await allocator.grpc('Check', {})).toEqual({ status: 1 });
+
+  writeFileSync(join(clientsDir, 'other.pem'), selfSigned.cert);
+  await expect.poll(() => tryAll(port, selfSigned)).toEqual(SERVED);
+  rmSync(join(clientsDir, 'ca.crt'));
+  // This connection was open before.
+  await expect.poll(() => allocator.grpc('Allocate', {})).toMatchObject({ code: 14 });
+  expect(await tryAll(port, selfSigned)).toEqual(SERVED);
+  rmSync(join(clientsDir, 'other.pem'));
+  await expect.poll(() => tryAll(port, selfSigned)).toEqual(REFUSED);
+  expect(await tryAll(port, null)).toEqual(REFUSED);
+});
+
+test.each([
+  [{ 'client-auth': 'false' }, null],
+  [{ 'client-auth': 'false', tls: 'false' }, 'plaintext'],
+] as const)('with %o, anybody but a hook is served', async (flags, identity) => {
+  await using allocator = await start(undefined, flags);
+  expect(await tryAll(allocator.port, identity)).toEqual(SERVED);
+  expect(await allocator.post('/gameserverallocation', {}, { 'holdfast-hook': '1' })).toMatchObject({ status: 403 });
+});
+
+test('bad requests get their codes, and a namespace that cannot be watched affects no other', async () => {
+  const { namespace } = cluster;
+  await using allocator = await start(undefined, { namespaces: `${namespace},gone` });
+  const large = { namespace, metadata: { annotations: { a: 'x'.repeat(3_000_000) } } };
+  expect(await allocator.allocate(large)).toMatchObject({
+    status: 400,
+    code: 3,
+    message: expect.stringContaining('65536'),
+  });
+  expect(await allocator.grpc('Allocate', large)).toMatchObject({ message: expect.stringContaining('65536') });
+  expect(await allocator.allocate({})).toMatchObject({
+    status: 400,
+    message: expect.stringContaining('namespace: is required'),
+  });
+  expect(await allocator.allocate({ namespace: 'default' })).toMatchObject({ status: 403, code: 7 });
+  expect(await allocator.allocate({ namespace: 'gone' })).toMatchObject({
+    status: 503,
+    message: expect.stringContaining('forbidden'),
+  });
+  expect(await allocator.post('/release', { namespace })).toMatchObject({ status: 400, message: 'id: is required' });
+  expect(await allocator.post('/other', {})).toMatchObject({ status: 404, code: 5 });
+  expect(await allocator.allocate({ namespace })).toMatchObject({ status: 429, code: 8 });
+  expect(await allocator.metrics()).toContain('holdfast_allocator_watch_up{namespace="gone"} 0');
+});
+
+test('while the API server hangs, a request ends at its deadline, and those beyond the limit at once', async () => {
+  const outage = Promise.withResolvers<never>();
+  await using allocator = await start(() => ({ get: () => outage.promise }));
+  expect(await allocator.grpc('Allocate', {}, 'late', Date.now() + 300)).toMatchObject({ code: 4 });
+  await expect.poll(allocator.metrics).toContain('holdfast_allocator_open_requests 1\n');
+  const waiting = Array.from({ length: MAX_OPEN_REQUESTS - 1 }, (_, index) =>
+    allocator.grpc('Allocate', {}, `m${index}`),
+  );
+  await expect.poll(allocator.metrics).toContain(`holdfast_allocator_open_requests ${MAX_OPEN_REQUESTS}\n`);
+  expect(await allocator.allocate()).toMatchObject({
+    status: 503,
+    message: expect.stringContaining('already waiting'),
+  });
+  outage.reject(new ApiError('connection reset', { reason: 'network', sent: true }));
+  expect(new Set((await Promise.all(waiting)).map(({ code }) => code))).toEqual(new Set([14]));
+  expect(await allocator.allocate()).toMatchObject({ code: 8 });
+});
