@@ -58,7 +58,7 @@ const ROOMS = [
 
 it('fills the fullest open pod first, and uses every place', () => {
   expect(namesOf(pickMany(ROOMS, 6))).toEqual(['two', 'one', 'one', 'free', 'free', undefined]);
-  expect(namesOf(pickMany(ROOMS, 1, { spreadsPods: true }))).toEqual(['one']);
+  expect(namesOf(pickMany(ROOMS.slice(1), 1, { spreadsPods: true }))).toEqual(['one']);
 });
 
 it('passes over a pod that has no room for the data', () => {

@@ -1,5 +1,6 @@
 /** Lost answers and crashes on a real API server, which checks what test/model/allocation assumes of it. */
-import { beforeAll, expect, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { beforeEach, expect, test } from 'vitest';
 import { sweepIntents } from '../../../client/claims/intent.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
@@ -16,7 +17,7 @@ const { start, listPods, holdersOf } = useAllocators(cluster);
 const MATCH = ofFleet('match');
 const timeout = () => new ApiError('Gateway Timeout', { reason: 'timeout', status: 504, sent: true });
 
-beforeAll(async () => {
+beforeEach(async () => {
   await cluster.apply(aFleet('match', 27_600, { replicas: 8, fleet: { maxPods: 20 } }));
   await untilFleet(cluster, 'match', { free: 8 });
 });
@@ -78,4 +79,21 @@ test('60 callers on two replicas, each asking twice, fill 6 shared pods and leav
   await Promise.all(ids.map((id, index) => [first, second][index % 2]!.release(id)));
   expect((await listPods('rooms')).filter(isClaimed)).toEqual([]);
   expect(await sweep()).toEqual([]);
+});
+
+test("the reference's release by a patch, when repeated, leaves the next match alone", async () => {
+  const reference = readFileSync(new URL('../../../docs/reference/fleets.md', import.meta.url), 'utf8');
+  const patch = /```json\n(\[[^`]+)```/.exec(reference)![1]!;
+  await cluster.apply(aFleet('single', 27_800, { replicas: 1, fleet: { maxPods: 1 } }));
+  await using allocator = await start();
+  const claim = (id: string) =>
+    expect.poll(() => allocator.allocate(ofFleet('single'), id)).toMatchObject({ status: 200 });
+  await claim('match-1');
+  const [name] = await holdersOf('single', 'match-1');
+  const claimant = `--as=system:serviceaccount:${cluster.namespace}:allocator`;
+  const release = () => cluster.kubectl('patch', 'pod', name!, '--type=json', '-p', patch, claimant);
+  await release();
+  await claim('match-2');
+  await expect(release()).rejects.toThrow('invalid');
+  expect(await holdersOf('single', 'match-2')).toEqual([name]);
 });
