@@ -14,7 +14,7 @@ const EXPECTED_EVENTS = [
     `release: ${outcome}`,
   ]),
   'a replica crashes between a Lease and its patch',
-  'a last release meets a newer claim',
+  'a release meets the claim of another ID',
   'a claim meets a closed pod',
   'a restart ends a claim',
   'claims share a patch',

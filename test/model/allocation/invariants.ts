@@ -1,6 +1,7 @@
 /** The invariants of allocation. They read the labels as the manual describes them, and share no code with the claimant. */
 import type { NewClaim } from '../../../core/claims/matches.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Lease } from '../../../kubernetes/resource-types.ts';
 import type { ModelApi } from '../api-server.ts';
 
 const PREFIX = 'claims.holdfast.dev/';
@@ -57,6 +58,17 @@ export class AllocationChecker {
     return [...this.#api.pods.values()].filter((pod) => isOpenOn(pod, id));
   }
 
+  /** A Lease is needed as long as its claim is open, or a patch for its version of the pod could still land. */
+  isNeeded({ metadata, spec }: Lease): boolean {
+    const [, name = '', , version] = metadata.annotations!['holdfast.dev/claim-target']!.split('/');
+    return this.#api.pods.get(name)?.metadata.resourceVersion === version || this.holdersOf(spec!.holderIdentity!).length > 0;
+  }
+
+  /** A second pod would follow only if a retry came at the right time, which few seeds draw. */
+  checkLeaseEnd(lease: Lease): void {
+    if (this.isNeeded(lease)) this.report(`the Lease of ${lease.spec!.holderIdentity!} is moved or deleted too early`);
+  }
+
   recordRestart(pod: Pod): void {
     for (const id of claimsOf(pod).keys()) this.#claims.get(id)!.hasRestarted = true;
   }
@@ -66,7 +78,8 @@ export class AllocationChecker {
     const { labels = {}, annotations = {} } = body.metadata;
     if (stateOf(pod) !== 'claimed' || body.metadata.resourceVersion === pod.metadata.resourceVersion) return;
     const isClosed = labels['holdfast.dev/claim'] === 'holdfast.shared' && !pod.metadata.labels?.['holdfast.dev/open'];
-    if (stateOf(body) === null) this.seen.add('a last release meets a newer claim');
+    const isOther = ![...claimsOf(pod).keys()].some((id) => this.#claims.get(id)!.isReleased);
+    if (stateOf(body) === null && isOther) this.seen.add('a release meets the claim of another ID');
     else if (isClosed && 'holdfast.dev/claimed-at' in annotations) this.seen.add('a claim meets a closed pod');
   }
 
@@ -86,6 +99,7 @@ export class AllocationChecker {
       this.#claims.set(id, { uid, isReleased, hasRestarted: false });
     }
     if (has.size === 0 && stateOf(after) !== undefined) this.report(`${name} is ${stateOf(after)} without a claim`);
+    if (added.length + removed.length === 0) this.report(`a patch for another claim changes ${name}`);
     if (added.length > 1) this.seen.add('claims share a patch');
     if (added.length > 0 && removed.length > 0) this.seen.add('a claim and a release share a patch');
   }

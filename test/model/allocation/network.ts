@@ -91,13 +91,18 @@ export class Network {
         }),
       patch: ({ kind }: Type, { name }: Ref, { body }: { body: Pod }) =>
         send(`patch ${kind}`, () =>
-          kind === 'Pod'
-            ? this.#patchPod(name, body)
-            : this.#storeLease(sender, merge(find(this.leases.get(name), body.metadata), body) as Lease),
+          kind === 'Pod' ? this.#patchPod(name, body) : this.#storeLease(sender, merge(this.#takeLease(name, body.metadata), body) as Lease),
         ),
       delete: (_: Type, { name }: Ref, preconditions: Preconditions) =>
-        send('delete Lease', () => this.leases.delete(find(this.leases.get(name), preconditions).metadata.name)),
+        send('delete Lease', () => this.#takeLease(name, preconditions)),
     } as unknown as KubernetesClient;
+  }
+
+  #takeLease(name: string, preconditions: Preconditions): Lease {
+    const lease = find(this.leases.get(name), preconditions);
+    this.#checker.checkLeaseEnd(lease);
+    this.leases.delete(name);
+    return lease;
   }
 
   #storeLease(sender: Sender, lease: Lease): Lease {

@@ -76,19 +76,14 @@ export class Run implements Surroundings {
     if (nodes > fewest) this.checker.report(`the claims are on ${nodes} nodes, and fit on ${fewest}`);
   }
 
-  /** A Lease stays as long as its claim, or while a patch for its version of the pod could still land. */
   async checkSweep(): Promise<void> {
     for (const id of IDS.filter(() => this.random.chance(0.5))) void this.#pickReplica().release(id);
     await this.network.drain();
     this.#settle();
     void this.#pickReplica().sweep();
     await this.network.drain();
-    for (const { metadata, spec } of this.network.leases.values()) {
-      const [, name = '', , version] = metadata.annotations!['holdfast.dev/claim-target']!.split('/');
-      const isPending = this.api.pods.get(name)?.metadata.resourceVersion === version;
-      if (!isPending && this.checker.holdersOf(spec!.holderIdentity!).length === 0)
-        this.checker.report(`the Lease of ${spec!.holderIdentity!} outlives its claim`);
-    }
+    for (const lease of this.network.leases.values())
+      if (!this.checker.isNeeded(lease)) this.checker.report(`the Lease of ${lease.spec!.holderIdentity!} is not swept`);
   }
 
   #step(buffer: number): void {
@@ -100,7 +95,7 @@ export class Run implements Surroundings {
     if (fleet.pods.filter((pod) => stateOf(pod) !== 'claimed').length < buffer) fleet.addPod();
     if (random.chance(0.5)) fleet.lead(random.chance(0.5));
     for (const { cache } of this.#replicas) {
-      if (random.chance(0.05)) cache.isDisconnected = !cache.isDisconnected;
+      if (random.chance(0.08)) cache.isDisconnected = !cache.isDisconnected;
       cache.catchUp(api.nowMs - random.below(MAX_LAG_MS));
     }
     if (random.chance(0.2)) void this.#pickReplica().sweep();
