@@ -1,7 +1,7 @@
 /** Decides whether a pod takes further claims, and whether a claimed pod is told that it is outdated. */
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { getMoveMark } from '../pods/marks.ts';
+import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { isNodeReady, revisionOf } from '../pods/predicates.ts';
 import { isListedForDeletion } from './claim.ts';
@@ -36,7 +36,8 @@ export const mustEmpty = (pod: Pod, workload: GameDeployment, node: Node): boole
 
 export function mayStayOpen(pod: Pod, workload: GameDeployment, node: Node | undefined, nowMs: number): boolean {
   if (node === undefined || !isNodeReady(node) || mustEmpty(pod, workload, node)) return false;
-  if (isListedForDeletion(pod, workload) || getMoveMark(pod) !== undefined) return false;
+  // After a canceled deletion, the post-update hook must first undo what the pre-delete hook has told the server.
+  if (isListedForDeletion(pod, workload) || (getMoveMark(pod) ?? getPostUpdateMark(pod)) !== undefined) return false;
   // A pod that has restarted is spent after its last claim.
   const hasRestarted = pod.metadata.annotations?.[OFFER_ANNOTATION] !== formatRestartCounts(pod);
   return !hasRestarted && nowMs < closesAtMs(pod, workload);
