@@ -61,7 +61,9 @@ export class AllocationChecker {
   /** A Lease is needed as long as its claim is open, or a patch for its version of the pod could still land. */
   isNeeded({ metadata, spec }: Lease): boolean {
     const [, name = '', , version] = metadata.annotations!['holdfast.dev/claim-target']!.split('/');
-    return this.#api.pods.get(name)?.metadata.resourceVersion === version || this.holdersOf(spec!.holderIdentity!).length > 0;
+    return (
+      this.#api.pods.get(name)?.metadata.resourceVersion === version || this.holdersOf(spec!.holderIdentity!).length > 0
+    );
   }
 
   /** A second pod would follow only if a retry came at the right time, which few seeds draw. */

@@ -91,7 +91,9 @@ export class Network {
         }),
       patch: ({ kind }: Type, { name }: Ref, { body }: { body: Pod }) =>
         send(`patch ${kind}`, () =>
-          kind === 'Pod' ? this.#patchPod(name, body) : this.#storeLease(sender, merge(this.#takeLease(name, body.metadata), body) as Lease),
+          kind === 'Pod'
+            ? this.#patchPod(name, body)
+            : this.#storeLease(sender, merge(this.#takeLease(name, body.metadata), body) as Lease),
         ),
       delete: (_: Type, { name }: Ref, preconditions: Preconditions) =>
         send('delete Lease', () => this.#takeLease(name, preconditions)),

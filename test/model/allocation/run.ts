@@ -83,7 +83,8 @@ export class Run implements Surroundings {
     void this.#pickReplica().sweep();
     await this.network.drain();
     for (const lease of this.network.leases.values())
-      if (!this.checker.isNeeded(lease)) this.checker.report(`the Lease of ${lease.spec!.holderIdentity!} is not swept`);
+      if (!this.checker.isNeeded(lease))
+        this.checker.report(`the Lease of ${lease.spec!.holderIdentity!} is not swept`);
   }
 
   #step(buffer: number): void {
@@ -101,7 +102,19 @@ export class Run implements Surroundings {
     if (random.chance(0.2)) void this.#pickReplica().sweep();
     const id = random.pick(IDS)!;
     for (let calls = random.below(4); calls > 0; calls -= 1) this.#call(random.chance(0.5) ? id : random.pick(IDS)!);
+    this.#repeatRelease();
     if (random.chance(0.01)) this.#pickReplica().hasCrashed = true;
+  }
+
+  /** Prefers a replica that has missed both the first release and the pod's next match, which chance would seldom find. */
+  #repeatRelease(): void {
+    for (const replica of this.#replicas)
+      for (const cached of replica.cache.pods()) {
+        const [id] = claimsOf(cached).keys();
+        const current = claimsOf(this.api.pods.get(cached.metadata.name) ?? cached);
+        if (id !== undefined && current.size > 0 && !current.has(id) && this.random.chance(0.3))
+          void replica.release(id);
+      }
   }
 
   #call(id: string): void {
