@@ -274,7 +274,7 @@ export class InvariantChecker {
       this.report(`${pod.metadata.name} is patched with ${changed[0]?.image} out of order`);
   }
 
-  protected report(message: string): void {
+  report(message: string): void {
     this.violations.push(`t+${(this.api.nowMs - this.#specs[0]!.sinceMs) / 1000}s: ${message}`);
   }
 }

@@ -1,5 +1,5 @@
 /** A simulated GameDeployment with `fleet` and a host port, and the leader and the players that act on its pods. */
-import { claimExpiresAtMs, isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { claimExpiresAtMs, isClaimed, isFree, isOpen } from '../../../core/claims/claim.ts';
 import { getHostPorts } from '../../../core/pods/host-ports.ts';
 import { buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../../core/pods/in-place/state.ts';
@@ -21,6 +21,7 @@ import { applyPatch } from '../writes.ts';
 import type { FleetChecker } from './invariants.ts';
 import { ModelLeader, sendPatch } from './leader.ts';
 import { ModelNodes } from './nodes.ts';
+import { checkPlaces } from './places.ts';
 import { ModelPlayers } from './players.ts';
 
 const MAX_REPLICAS = 6;
@@ -100,6 +101,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       fleet: {
         maxPods: random.chance(0.2) ? random.below(8) : replicas + random.below(10 * this.env.scale),
         ...(expires && { claimSeconds: 8 }),
+        claimsPerPod: random.pick([undefined, undefined, undefined, 1, 3, 8]),
       },
       updateStrategy: { ...this.spec.updateStrategy, type, ...this.randomBudgets() },
       scaleStrategy: { podsToDelete: [...api.pods.keys()].filter(() => random.chance(0.15)) },
@@ -148,7 +150,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       if (isUnselected(pod) && !hasController(pod)) api.put(pod.metadata.name, undefined);
       else if (!faults?.chance(0.4)) advancePod(api, pod, this.#random);
     }
-    this.#leader.step(this.workload, this.nodes, faults);
+    this.#lead(faults);
     if (faults) this.players.stepAtRandom();
     if (faults?.chance(0.02)) this.nodes.disturb(faults, this.spec.hostPorts![0]!);
     this.nodes.evictFromLostNodes();
@@ -157,16 +159,25 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     if (asked && faults?.chance(0.1)) this.fakeHooks?.sendCommand('abort', asked.metadata.name, api.nowMs);
   }
 
+  #lead(faults?: Random): void {
+    const { api } = this.env;
+    const context = { workload: this.workload, nodes: this.nodes, checker: this.#checker, nowMs: api.nowMs };
+    if (this.#leader.step(this.workload, this.nodes, faults))
+      for (const pod of api.pods.values()) checkPlaces(pod, context);
+  }
+
   /** Claims the pod just before the write arrives. Some pods must first start, or finish their update, and be offered. */
   override raceWith({ act, pod: name }: Move): void {
     const { api } = this.env;
-    if (!this.#hasFaults || !this.#random.chance(FREQUENT_MOVES.includes(act) ? 0.1 : 0.4)) return;
+    const target = api.pods.get(name);
+    const isRare = !FREQUENT_MOVES.includes(act) || (target !== undefined && isOpen(target));
+    if (!this.#hasFaults || !this.#random.chance(isRare ? 0.4 : 0.1)) return;
     for (let step = 0; step < 8 && api.pods.has(name) && !this.players.claim(api.pods.get(name)); step += 1) {
       // Every replica opens readiness gates, without a move.
       const pod = api.pods.get(name)!;
       if (canOpenReadinessGate(pod, api.nowMs)) sendPatch(api, name, buildReadinessGateOnPatch(pod, api.nowMs));
       advancePod(api, api.pods.get(name)!, this.#random);
-      this.#leader.step(this.workload, this.nodes);
+      this.#lead();
     }
     // A move that was planned for an unready pod then looks valid again.
     const pod = api.pods.get(name);
@@ -201,6 +212,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       updateRevision: this.#updateRevision,
       updateStrategy: { partition: plan.resolved.partition },
       conditions: [{ type: 'Progressing', reason }],
+      fleet: plan.counts.fleet,
     } as GameDeployment['status'];
     this.workload = { ...this.workload, status };
   }

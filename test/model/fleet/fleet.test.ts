@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MoveAction } from '../../../core/workload/plan/types.ts';
 import { seeds } from '../../support/tier.ts';
 import { collectFailures } from '../run-seeds.ts';
-import { runBusyRollout, runWithFaults } from './runs.ts';
+import { runBusyRollout, runSharedRollout, runWithFaults } from './runs.ts';
 
 /** A new kind of move does not compile until it is listed here. A fleet cannot have `leaveServices`. */
 const MOVES: Record<Exclude<MoveAction, 'leave-services'>, true> = {
@@ -12,10 +12,13 @@ const MOVES: Record<Exclude<MoveAction, 'leave-services'>, true> = {
 
 const EXPECTED_EVENTS = [
   ...Object.keys(MOVES).map((act) => `${act} meets a claim`),
-  ...['a restart ends a claim', 'podsToDelete ends a claim', 'claimSeconds ends a claim', 'the fleet is full'],
+  ...['mark', 'delete'].map((act) => `${act} meets a further claim`),
+  ...['a restart', 'podsToDelete', 'claimSeconds'].flatMap((by) => [`${by} ends a claim`, `${by} ends several claims`]),
+  ...['outdated', 'leaving', 'marked', 'listed', 'expired'].map((why) => `a shared pod is ${why}`),
+  ...['the leader completes a release', 'the fleet is full'],
 ];
 
-/** The rarest race needs this many runs, in any tier. */
+/** The rarest race needs this many runs, in any tier. In seed 51, a shared pod waits for its post-update hook. */
 const MIN_SEEDS = 400;
 
 test('claims race with every kind of move, no invariant is violated, and the fleet converges', () => {
@@ -34,4 +37,8 @@ test.each([
   ['avoid old pods', true],
 ])('a rollout completes while claimants keep coming and %s', (_, avoidsOldPods) => {
   expect(collectFailures(seeds(200), (seed) => runBusyRollout(seed, avoidsOldPods))).toEqual([]);
+});
+
+test('old pods that are shared take no further match, and go after their last one', () => {
+  expect(collectFailures(seeds(200), runSharedRollout)).toEqual([]);
 });

@@ -1,23 +1,34 @@
 /** The invariants of a fleet. They take the place of the budgets and the partition that an ordinary workload has. */
-import { isClaimed, isFree, isOffered, isRetired } from '../../../core/claims/claim.ts';
+import { isClaimed, isFree, isOffered, isOpen, isRetired, isShared } from '../../../core/claims/claim.ts';
+import { listClaimIds } from '../../../core/claims/matches.ts';
 import { getHostPorts, readAddress } from '../../../core/pods/host-ports.ts';
 import { RESIZE_TIMEOUT_MS, resizeRecordOf } from '../../../core/pods/in-place/resize.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { getReadinessGateState, isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
+import { OPEN_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { awaitsPostUpdateHook, InvariantChecker, isUpToDate } from '../invariants.ts';
 import { FreePodBudget } from './budget.ts';
 
-interface Claim {
+interface Match {
   atMs: number;
-  /** Why Holdfast may remove the pod, if a plan has seen a reason. */
-  removal?: 'podsToDelete' | 'claimSeconds';
   hasRestarted?: true;
 }
 
-const isMarked = (pod: Pod): boolean => getMoveMark(pod) !== undefined || awaitsPostUpdateHook(pod);
+/** The latest claim of a pod, which is the last to expire. */
+interface Claim {
+  atMs: number;
+  /** The version that it has written, if the pod had a claim already. */
+  furtherVersion?: number;
+  /** Why Holdfast may remove the pod, if a plan has seen a reason. */
+  removal?: 'podsToDelete' | 'claimSeconds';
+  /** Also during an earlier claim that has shared the pod. */
+  hasRestarted?: true;
+}
+
+export const isMarked = (pod: Pod): boolean => getMoveMark(pod) !== undefined || awaitsPostUpdateHook(pod);
 
 export class FleetChecker extends InvariantChecker {
   /** What has happened in this run, for the test that every race does occur. */
@@ -25,8 +36,10 @@ export class FleetChecker extends InvariantChecker {
   /** Otherwise the range has a number for every pod, so none is given twice. */
   allowsSharedPorts = false;
   readonly #budget = new FreePodBudget(this.api);
-  /** The latest claim of each pod, by UID. */
+  /** By the UID of the pod. */
   readonly #claims = new Map<string | undefined, Claim>();
+  /** By the ID of the claim. */
+  readonly #matches = new Map<string, Match>();
 
   recordPlan(input: PlanInput, moves: readonly Move[]): void {
     this.#budget.recordPlan(input, moves);
@@ -42,23 +55,31 @@ export class FleetChecker extends InvariantChecker {
 
   claimedAtMs = (pod: Pod): number => this.#claims.get(pod.metadata.uid)!.atMs;
 
+  claimTimeOf = (id: string): number => this.#matches.get(id)!.atMs;
+
   recordRestart(pod: Pod, endedMs: number): void {
     const claim = this.#claims.get(pod.metadata.uid);
     if (claim !== undefined && isClaimed(pod) && endedMs >= claim.atMs) claim.hasRestarted = true;
+    for (const match of listClaimIds(pod).map((id) => this.#matches.get(id)!))
+      if (endedMs >= match.atMs) match.hasRestarted = claim!.hasRestarted = true;
   }
 
   /** `pod` is the version that the claim replaces. */
-  checkClaim(pod: Pod): void {
-    if (!isFree(pod)) this.report(`${pod.metadata.name} is claimed while it is not free`);
-    this.#claims.set(pod.metadata.uid, { atMs: this.api.nowMs });
+  checkClaim(pod: Pod, id: string): void {
+    const { name, uid, labels = {} } = pod.metadata;
+    const hasPlace = isOpen(pod) && listClaimIds(pod).length < Number(labels[OPEN_LABEL]);
+    if (!isFree(pod) && !hasPlace) this.report(`${name} is claimed while it is neither free nor has a place`);
+    const further = hasPlace && { furtherVersion: this.api.version, hasRestarted: this.#claims.get(uid)!.hasRestarted };
+    this.#claims.set(uid, { atMs: this.api.nowMs, ...further });
+    this.#matches.set(id, { atMs: this.api.nowMs });
   }
 
   checkLeaderPatch(before: Pod, after: Pod): void {
     const { name, uid } = before.metadata;
-    if (isClaimed(before) && !isClaimed(after)) {
-      if (this.#claims.get(uid)?.hasRestarted) this.seen.add('a restart ends a claim');
-      else this.report(`the leader ends the claim of ${name}`);
-    }
+    const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
+    if (ended.some((id) => !this.#matches.get(id)!.hasRestarted)) this.report(`the leader ends a claim of ${name}`);
+    else if (ended.length > 0) this.seen.add(`a restart ends ${ended.length > 1 ? 'several claims' : 'a claim'}`);
+    else if (isClaimed(before) && !isClaimed(after)) this.seen.add('the leader completes a release');
     if (isRetired(before) && !isRetired(after)) this.report(`${name} is no longer retired`);
     const hasRestarted = this.#claims.get(uid)?.hasRestarted === true;
     if (hasRestarted && isOffered(after))
@@ -67,8 +88,9 @@ export class FleetChecker extends InvariantChecker {
   }
 
   #checkOffer(pod: Pod): void {
-    if (!isOffered(pod)) return;
     const { name } = pod.metadata;
+    if (isOpen(pod) && isMarked(pod)) this.report(`${name} is open while it is marked`);
+    if (!isOffered(pod)) return;
     const isResizing = this.api.nowMs < (resizeRecordOf(pod)?.sinceMs ?? 0) + RESIZE_TIMEOUT_MS;
     if (isMarked(pod)) this.report(`${name} is offered while it is marked`);
     if (getReadinessGateState(pod) === 'closed' || !isUpToDate(pod) || isResizing)
@@ -81,6 +103,9 @@ export class FleetChecker extends InvariantChecker {
   override recordArrival(move: Move): void {
     const pod = this.api.pods.get(move.pod);
     if (pod !== undefined && isActive(pod) && isClaimed(pod)) this.seen.add(`${move.act} meets a claim`);
+    const overtakes = ({ furtherVersion = 0 }: Claim) => 'uid' in move && furtherVersion > Number(move.resourceVersion);
+    if (pod !== undefined && isShared(pod) && ['mark', 'delete'].includes(move.act))
+      if (overtakes(this.#claims.get(pod.metadata.uid)!)) this.seen.add(`${move.act} meets a further claim`);
   }
 
   override checkMove(move: Move, before: Pod, after: Pod | undefined): void {
@@ -99,7 +124,7 @@ export class FleetChecker extends InvariantChecker {
     const { removal } = this.#claims.get(before.metadata.uid)!;
     if (after === undefined) {
       if (removal === undefined) this.report(`${what} ends a match`);
-      else this.seen.add(`${removal} ends a claim`);
+      else this.seen.add(`${removal} ends ${listClaimIds(before).length > 1 ? 'several claims' : 'a claim'}`);
       return;
     }
     const stateOf = (pod: Pod) =>

@@ -38,9 +38,10 @@ export class ModelLeader {
     this.#cache = new ModelWorker(api);
   }
 
-  /** Without `faults`, nothing lags. */
-  step(workload: GameDeployment, nodes: ModelNodes, faults?: Random): void {
+  /** Without `faults`, nothing lags. Returns true if it has caught up: no late patch has got in the way either. */
+  step(workload: GameDeployment, nodes: ModelNodes, faults?: Random): boolean {
     const api = this.#api;
+    const catchesUp = faults === undefined && this.#inFlight.length === 0;
     this.#cache.catchUp(api.nowMs - (faults?.below(MAX_LAG_MS) ?? 0));
     if (!faults?.chance(0.5)) this.#workload = workload;
     if (!faults?.chance(0.5)) this.#nodes = nodes.objects();
@@ -61,5 +62,6 @@ export class ModelLeader {
         if (change !== undefined) this.#checker.checkLeaderPatch(...change);
       }
     }
+    return catchesUp;
   }
 }

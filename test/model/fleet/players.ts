@@ -1,6 +1,8 @@
 /** What claimants, game servers and administrators do to the pods of a fleet. */
-import { buildClaimPatch, buildRetirePatch, buildUnclaimPatch, isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { buildRetirePatch, isClaimed, isFree, isOpen, isShared } from '../../../core/claims/claim.ts';
+import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive } from '../../../core/pods/predicates.ts';
+import { SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionAt, type ModelApi, withCondition } from '../api-server.ts';
 import { crash } from '../kubelet.ts';
@@ -27,21 +29,36 @@ export class ModelPlayers {
 
   /** The admission policy is left out, so the precondition alone must protect the claim. */
   claim(pod: Pod | undefined): boolean {
-    if (pod === undefined || !isFree(pod)) return false;
+    if (pod === undefined || countRoom(pod) === 0) return false;
     const api = this.#api;
-    const change = sendPatch(api, pod.metadata.name, buildClaimPatch(pod, `match-${api.version}`, api.nowMs));
-    if (change !== undefined) this.#checker.checkClaim(change[0]);
+    const id = `match-${api.version}`;
+    const change = sendPatch(
+      api,
+      pod.metadata.name,
+      buildChangePatch(pod, { claims: [{ id }], releases: [] }, api.nowMs),
+    );
+    if (change !== undefined) this.#checker.checkClaim(change[0], id);
     return change !== undefined;
   }
 
-  /** Ends a match by a release, an exit of the pod or only of its game, or a restart. */
+  /** A claimant of a shared pod may remove only its own label, and leave the rest to the leader. */
+  release(pod: Pod, id: string): void {
+    const body =
+      isShared(pod) && this.#random.chance(0.3)
+        ? { metadata: { labels: { [SHARED_CLAIM_PREFIX + id]: null } } }
+        : buildChangePatch(pod, { claims: [], releases: [id] }, this.#api.nowMs);
+    sendPatch(this.#api, pod.metadata.name, body);
+  }
+
+  /** Ends a match by a release, or all of them by an exit of the pod or only of its game, or a restart. */
   endMatch(pod: Pod): void {
     if (this.#api.nodeModel?.isDown(pod)) return;
-    const roll = this.#random.below(4);
-    if (roll === 0) sendPatch(this.#api, pod.metadata.name, buildUnclaimPatch(pod));
-    else if (roll === 1) this.#exit(pod);
-    else if (roll === 2) this.#api.put(pod.metadata.name, withGameExited(pod, this.#api.nowMs));
-    else this.#restart(pod, pod.spec.containers.length, this.#api.nowMs);
+    const id = this.#random.pick(listClaimIds(pod));
+    const roll = this.#random.below(isShared(pod) ? 6 : 4);
+    if (roll === 0) this.#exit(pod);
+    else if (roll === 1) this.#api.put(pod.metadata.name, withGameExited(pod, this.#api.nowMs));
+    else if (roll === 2) this.#restart(pod, pod.spec.containers.length, this.#api.nowMs);
+    else if (id !== undefined) this.release(pod, id);
   }
 
   /** The match goes on, but the pod is not Ready for a while. */
@@ -53,6 +70,7 @@ export class ModelPlayers {
     const [api, random] = [this.#api, this.#random];
     this.#cache.catchUp(api.nowMs - random.below(MAX_LAG_MS));
     if (random.chance(0.25)) this.claim(random.pick(this.#cache.pods().filter(isFree)));
+    if (random.chance(0.25)) this.claim(random.pick(this.#cache.pods().filter(isOpen)));
     const pod = random.pick([...api.pods.values()].filter((each) => isActive(each) && !api.nodeModel?.isDown(each)));
     if (pod === undefined) return;
     const roll = random.next();
@@ -63,9 +81,10 @@ export class ModelPlayers {
 
   #disturbMatch(pod: Pod, roll: number): void {
     if (roll < 0.3) this.endMatch(pod);
-    // Neither of these ends the match: one container restarts, or the kubelet reports restarts from before the claim.
+    // Neither of these ends the match: one container restarts, or the kubelet reports restarts from before the latest claim.
     else if (roll < 0.35) this.restartOneContainer(pod);
     else if (roll < 0.4) this.#restart(pod, 2, this.#checker.claimedAtMs(pod) - 1);
+    else if (roll < 0.45 && isOpen(pod)) sendPatch(this.#api, pod.metadata.name, buildRetirePatch(pod));
   }
 
   #exit(pod: Pod): void {

@@ -1,5 +1,6 @@
-/** The two kinds of seeded runs of a fleet. */
+/** The kinds of seeded runs of a fleet. */
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
@@ -64,4 +65,32 @@ export function runBusyRollout(seed: number, avoidsOldPods: boolean): string[] {
     (pod) => `${revisionOf(pod)} ${isClaimed(pod) ? 'claimed' : isFree(pod) ? 'free' : 'other'}`,
   );
   return [...checker.violations, `the rollout has stalled: ${JSON.stringify({ ...fleet.desiredState, pods })}`];
+}
+
+/** Each of a few updates in turn, and then the matches that have begun before the last one. */
+const SHARED_ROLLOUT_LIMIT_S = 240;
+
+/** Rolls out a fleet whose matches overlap, so that no pod would ever empty while it is open. */
+export function runSharedRollout(seed: number): string[] {
+  const { simulation, checker, fleet } = createFleet(seed);
+  const { api } = simulation;
+  const random = new Random(seed);
+  const active = () => [...api.pods.values()].filter(isActive);
+  fleet.stopFaults();
+  fleet.setSpec({ replicas: 2 + random.below(4), fleet: { maxPods: 30, claimsPerPod: 8 } });
+  for (let second = 0; second < WARM_UP_S + SHARED_ROLLOUT_LIMIT_S; second += 1) {
+    if (second === WARM_UP_S) fleet.allowFinalRevision();
+    simulation.stepWithoutFaults(random, true);
+    if (second >= WARM_UP_S && active().every((pod) => revisionOf(pod) === fleet.target)) return checker.violations;
+    if (active().filter(isClaimed).length < MISSING) fleet.players.claim(random.pick(active().filter(isFree)));
+    for (const pod of active().filter(isClaimed)) {
+      const over = listClaimIds(pod).find((id) => api.nowMs - checker.claimTimeOf(id) >= MATCH_S * 1000);
+      if (over !== undefined) fleet.players.release(pod, over);
+      else if (random.chance(0.5)) fleet.players.claim(pod);
+    }
+  }
+  return [
+    ...checker.violations,
+    `old pods are left: ${JSON.stringify(active().map(({ metadata }) => metadata.labels))}`,
+  ];
 }

@@ -26,6 +26,8 @@ const FEATURES = {
   leaveServices: [false, true],
   /** With `moves`, some revisions answer only at another path, and `spec.players` changes with the template. */
   query: ['same', 'moves'],
+  claimsPerPod: [undefined, 3],
+  claimSeconds: [undefined, 10],
 } as const;
 
 const FAULTS = [
@@ -65,7 +67,7 @@ export function drawFor(seed: number, random: Random, scope: Scope): Draw {
 }
 
 export const listPairs = ({ faults, ...features }: Draw): string[] =>
-  pairsOf([...Object.entries(features).map((entry) => entry.join('=')), ...faults]).map(String);
+  pairsOf([...Object.entries(features).map((entry) => entry.map(String).join('=')), ...faults]).map(String);
 
 export function listPossiblePairs(scope: Scope): string[] {
   const groups = [

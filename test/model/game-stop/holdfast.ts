@@ -37,6 +37,8 @@ export class Holdfast {
   acting?: Move | 'eviction';
   onWave = (): void => {};
   onOffer = (_before: Pod, _after: Pod): void => {};
+  /** Runs between the admission of an eviction and the deletion. */
+  onAdmitted = (_name: string): void => {};
   #poller?: PlayerPoller;
   readonly #world: World;
   readonly #ports;
@@ -118,7 +120,9 @@ export class Holdfast {
     this.#begin('eviction');
     const verdict = await review({ ...request, object: { metadata: pod.metadata } }, signal);
     this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(verdict)}`);
-    if (verdict.allowed) await this.#ports.client.delete(undefined, pod.metadata);
+    if (!verdict.allowed) return;
+    this.onAdmitted(pod.metadata.name);
+    await this.#ports.client.delete(undefined, pod.metadata);
   }
 
   /** Labels and offers lag. */
@@ -139,7 +143,7 @@ export class Holdfast {
   async #applyWave(isOutage: boolean): Promise<void> {
     const { api, draw, stable } = this.#world;
     const conditions = [{ type: 'Progressing', reason: this.isAborted ? 'RolloutAborted' : 'RolloutInProgress' }];
-    const status = { currentRevision: stable, updateRevision: this.target, conditions };
+    const status = { currentRevision: stable, updateRevision: this.target, conditions, fleet: this.plan?.counts.fleet };
     const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
     this.workload = api.update(this.workload, { spec, status });
     if (!api.objects.has(this.target)) api.update(newControllerRevision(this.workload, 0, this.target));

@@ -73,6 +73,10 @@ export const buildRevisions = (draw: Draw) =>
 
 export const minReadyOf = ({ kind, minReady }: Draw) => (kind === 'GameStatefulSet' ? 0 : minReady);
 
+/** The field is valid only with something that tells whether the match is over. */
+export const claimSecondsOf = ({ claimSeconds, players, preDelete }: Draw) =>
+  players === 'none' && preDelete === 'none' ? undefined : claimSeconds;
+
 export const MAX_WAIT_SECONDS = 30;
 
 export const pathOf = ({ query }: Draw, revision: string) =>
@@ -105,7 +109,9 @@ export function buildWorkload(draw: Draw): GameWorkload {
     postInplaceUpdateStrategy: hookOf(draw.postUpdate ? 'reopen' : 'none'),
     ...(draw.players !== 'none' && { players }),
     ...(draw.ports !== 'internal' && { hostPorts: [{ name: 'play', from: 7000, to: 7099 }] }),
-    ...(draw.kind === 'fleet' && { fleet: { maxPods: 6 } }),
+    ...(draw.kind === 'fleet' && {
+      fleet: { maxPods: 6, claimsPerPod: draw.claimsPerPod, claimSeconds: claimSecondsOf(draw) },
+    }),
     ...(isSet && { serviceName: 'lobby', podManagementPolicy: draw.surge ? 'Parallel' : 'OrderedReady' }),
   };
   return { ...aWorkload(spec), kind: isSet ? 'GameStatefulSet' : 'GameDeployment' } as GameWorkload;

@@ -2,7 +2,7 @@
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
+import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
 
 /** A write that stops a running game, or a running container that its players depend on. */
@@ -42,7 +42,12 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
 }
 
 function checkClaim(world: World, stop: Stop): string | undefined {
-  if (!world.serverOf(stop.pod).hasMatch || isOverridden(stop)) return undefined;
+  // After claimSeconds, the hook and the players decide.
+  const protectedMs = (claimSecondsOf(world.draw) ?? Number.POSITIVE_INFINITY) * 1000;
+  const isProtected = [...world.serverOf(stop.pod).matches.values()].some(
+    (atMs) => world.api.nowMs < atMs + protectedMs,
+  );
+  if (!isProtected || isOverridden(stop)) return undefined;
   if (stop.cause === 'eviction' && world.has('kubeletOutage')) return undefined;
   // By the manual, a match ends when the container with its host port exits for good.
   const hasExited = stop.pod.status?.containerStatuses?.some(({ state }) => state?.terminated);

@@ -1,19 +1,15 @@
 /** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end by itself. */
 import { isDeepStrictEqual } from 'node:util';
-import {
-  buildClaimPatch,
-  buildUnclaimPatch,
-  isClaimed,
-  isClaimedForPlayers,
-  isFree,
-} from '../../../core/claims/claim.ts';
+import { isClaimed, isClaimedForMatch, isShared } from '../../../core/claims/claim.ts';
 import { findExitedContainers } from '../../../core/claims/exit.ts';
+import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
 import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
+import { SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
@@ -23,10 +19,12 @@ import { hookKeyOf } from './hooks.ts';
 import { beginsUpdate, breaksBudget, listDoubtfulServers } from './progress.ts';
 import { findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
-import { isUp, World } from './world.ts';
+import { actualStatusOf, isUp, World } from './world.ts';
 
 const BUSY_STEPS = 70;
 const MAX_QUIET_STEPS = 200;
+
+const countRestarts = (pod: Pod): number => actualStatusOf(pod, 'game')?.restartCount ?? 0;
 
 export class Run {
   readonly world: World;
@@ -37,13 +35,19 @@ export class Run {
   readonly #holdfast: Holdfast;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
+  /** By the ID of the claim. */
+  readonly #restartsAtClaim = new Map<string, number>();
 
   constructor(seed: number, scope: Scope) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random);
     this.#holdfast = new Holdfast(this.world);
     this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
-    this.#holdfast.onOffer = (before, after) => this.#report(findEarlyOffer(this.world, before, after), after);
+    this.#holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
+    this.#holdfast.onAdmitted = (name) => {
+      const pod = this.world.api.objects.get(name) as Pod;
+      if (countRoom(pod) > 0) this.#claim(pod);
+    };
     this.#holdfast.onWave = () => {
       this.#doubtful = listDoubtfulServers(this.world, this.#holdfast.wanted);
     };
@@ -157,15 +161,39 @@ export class Run {
   }
 
   #makeMatch(pod: Pod): void {
-    const { api, random, isOpen } = this.world;
+    const { random, isOpen } = this.world;
+    if (isOpen && countRoom(pod) > 0 && random.chance(isClaimed(pod) ? 0.15 : 0.05)) this.#claim(pod);
+    else if (isClaimedForMatch(pod) && random.chance(isOpen ? 0.04 * listClaimIds(pod).length : 1)) this.#release(pod);
+  }
+
+  #claim(pod: Pod): void {
+    const { api } = this.world;
     const server = this.world.serverOf(pod);
-    if (isOpen && isFree(pod) && random.chance(0.05)) {
-      api.update(pod, buildClaimPatch(pod, 'match', api.nowMs));
-      Object.assign(server, { hasMatch: true, hadMatch: true });
-    } else if (isClaimed(pod) && !isClaimedForPlayers(pod) && random.chance(isOpen ? 0.04 : 1)) {
-      api.update(pod, buildUnclaimPatch(pod));
-      server.hasMatch = false;
-    }
+    const id = `match-${this.#restartsAtClaim.size}`;
+    api.update(pod, buildChangePatch(pod, { claims: [{ id }], releases: [] }, api.nowMs));
+    this.#restartsAtClaim.set(id, countRestarts(pod));
+    server.matches.set(id, api.nowMs);
+    server.hadMatch = true;
+    this.world.log(`${id} claims ${pod.metadata.name}`);
+  }
+
+  /** A claimant of a shared pod may remove only its own label, and leave the rest to the leader. */
+  #release(pod: Pod): void {
+    const { api, random } = this.world;
+    const id = random.pick(listClaimIds(pod));
+    if (id === undefined) return;
+    if (isShared(pod) && random.chance(0.3))
+      api.update(pod, { metadata: { labels: { [SHARED_CLAIM_PREFIX + id]: null } } });
+    else api.update(pod, buildChangePatch(pod, { claims: [], releases: [id] }, api.nowMs));
+    this.world.serverOf(pod).matches.delete(id);
+    this.world.log(`${id} releases ${pod.metadata.name}`);
+  }
+
+  #judgeOffer(before: Pod, after: Pod): void {
+    this.#report(findEarlyOffer(this.world, before, after), after);
+    const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
+    if (ended.some((id) => this.#restartsAtClaim.get(id) === countRestarts(after)))
+      this.#report('the leader ended a claim without a restart', after);
   }
 
   /** A waiver and a hook's result hold for one stop. */

@@ -25,6 +25,8 @@ const PLAIN: Draw = {
   maxWait: false,
   leaveServices: false,
   query: 'same',
+  claimsPerPod: undefined,
+  claimSeconds: undefined,
   faults: [],
 };
 

@@ -18,8 +18,8 @@ export interface Server {
   players: { isCounted: boolean }[];
   /** The result of the last query since the current move or eviction began. */
   lastCheck?: number | 'silent';
-  /** A matchmaker has been given the server, and has not given it back. */
-  hasMatch?: boolean;
+  /** When each match began that a matchmaker has been given the server for, and has not ended. By the ID of its claim. */
+  matches: Map<string, number>;
   hadMatch?: boolean;
   /** The last attempt of a user's hook got no answer. */
   isHookUnanswered?: boolean;
@@ -90,7 +90,14 @@ export class World {
     const { uid } = pod.metadata;
     if (!this.#servers.has(uid)) {
       const chances = { isUnlucky: this.random.chance(0.7), isUnproven: revisionOf(pod) !== this.stable };
-      this.#servers.set(uid, { players: [], hooks: new Map(), restarting: new Set(), isUnheard: true, ...chances });
+      this.#servers.set(uid, {
+        players: [],
+        matches: new Map(),
+        hooks: new Map(),
+        restarting: new Set(),
+        isUnheard: true,
+        ...chances,
+      });
     }
     return this.#servers.get(uid)!;
   }
@@ -180,7 +187,7 @@ export class World {
       containerStatuses.every(({ ready }) => ready) && conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
     const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
-    if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], hasMatch: false });
+    if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], matches: new Map() });
     if (actualStatusOf(next, 'game')?.containerID !== actualStatusOf(pod, 'game')?.containerID)
       this.serverOf(pod).isFrozen = false;
     if (JSON.stringify(next.status) === JSON.stringify(pod.status)) return;

@@ -1,0 +1,52 @@
+/** What the labels of a claimed pod must say once the leader has caught up. */
+import { isClaimed, isOpen, isShared } from '../../../core/claims/claim.ts';
+import { listClaimIds } from '../../../core/claims/matches.ts';
+import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
+import { hasController } from '../../../core/util/ownership.ts';
+import { OPEN_LABEL, OUTDATED_LABEL } from '../../../crds/api.ts';
+import type { GameDeployment } from '../../../crds/game-deployment.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { type FleetChecker, isMarked } from './invariants.ts';
+import type { ModelNodes } from './nodes.ts';
+
+interface Context {
+  workload: GameDeployment;
+  nodes: ModelNodes;
+  checker: FleetChecker;
+  nowMs: number;
+}
+
+/** The stable revision serves on during a canary, and until the update has a pod to offer. */
+function isOutdated(pod: Pod, { status = {} }: GameDeployment): boolean {
+  const { currentRevision, updateRevision, conditions, updateStrategy, fleet } = status;
+  const revision = revisionOf(pod);
+  if (conditions?.[0]?.reason === 'RolloutAborted') return revision !== currentRevision;
+  if (updateRevision === undefined || revision === updateRevision) return false;
+  const hasSuccessor = fleet?.revisions?.some(({ name }) => name === updateRevision) === true;
+  return revision !== currentRevision || (hasSuccessor && updateStrategy?.partition === 0);
+}
+
+function findWhyClosed(pod: Pod, { workload, nodes, checker, nowMs }: Context): string | undefined {
+  const { fleet, scaleStrategy } = workload.spec;
+  const oldestMs = Math.min(...listClaimIds(pod).map(checker.claimTimeOf));
+  if (isOutdated(pod, workload)) return 'outdated';
+  if (nodes.isLeaving(pod.spec.nodeName) || nodes.isLost(pod.spec.nodeName)) return 'leaving';
+  if (isMarked(pod)) return 'marked';
+  if (scaleStrategy?.podsToDelete?.includes(pod.metadata.name)) return 'listed';
+  return nowMs >= oldestMs + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000 ? 'expired' : undefined;
+}
+
+export function checkPlaces(pod: Pod, context: Context): void {
+  if (!isClaimed(pod) || !isActive(pod) || !hasController(pod)) return;
+  const { workload, checker } = context;
+  const { name, labels = {} } = pod.metadata;
+  if (isOutdated(pod, workload) !== OUTDATED_LABEL in labels) checker.report(`${name} has a wrong ${OUTDATED_LABEL}`);
+  if (!isShared(pod)) return;
+  if (listClaimIds(pod).length === 0) checker.report(`${name} stays claimed without a claim`);
+  const why = findWhyClosed(pod, context);
+  const hasRestarted = pod.status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
+  if (why !== undefined && isOpen(pod)) checker.report(`${name} is ${why}, and still open`);
+  else if (why !== undefined) checker.seen.add(`a shared pod is ${why}`);
+  else if (!hasRestarted && labels[OPEN_LABEL] !== workload.spec.fleet?.claimsPerPod?.toString())
+    checker.report(`${name} has ${labels[OPEN_LABEL] ?? 'no'} places`);
+}
