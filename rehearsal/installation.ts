@@ -6,7 +6,8 @@ import type { Cluster } from './cluster.ts';
 import { publishLatestRelease, releasedImage } from './release-build.ts';
 
 export const SYSTEM = '--namespace=holdfast-system';
-const VALUES = { ...CHART_IMAGE_VALUES, deployments: { mode: 'opt-in' }, vm: { enabled: true, ...VM_VALUES } };
+const RELEASE_VALUES = { ...CHART_IMAGE_VALUES, deployments: { mode: 'opt-in' }, vm: { enabled: true, ...VM_VALUES } };
+const VALUES = { ...RELEASE_VALUES, allocator: { namespaces: ['default'] } };
 const WAIT = ['--wait', '--timeout=10m'];
 
 export async function publishHoldfast({ stack }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
@@ -24,7 +25,7 @@ export async function installLatestRelease({ stack, admin }: Cluster, log: Log, 
   const chart = await publishLatestRelease(stack, log, signal);
   const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
   const args = ['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT];
-  await admin.helm(args, { ...VALUES, image: releasedImage('holdfast'), vm, safeDefaults: false });
+  await admin.helm(args, { ...RELEASE_VALUES, image: releasedImage('holdfast'), vm, safeDefaults: false });
 }
 
 async function readLastRevision({ admin }: Cluster): Promise<{ revision: number; status: string }> {

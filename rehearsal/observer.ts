@@ -6,7 +6,8 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { Node, Pod } from '../crds/kubernetes.ts';
 import type { Client } from './clients/client.ts';
 import type { Cluster } from './cluster.ts';
-import { findKnownFaults } from './known-faults.ts';
+import { findDoubleClaims } from './double-claims.ts';
+import { type ClusterState, findKnownFaults } from './known-faults.ts';
 import { findUnsettled, type Observation, type Row } from './observations.ts';
 
 const INTERVAL_MS = 2_000;
@@ -18,6 +19,8 @@ export type Settling = { at: number } | { at?: undefined; unsettled: string };
 
 export class Observer {
   readonly observations: Observation[] = [];
+  /** A match outlasts several intervals, so an observation shows both of its servers. */
+  readonly #doubleClaims = new Set<string>();
   readonly #cluster: Cluster;
   readonly #clients: readonly Client[];
   readonly #stopped = new AbortController();
@@ -44,6 +47,13 @@ export class Observer {
     return { unsettled };
   }
 
+  /** Returns those seen since the last call. */
+  takeDoubleClaims(): string[] {
+    const seen = [...this.#doubleClaims];
+    this.#doubleClaims.clear();
+    return seen;
+  }
+
   async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#loop;
@@ -51,7 +61,9 @@ export class Observer {
 
   async #keepObserving(): Promise<void> {
     while (!this.#stopped.signal.aborted) {
-      const [rows, knownFaults] = await Promise.all([readRows(this.#cluster), readKnownFaults(this.#cluster)]);
+      const [rows, state] = await Promise.all([readRows(this.#cluster), readClusterState(this.#cluster)]);
+      const knownFaults = state && findKnownFaults(state);
+      for (const each of findDoubleClaims(state?.pods ?? [])) this.#doubleClaims.add(each);
       const problems = Object.assign({}, ...this.#clients.map((client) => client.observe()));
       this.observations.push({ at: Date.now(), problems, knownFaults, rows });
       await delay(INTERVAL_MS);
@@ -73,7 +85,7 @@ export async function readRows({ developer }: Cluster): Promise<Observation['row
 }
 
 /** Undefined while the API server is away. */
-async function readKnownFaults({ stack }: Cluster): Promise<Observation['knownFaults']> {
+async function readClusterState({ stack }: Cluster): Promise<ClusterState | undefined> {
   const list = async <T>(path: string): Promise<T[] | undefined> => {
     const response = await stack.api('GET', path).catch(() => undefined);
     return response?.status === 200 ? (response.body as { items: T[] }).items : undefined;
@@ -83,5 +95,5 @@ async function readKnownFaults({ stack }: Cluster): Promise<Observation['knownFa
     list<Node>('/api/v1/nodes'),
     list<HookRun>(`/apis/${API_VERSION}/namespaces/default/hookruns`),
   ]);
-  return pods && nodes && hookRuns && findKnownFaults({ pods, nodes, hookRuns });
+  return pods && nodes && hookRuns && { pods, nodes, hookRuns };
 }

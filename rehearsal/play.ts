@@ -28,7 +28,7 @@ export interface PlayedEvent {
   totals: Totals;
   /** When `holdfast get` was wrong for too long, although Kubernetes knew of the fault. */
   untruths: Untruth[];
-  /** Why it did not settle, or could not be played to its end. */
+  /** Why it did not settle or could not be played to its end, and each ID that had two servers. */
   failures: string[];
 }
 
@@ -59,6 +59,7 @@ export async function playEvent(world: World, event: RehearsalEvent, isLast: boo
   if (settling.at === undefined) recordFailure(`not settled: ${settling.unsettled}`);
   await guests.checkDisks(isLast).catch(recordFailure);
   world.requests.locateFailures();
+  observer.takeDoubleClaims().forEach(recordFailure);
   const after = readCpuTicks();
   return {
     name: event.name,

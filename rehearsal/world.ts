@@ -1,6 +1,6 @@
 /** Sets up what the events act on: Holdfast, the workloads, and the clients that keep them under load. */
 import { join } from 'node:path';
-import { startMatchmaker } from '../devstack/arena/matches.ts';
+import { connectToChartAllocator } from '../devstack/arena/allocator.ts';
 import type { Log } from '../devstack/build.ts';
 import { startTraefik } from '../devstack/gateway/traefik.ts';
 import { visit } from '../devstack/gateway/visitors.ts';
@@ -12,6 +12,7 @@ import { type Applications, prepareApplications, VERSIONS } from './applications
 import { DdnetPlayers } from './clients/ddnet-players.ts';
 import { Guests } from './clients/guests.ts';
 import { Matches } from './clients/matches.ts';
+import { startPatchClaims } from './clients/patch-claims.ts';
 import { Players } from './clients/players.ts';
 import { accessLogFlags, Requests } from './clients/requests.ts';
 import { type Cluster, grantRoles, prepareCluster } from './cluster.ts';
@@ -64,12 +65,15 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   const ledger = new Ledger();
   const guests = new Guests(cluster, ledger);
   onStarted(guests);
-  await Promise.all([guests.start(), startApplications(cluster, applications, url)]);
+  await Promise.all([guests.start(), startApplications(applications, url)]);
   log('taking the first backup');
   await startBackups(cluster, s3, guests);
 
   await guests.watchUptime();
-  const matches = new Matches(stack, await startMatchmaker(stack, FLEET), applications.fleet, ledger);
+  const patchClaims = isBeforeUpgrade ? await startPatchClaims(stack) : undefined;
+  if (patchClaims !== undefined) onStarted(patchClaims);
+  const matchmaker = patchClaims ?? (await connectToChartAllocator(stack, FLEET));
+  const matches = new Matches(stack, matchmaker, applications.fleet, ledger);
   const requests = new Requests(url, accessLog, applications.shop, ledger);
   const ddnetPlayers = new DdnetPlayers(cluster, applications.ddnet, ledger);
   const clients = [
@@ -83,8 +87,7 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   return { ...cluster, applications, s3, guests, matches, ddnetPlayers, requests, ledger, observer, log, signal };
 }
 
-async function startApplications({ admin }: Cluster, applications: Applications, url: string): Promise<void> {
-  await admin.kubectl('apply', '--filename=examples/arena/matchmaker.yaml');
+async function startApplications(applications: Applications, url: string): Promise<void> {
   const deploy = Object.values(applications).map((each) => each.deploy(VERSIONS.first, '--wait', '--timeout=10m'));
   await Promise.all(deploy);
   await waitFor(async () => (await visit(url)).error === undefined, { what: 'the first response of the shop' });

@@ -1,27 +1,10 @@
-/** Claims and plays matches on real nodes, with the matchmaker in examples/arena. */
+/** Plays matches on real nodes, on the servers that the matchmaker in examples/arena has claimed. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { KubeConfig } from '@kubernetes/client-node';
-import { Matchmaker, type Server } from '../../examples/arena/matchmaker.ts';
+import type { Server } from '../../examples/arena/matchmaker.ts';
 import type { Devstack } from '../stack.ts';
 import { Player } from './client.ts';
 
 const HIT_INTERVAL_MS = 250;
-
-/** Runs as the ServiceAccount of examples/arena/matchmaker.yaml, which must exist. It watches until `stop()`. */
-export async function startMatchmaker({ api, kubeconfig }: Devstack, app: string): Promise<Matchmaker> {
-  const request = { spec: { expirationSeconds: 24 * 3600 } };
-  const { status, body } = await api('POST', '/api/v1/namespaces/default/serviceaccounts/matchmaker/token', request);
-  if (status !== 201) throw new Error(`cannot get a token for the matchmaker: ${JSON.stringify(body)}`);
-  const config = new KubeConfig();
-  config.loadFromFile(kubeconfig);
-  config.users = config.users.map(({ name }) => ({
-    name,
-    token: (body as { status: { token: string } }).status.token,
-  }));
-  const matchmaker = new Matchmaker(config, 'default', `app=${app}`);
-  await matchmaker.start();
-  return matchmaker;
-}
 
 export interface MatchResult {
   /** As the server reported it. */

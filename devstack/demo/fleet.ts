@@ -3,8 +3,9 @@ import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Matchmaker } from '../../examples/arena/matchmaker.ts';
 import { gameDeployments, pods } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
+import { withAllocator } from '../arena/allocator.ts';
 import { gameImage, publishGameServer } from '../arena/image.ts';
-import { type MatchResult, playMatch, startMatchmaker } from '../arena/matches.ts';
+import { type MatchResult, playMatch } from '../arena/matches.ts';
 import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
 import type { Devstack } from '../stack.ts';
 import { sampleDuring, waitFor } from '../wait.ts';
@@ -30,17 +31,23 @@ export function withArenaOperator(options: OperatorOptions, use: (operator: Oper
 
 /** @throws Error if a match is cut off, or the rollout does not complete. */
 export async function runFleetDemo(operator: DemoOperator, isUnattended: boolean): Promise<void> {
-  const { stack } = operator;
-  const runCommand = createCommandRunner(stack);
-  await runCommand('kubectl', 'apply', '-f', 'examples/arena/fleet.yaml', '-f', 'examples/arena/matchmaker.yaml');
+  const runCommand = createCommandRunner(operator.stack);
+  await runCommand('kubectl', 'apply', '-f', 'examples/arena/fleet.yaml');
   await runCommand('kubectl', 'wait', TARGET, '--for=condition=Ready', '--timeout=5m');
-  console.log(`\nThe matchmaker now claims servers for ${MATCH_SECONDS.length} players, as its ServiceAccount.`);
+  await withAllocator(operator, KEY.name, (matchmaker) => playThroughRollout(operator, matchmaker, isUnattended));
+}
+
+async function playThroughRollout(
+  operator: DemoOperator,
+  matchmaker: Matchmaker,
+  isUnattended: boolean,
+): Promise<void> {
+  console.log(`\nThe matchmaker now gets servers for ${MATCH_SECONDS.length} players from \`holdfast allocator\`.`);
   console.log('Two of them stay in their first match until the rollout is complete.\n');
-  const matchmaker = await startMatchmaker(stack, KEY.name);
-  const matches = new Matches(stack, matchmaker);
+  const matches = new Matches(operator.stack, matchmaker);
   const rollout = rollOut(operator, matches, isUnattended).finally(() => matches.end());
   const players = MATCH_SECONDS.map((seconds) => matches.keepPlaying(seconds));
-  await showFleetDuring(Promise.all([rollout, ...players]), operator).finally(() => matchmaker.stop());
+  await showFleetDuring(Promise.all([rollout, ...players]), operator);
 
   console.log(`\n${formatMatches(matches.results)}\n`);
   const cutOff = matches.results.find(({ error }) => error !== undefined);

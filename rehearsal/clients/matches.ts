@@ -13,6 +13,8 @@ import { type Client, checkVersion, PATIENCE_MS, type Problems, SteadyLoad } fro
 
 const HOLD_TIMEOUT_MS = 90_000;
 
+export type ClaimSource = Pick<Matchmaker, 'claim'>;
+
 /** A match that runs until it is told when to end. */
 export interface HeldMatch {
   node: string;
@@ -22,7 +24,7 @@ export interface HeldMatch {
 
 export class Matches implements Client {
   readonly #stack: Devstack;
-  readonly #matchmaker: Matchmaker;
+  #matchmaker: ClaimSource;
   readonly #ledger: Ledger;
   readonly #load: SteadyLoad;
   readonly #fleet: Application;
@@ -30,12 +32,17 @@ export class Matches implements Client {
   /** How the latest claim that has an outcome went. */
   #problem: string | undefined = 'no match has started';
 
-  constructor(stack: Devstack, matchmaker: Matchmaker, fleet: Application, ledger: Ledger) {
+  constructor(stack: Devstack, matchmaker: ClaimSource, fleet: Application, ledger: Ledger) {
     this.#stack = stack;
     this.#matchmaker = matchmaker;
     this.#fleet = fleet;
     this.#ledger = ledger;
     this.#load = new SteadyLoad(MATCH_INTERVAL_MS, (number) => this.#claimAndPlay(`match-${number}`));
+  }
+
+  /** Claims that are under way end as they began. */
+  switchTo(matchmaker: ClaimSource): void {
+    this.#matchmaker = matchmaker;
   }
 
   observe(): Problems {
@@ -61,7 +68,6 @@ export class Matches implements Client {
 
   async stop(): Promise<void> {
     await this.#load.stop();
-    await this.#matchmaker.stop();
   }
 
   async #claimAndPlay(id: string): Promise<void> {

@@ -1,11 +1,13 @@
 /** Holdfast, or a server that it needs, is upgraded or goes away for a while. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { connectToChartAllocator } from '../../devstack/arena/allocator.ts';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { backupManifest } from '../../devstack/vm/backups.ts';
 import { LATEST_RELEASE } from '../../test/replay/releases.ts';
 import { installCheckout, SYSTEM, tryBrokenImage } from '../installation.ts';
 import { LONG_MATCH_MS } from '../load.ts';
+import { FLEET } from '../manifests.ts';
 import type { RehearsalEvent } from './event.ts';
 import { findLeader } from './placement.ts';
 
@@ -15,8 +17,11 @@ const BUCKET_AWAY_MS = 60_000;
 
 export const upgrade: RehearsalEvent = {
   name: 'upgrade',
-  summary: `Holdfast is upgraded from ${LATEST_RELEASE.version}`,
-  run: (context) => installCheckout(context),
+  summary: `Holdfast is upgraded from ${LATEST_RELEASE.version}, and the matchmaker moves to the allocator`,
+  async run(context) {
+    await installCheckout(context);
+    context.matches.switchTo(await connectToChartAllocator(context.stack, FLEET));
+  },
 };
 
 export const optIn: RehearsalEvent = {

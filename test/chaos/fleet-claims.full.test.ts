@@ -12,12 +12,15 @@ import { hookTemplate, installWebhooks } from '../integration/admission/fixture.
 import { HookTarget } from '../integration/hooks/hook-target.ts';
 import { Installation } from '../integration/workers/installation.ts';
 import { eventually } from '../support/eventually.ts';
-import { auditClaims, connectClaimants, useFleetOperator } from './fleet-fixture.ts';
+import { auditClaims, connectClaimants, startAllocators, useFleetOperator } from './fleet-fixture.ts';
 import { FleetTraffic } from './fleet-traffic.ts';
 
 /** A minimum. The claims go on until each disturbance has occurred. */
 const CLAIMS = 500;
-const CLAIMANTS = 8;
+/** These claim by a patch, and the callers ask both allocators. */
+const CLAIMANTS = 5;
+const CALLERS = 3;
+const ALLOCATORS = 2;
 const REPLICAS = 40;
 const FLEET = buildFleet('match', REPLICAS, 200);
 const CANARY = { steps: [{ partition: '50%' }, { pause: {} }] };
@@ -118,7 +121,9 @@ const claimForGood = (traffic: FleetTraffic, claimant: KubernetesClient, id: str
 
 test('no claim is granted twice or disrupted by rollouts, aborts, scale-in, evictions and crashes', async () => {
   await startServers();
-  const claimants = await connectClaimants(operator, CLAIMANTS);
+  const clients = await connectClaimants(operator, CLAIMANTS + ALLOCATORS);
+  const claimants = clients.slice(0, CLAIMANTS);
+  const allocators = await startAllocators(operator, clients.slice(CLAIMANTS));
   watch = new FleetWatch(claimants[0]!, FLEET);
   onTestFinished(() => watch.stop());
   await operator.apply(FLEET);
@@ -126,6 +131,7 @@ test('no claim is granted twice or disrupted by rollouts, aborts, scale-in, evic
 
   const traffic = new FleetTraffic(watch);
   for (const [index, claimant] of claimants.entries()) traffic.startClaimant(`c${index}`, claimant, operator.cluster);
+  for (let index = 0; index < CALLERS; index += 1) traffic.startCaller(`a${index}`, allocators, operator.cluster);
   traffic.startEvictions(operator.stack.api);
   const longMatches: Pod[] = [];
   await traffic.during(async () => {

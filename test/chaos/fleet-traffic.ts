@@ -1,4 +1,4 @@
-/** Claimants and evictions that keep a fleet busy until they are stopped. */
+/** Claimants, callers of the allocator and evictions that keep a fleet busy until they are stopped. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type FleetWatch, release, reportExit, tryClaim } from '../../bench/fleet/matchmaker.ts';
 import { isClaimed } from '../../core/claims/claim.ts';
@@ -6,6 +6,8 @@ import { isActive } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ApiCall } from '../../devstack/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { pods as podType } from '../../kubernetes/resource-types.ts';
+import type { TestAllocator } from '../support/allocator.ts';
 import { seededRandom } from './seeded.ts';
 
 const MATCHES_EACH = 4;
@@ -13,11 +15,24 @@ const MATCHES_EACH = 4;
 const CHOICES = 2;
 /** The mean pause of each claimant and of the evictions. */
 const PAUSE_MS = 700;
+const NOTHING_FREE = 8;
+/** After these codes, the request may have taken a server. */
+const IN_DOUBT = [4, 10, 14];
+
+/** Returns the pod's name, or undefined if none is free. */
+async function allocate(allocator: TestAllocator, id: string): Promise<string | undefined> {
+  for (;;) {
+    const { status, code, message, gameServerName } = await allocator.allocate({}, id);
+    if (status === 200 || code === NOTHING_FREE) return gameServerName;
+    if (!IN_DOUBT.includes(code)) throw new Error(`the allocation of ${id} has failed: ${message}`);
+    await delay(PAUSE_MS);
+  }
+}
 
 export class FleetTraffic {
   /** `<pod name>/<claim ID>` of each claim that a claimant was told it has. */
   readonly granted: string[] = [];
-  readonly counts = { lostClaims: 0, evicted: 0, refusedEvictionsOfClaimed: 0 };
+  readonly counts = { lostClaims: 0, allocatedByBoth: 0, evicted: 0, refusedEvictionsOfClaimed: 0 };
   readonly #watch: FleetWatch;
   readonly #random = seededRandom('fleet');
   readonly #loops: Promise<void>[] = [];
@@ -41,6 +56,27 @@ export class FleetTraffic {
       if (claimed === undefined || matches.push(claimed) <= MATCHES_EACH) return;
       const oldest = matches.shift()!;
       await (this.#random() < 0.5 ? reportExit(admin, oldest) : release(claimant, oldest));
+    });
+  }
+
+  /** Sends each ID to all replicas at once, as a matchmaker does that retries before its first request has ended. */
+  startCaller(name: string, allocators: readonly TestAllocator[], admin: KubernetesClient): void {
+    const matches: { id: string; pod: string }[] = [];
+    let attempts = 0;
+    this.#repeat(async () => {
+      const id = `${name}-${attempts++}`;
+      const answers = await Promise.all(allocators.map((allocator) => allocate(allocator, id)));
+      const [pod, ...others] = answers.filter((answer) => answer !== undefined);
+      if (pod === undefined) return;
+      if (others.some((other) => other !== pod)) throw new Error(`${id} got several servers: ${answers}`);
+      this.counts.allocatedByBoth += others.length;
+      this.granted.push(`${pod}/${id}`);
+      if (matches.push({ id, pod }) <= MATCHES_EACH) return;
+      const oldest = matches.shift()!;
+      if (this.#random() < 0.5)
+        return await reportExit(admin, await admin.get(podType, { namespace: 'default', name: oldest.pod }));
+      const { status, message } = await allocators[attempts % allocators.length]!.release(oldest.id);
+      if (status !== 200) throw new Error(`the release of ${oldest.id} has failed: ${message}`);
     });
   }
 

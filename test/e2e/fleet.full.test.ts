@@ -1,4 +1,4 @@
-/** Host ports and claims on two real nodes, with the chart and its admission server. */
+/** Host ports and claims on two real nodes, with the chart, its admission server and its allocator. */
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -32,7 +32,8 @@ function readGuideYaml(heading: string) {
 }
 
 describeWith(VM_PREREQUISITES, 'match servers', () => {
-  const cluster = useChart(2, { replicas: 1, admission: { enabled: true }, vm: { enabled: false } });
+  const allocator = { namespaces: ['default'], replicas: 1 };
+  const cluster = useChart(2, { replicas: 1, admission: { enabled: true }, vm: { enabled: false }, allocator });
   const getPod = (name: string): Promise<Pod> => cluster.get(`pod/${name}`);
   const readFailedMatches = () => cluster.kubectl('get', 'events', '--field-selector=reason=MatchFailed');
 
@@ -177,13 +178,13 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     const { pod } = await claim(cluster, 'arena-match', 'final', { data });
     const read = (file: string) => cluster.kubectl('exec', pod, '-c', 'shell', '--', 'cat', `/match/${file}`);
     await expect.poll(() => read('claim')).toBe('final');
-    expect(await read('data')).toBe(data);
+    expect(JSON.parse(await read('data'))).toEqual({ annotations: { data }, labels: {} });
   });
 
   test('a server with passthrough listens on its advertised port, and reads the data of each claim', async () => {
     const { volumes, containers } = readGuideYaml('Tell the server its match').template.spec;
     const hostPorts = [{ name: 'players', from: 7300, to: 7399, passthrough: true }];
-    // The pod gets ready only if this number is replaced too. Without room for another pod, it hosts both matches.
+    // The pod gets ready only if this number is replaced too. Without room for another pod, it hosts every match.
     const readinessProbe = { tcpSocket: { port: 7000 }, periodSeconds: 1 };
     const container = { ...PLAYER_PORT, readinessProbe, volumeMounts: containers[0].volumeMounts };
     const spec = { hostPorts, fleet: { maxPods: 1 } };
@@ -196,5 +197,10 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     await cluster.holdfast('unclaim', 'gd/direct', '--id=first');
     expect(await claim(cluster, 'direct', 'second')).toEqual({ pod, host, port });
     await expect.poll(() => sendOnce(cluster.stack, host, 'match', port)).toBe('match ""');
+
+    await cluster.holdfast('unclaim', 'gd/direct', '--id=second');
+    await waitForOffers(cluster, 'direct', [V1]);
+    await cluster.holdfast('claim', 'gd/direct', '--id=third', '--data=desert');
+    await expect.poll(() => sendOnce(cluster.stack, host, 'match', port)).toBe('match "desert"');
   });
 });

@@ -1,7 +1,8 @@
-/** Fleets of the example game server, which the example matchmaker claims. */
+/** Fleets of the example game server, and two ways to claim one. */
+import type { Claim } from '../../client/claims/describe.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { connectToChartAllocator } from '../../devstack/arena/allocator.ts';
 import { Player } from '../../devstack/arena/client.ts';
-import { startMatchmaker } from '../../devstack/arena/matches.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
 import type { Match, Server } from '../../examples/arena/matchmaker.ts';
 import { eventually } from '../support/eventually.ts';
@@ -23,20 +24,17 @@ export const arenaFleet = (name: string, spec: object = {}, restartPolicy = 'Nev
     container: { ...PLAYER_PORT, env: [{ name: 'ARENA_SINGLE_MATCH', value: 'true' }] },
   });
 
-export async function claim(
-  { kubectl, stack }: ChartFixture,
-  app: string,
-  id = 'match-1',
-  match?: Match,
-): Promise<Server> {
-  await kubectl('apply', '-f', 'examples/arena/matchmaker.yaml');
-  const matchmaker = await startMatchmaker(stack, app);
-  return matchmaker.claim(id, HANG_LIMIT_MS, match).finally(() => matchmaker.stop());
+/** With the example matchmaker. The chart's allocator must serve the namespace `default`. */
+export async function claim({ stack }: ChartFixture, app: string, id = 'match-1', match?: Match): Promise<Server> {
+  return (await connectToChartAllocator(stack, app)).claim(id, HANG_LIMIT_MS, match);
 }
 
+/** With `holdfast claim`, which needs no allocator. */
 export async function claimAndJoin(cluster: ChartFixture, app: string): Promise<{ pod: string; player: Player }> {
-  const { pod, host, port } = await claim(cluster, app);
-  return { pod, player: await Player.connect(cluster.stack, host, port) };
+  const run = () => cluster.holdfast('claim', `gd/${app}`, '--id=match-1', '--output=json');
+  const { pod, addresses, ports }: Claim = JSON.parse(await eventually(`${app} gives a server`, run));
+  const { address } = addresses.find(({ type }) => type === 'InternalIP')!;
+  return { pod, player: await Player.connect(cluster.stack, address, ports.players) };
 }
 
 async function listPods({ stack }: ChartFixture, query: string): Promise<Pod[]> {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -60,6 +61,15 @@ func (game *Game) leave() {
 	}
 }
 
+// The allocator stores a request's metadata as JSON, and `holdfast claim --data` stores plain text.
+func matchData(stored []byte) string {
+	var metadata struct{ Annotations map[string]string }
+	if json.Unmarshal(stored, &metadata) == nil && metadata.Annotations["data"] != "" {
+		return metadata.Annotations["data"]
+	}
+	return string(stored)
+}
+
 func (game *Game) answer(line string) string {
 	game.Lock()
 	defer game.Unlock()
@@ -72,7 +82,7 @@ func (game *Game) answer(line string) string {
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return fmt.Sprintf("match %q", data)
+		return fmt.Sprintf("match %q", matchData(data))
 	case "hit":
 		damage, known := game.rules.Damage[weapon]
 		if !known {

@@ -1,29 +1,35 @@
-/** The matchmaker in examples/arena, as its ServiceAccount, behind a proxy that loses and delays its requests. */
-import { KubeConfig } from '@kubernetes/client-node';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { buildClaimPatch, claimDataOf } from '../../../core/claims/claim.ts';
-import { ADDRESS_ANNOTATION, readAddress } from '../../../core/pods/host-ports.ts';
-import { CLAIM_LABEL, LEAVING_LABEL, STATE_LABEL } from '../../../crds/api.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
-import { Matchmaker } from '../../../examples/arena/matchmaker.ts';
+/** The matchmaker in examples/arena, with a real allocator, and with a stand-in for the answers that are hard to cause. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { claimDataOf } from '../../../core/claims/claim.ts';
+import { readAddress } from '../../../core/pods/host-ports.ts';
+import { type Match, Matchmaker } from '../../../examples/arena/matchmaker.ts';
+import { releaseOf } from '../../replay/releases.ts';
+import { AUTHORITY, MATCHMAKER, type TestAllocator } from '../../support/allocator.ts';
+import { makeCertificate } from '../../support/certificates.ts';
+import { createClaimant } from '../../support/claimant.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type FaultProxy, startFaultProxy } from '../../support/faults/proxy.ts';
-import { readUpstreamTarget } from '../../support/faults/upstream.ts';
-import { safeToEvictOf } from '../../support/fixtures/claims.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
+import { listenForTest } from '../../support/loopback-server.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
+import { useAllocators } from '../allocator/fixture.ts';
+import { checkOut } from '../upgrade/release.ts';
 import { readExamples } from './read-examples.ts';
 
 const cluster = useSharedOperator('gamedeployments,pods');
-let proxy: FaultProxy;
+const allocators = useAllocators(cluster);
+let allocator: TestAllocator;
+let certDir: string;
 let matchmaker: Matchmaker;
-const config = new KubeConfig();
 
-const claim = (id: string) => matchmaker.claim(id, HANG_LIMIT_MS);
-const podsOf = async (id: string): Promise<Pod[]> =>
-  (await cluster.get('pods', `--selector=holdfast.dev/claim=${id}`)).items;
-const listFree = async (): Promise<Pod[]> => (await cluster.get('pods', '--selector=holdfast.dev/state=free')).items;
+const urlOf = (port: number) => `https://127.0.0.1:${port}`;
+const claim = (id: string, match?: Match) => matchmaker.claim(id, HANG_LIMIT_MS, match);
+const holdersOf = (id: string) => allocators.holdersOf('arena-match', id);
+const findFreePod = () =>
+  eventually('a server is free', async () => (await cluster.get('pods', '-l', 'holdfast.dev/state=free')).items[0]);
 
 beforeAll(async () => {
   const { workloads } = readExamples().find(({ folder }) => folder === 'arena')!;
@@ -31,143 +37,95 @@ beforeAll(async () => {
   // The hook would call the address of a simulated pod.
   const spec = { ...example.spec, fleet: { maxPods: 30 }, preDeleteUpdateStrategy: undefined };
   await cluster.apply({ ...example, spec });
-  await cluster.kubectl('apply', '-f', 'examples/arena/matchmaker.yaml');
-  const token = (await cluster.kubectl('create', 'token', 'matchmaker')).trim();
-  proxy = await startFaultProxy({ target: { ...readUpstreamTarget(cluster.stack.kubeconfig), token } });
-  config.loadFromFile(proxy.kubeconfigPath);
-  matchmaker = new Matchmaker(config, cluster.namespace, 'app=arena-match');
-  await matchmaker.start();
+  allocator = await allocators.start();
+  certDir = join(cluster.stack.dir, `${cluster.namespace}-client`);
+  mkdirSync(certDir);
+  const files = { 'tls.crt': MATCHMAKER.cert, 'tls.key': MATCHMAKER.key, 'ca.crt': AUTHORITY.cert };
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(certDir, name), content);
+  matchmaker = new Matchmaker({ url: urlOf(allocator.port), certDir });
 });
-beforeEach(() => proxy.reset());
-afterAll(async () => {
-  await matchmaker?.stop();
-  await proxy?.close();
-});
+afterAll(() => allocator?.[Symbol.asyncDispose]());
 
 test('concurrent claims get different servers, also when they outnumber the buffer', async () => {
-  const servers = await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(claim));
+  const servers = await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map((id) => claim(id)));
   expect(new Set(servers.map(({ pod }) => pod)).size).toBe(6);
-  const [pod] = await podsOf('a');
-  const { ports, addresses } = readAddress(pod!)!;
-  expect(servers[0]).toMatchObject({ pod: pod!.metadata.name, port: ports.players });
-  expect(addresses).toContainEqual({ type: 'InternalIP', address: servers[0]!.host });
 });
 
-test('after a lost response, and in a later call, it finds its own claim', async () => {
-  proxy.dropResponse(1);
-  const server = await claim('lost');
-  expect(await claim('lost')).toEqual(server);
-  expect(proxy.writes.filter(({ commit }) => commit)).toMatchObject([{ name: server.pod, outcome: 'dropped' }]);
+test('an ID that is no label value gets one server, and releases it', async () => {
+  const id = 'profile-duel-time-2027-01-05T19:00:00.00-num-0';
+  const server = await claim(id);
+  expect(await claim(id)).toEqual(server);
+  const claimId = (await cluster.get(`pod/${server.pod}`)).metadata.labels['holdfast.dev/claim'];
+  expect(await holdersOf(claimId)).toEqual([server.pod]);
+  await matchmaker.release(id, HANG_LIMIT_MS);
+  expect(await holdersOf(claimId)).toEqual([]);
 });
 
-test('the claim itself keeps the autoscaler away', async () => {
-  await claim('kept');
-  const output = await cluster.kubectl(
-    'get',
-    'pods',
-    '-l',
-    'holdfast.dev/claim=kept',
-    '-o',
-    'json',
-    '--show-managed-fields',
-  );
-  const [pod] = JSON.parse(output).items;
-  const owners = pod.metadata.managedFields.map(({ fieldsV1 }: { fieldsV1: object }) => JSON.stringify(fieldsV1));
-  expect(safeToEvictOf(pod)).toBe('false');
-  expect(owners.find((fields: string) => fields.includes('claimed-at'))).toContain('safe-to-evict');
+test('a used ID gets neither a terminating server nor one with other data', async () => {
+  const { pod } = await claim('used', { data: 'harbor' });
+  await expect(claim('used', { data: 'desert' })).rejects.toMatchObject({ code: 6 });
+  const setFinalizers = (finalizers: string[]) =>
+    cluster.kubectl('patch', `pod/${pod}`, '--type=merge', '-p', JSON.stringify({ metadata: { finalizers } }));
+  await setFinalizers(['example.com/keep']);
+  await cluster.kubectl('delete', `pod/${pod}`, '--wait=false');
+  expect((await claim('used', { data: 'harbor' })).pod).not.toBe(pod);
+  await setFinalizers([]);
 });
 
-test('it takes another server if a rival is first', async () => {
-  const held = proxy.holdWrite((write) => write.resource === 'pods');
-  const claiming = claim('second');
-  const { name } = await eventually('the patch is sent', () => held.write);
-  const pod = await cluster.get(`pod/${name}`);
-  await cluster.kubectl(
-    'patch',
-    `pod/${name}`,
-    '--type=merge',
-    '-p',
-    JSON.stringify(buildClaimPatch(pod, 'first', Date.now())),
-  );
-  held.release();
-  expect((await claiming).pod).not.toBe(name);
-  expect(await podsOf('first')).toMatchObject([{ metadata: { name } }]);
-});
-
-test('it watches again after a broken connection', async () => {
-  proxy.stopWatch('pods', 'cut');
-  await expect.poll(() => proxy.countWatches('pods')).toBe(0);
-  proxy.resumeWatch('pods');
-  // The watch must deliver at least one of these, because the buffer has four.
-  const servers = await Promise.all(['g', 'h', 'i', 'j', 'k'].map(claim));
-  expect(new Set(servers.map(({ pod }) => pod)).size).toBe(5);
-});
-
-test('it takes the server of the first selector that matches one, and passes the data', async () => {
-  const [free] = await eventually('a server is free', listFree, { until: (pods) => pods.length > 0 });
-  const { name } = free!.metadata;
+test('as a program, it takes data and selectors, and prints the address or one line', async () => {
+  const env = [`ALLOCATOR_URL=${urlOf(allocator.port)}`, `ALLOCATOR_CERT_DIR=${certDir}`];
+  const run = (namespace: string, ...args: string[]) =>
+    cluster.exec('env', [
+      ...env,
+      `FLEET_NAMESPACE=${namespace}`,
+      process.execPath,
+      'examples/arena/matchmaker.ts',
+      ...args,
+    ]);
+  const { name } = (await findFreePod()).metadata;
   await cluster.kubectl('label', 'pod', name, 'map=harbor');
-  const match = { data: '{"mode":"duel"}', selectors: [{ map: 'desert' }, { map: 'harbor' }] };
-  expect((await matchmaker.claim('chosen', HANG_LIMIT_MS, match)).pod).toBe(name);
-  expect((await podsOf('chosen')).map(claimDataOf)).toEqual([match.data]);
-  await expect(matchmaker.claim('picky', 0, { selectors: [{ map: 'desert' }] })).rejects.toThrow('with these labels');
+  const output = await run(cluster.namespace, 'flags', '--data', 'duel', '-l', 'map=desert', '-l', 'map=harbor');
+  const pod = await cluster.get(`pod/${name}`);
+  const { ports, addresses } = readAddress(pod)!;
+  expect(addresses.map(({ address }) => `${address} ${ports.players}\n`)).toContain(output);
+  expect(JSON.parse(claimDataOf(pod)!).annotations).toEqual({ data: 'duel' });
+  await expect(run('other', 'flags')).rejects.toThrow(/\nmatchmaker: namespace: "other" is not served.*\s*$/);
 });
 
-/** The pods have no owner, so the controller leaves their labels alone. */
-async function createLoosePods(pods: [name: string, node: number, labels: object][]): Promise<void> {
-  const nodes: Pod[] = (await cluster.get('nodes')).items;
-  const address = JSON.stringify({ ports: { players: 1 }, addresses: [{ type: 'InternalIP', address: '192.0.2.1' }] });
-  const items = pods.map(([name, node, labels]) => ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name,
-      labels: { app: 'loose', [STATE_LABEL]: 'free', ...labels },
-      annotations: { [ADDRESS_ANNOTATION]: address },
-    },
-    spec: { nodeName: nodes[node]!.metadata.name, containers: [{ name: 'game', image: 'game:1' }] },
-  }));
-  await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
-  await Promise.all(pods.map(([name]) => cluster.waitFor(`pod/${name}`, 'Ready')));
+/** Gives these answers in turn, and repeats the last. A number is the code of an error. */
+async function startStandIn(answers: (number | 'reset' | 'cut' | 'silence')[], issuer = AUTHORITY) {
+  const seen = { ids: [] as unknown[], connections: 0 };
+  const server = createServer(makeCertificate({ name: 'allocator', issuer }), (request, response) => {
+    const answer = answers[seen.ids.push(request.headers['idempotency-key']) - 1] ?? answers.at(-1);
+    if (answer === 'reset') request.socket.destroy();
+    if (answer === 'cut') response.write('{', () => request.socket.destroy());
+    if (typeof answer === 'number') response.writeHead(400).end(JSON.stringify({ code: answer, message: 'refused' }));
+  });
+  server.on('connection', () => seen.connections++);
+  return { seen, client: new Matchmaker({ url: urlOf(await listenForTest(server)), certDir }) };
 }
 
-test('it prefers nodes that stay, then earlier selectors, then fuller nodes', async () => {
-  await createLoosePods([
-    ['busy', 0, { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: 'busy' }],
-    ['leaving', 0, { v: '2', [LEAVING_LABEL]: 'true' }],
-    ['packed', 0, { v: '1' }],
-    ['alone', 1, { v: '1' }],
-    ['preferred', 2, { v: '2' }],
-  ]);
-  const selectors = [{ v: '2' }, { v: '1' }];
-  for (const name of ['preferred', 'packed', 'alone', 'leaving']) {
-    // A new matchmaker has seen the previous claim.
-    const fresh = new Matchmaker(config, cluster.namespace, 'app=loose');
-    await fresh.start();
-    const server = await fresh.claim(name, HANG_LIMIT_MS, { selectors }).finally(() => fresh.stop());
-    expect(server.pod).toBe(name);
-  }
+test('it repeats the ID after each error that can pass, and stops at one that cannot', async () => {
+  const { seen, client } = await startStandIn([4, 8, 10, 14, 'reset', 'cut', 'silence', 3]);
+  await expect(client.claim('same', HANG_LIMIT_MS)).rejects.toMatchObject({ code: 3, message: 'refused' });
+  expect(new Set(seen.ids)).toEqual(new Set(['same']));
+  expect(seen.connections).toBeLessThan(seen.ids.length);
+});
+
+test('it gives up at its deadline, and at once without an ID or with a server that it does not trust', async () => {
+  await expect((await startStandIn([8])).client.claim('late', 0)).rejects.toThrow();
+  const { seen, client } = await startStandIn([], makeCertificate({ name: 'stranger' }));
+  await expect(client.claim('', HANG_LIMIT_MS)).rejects.toThrow('needs an ID');
+  await expect(client.claim('wary', HANG_LIMIT_MS)).rejects.toThrow('certificate');
+  expect(seen.ids).toEqual([]);
 });
 
 if (IS_FULL)
-  test('as a program, it takes data and selectors', async () => {
-    const run = (...args: string[]) =>
-      cluster.exec(process.execPath, ['examples/arena/matchmaker.ts', 'flags', ...args]);
-    await expect(run('-l', 'map!=desert')).rejects.toThrow('is not KEY=VALUE');
-    await eventually('a server is free', listFree, { until: (pods) => pods.length > 0 });
-    await run('--data', 'duel', '-l', 'map=desert', '-l', 'app=arena-match');
-    expect((await podsOf('flags')).map(claimDataOf)).toEqual(['duel']);
-  });
-
-test('it gives up if no server is free', async () => {
-  await cluster.kubectl('scale', 'gd/arena-match', '--replicas=0');
-  await expect.poll(() => cluster.kubectl('get', 'pods', '--selector=holdfast.dev/state=free', '-oname')).toBe('');
-  await expect.poll(() => matchmaker.claim('late', 0).catch(String)).toBe('Error: no server is free');
-});
-
-// The program tries for ten seconds.
-if (IS_FULL)
-  test('as a program, it then prints one line', async () => {
-    const output = await cluster.exec(process.execPath, ['examples/arena/matchmaker.ts', 'late']).catch(String);
-    expect(output).toMatch(/\nmatchmaker: no server is free\s*$/);
+  test("a copy of 0.6.0's example, which claims by a patch, still works", async () => {
+    const { kubeconfig, client } = await createClaimant(cluster.stack, cluster.namespace);
+    await client.close();
+    const program = join(await checkOut(releaseOf('0.6.0')), 'examples/arena/matchmaker.ts');
+    await findFreePod();
+    await cluster.exec('env', [`KUBECONFIG=${kubeconfig}`, process.execPath, program, 'copied']);
+    expect(await holdersOf('copied')).toEqual([(await claim('copied')).pod]);
   });

@@ -1,13 +1,10 @@
 /** The latest release rebuilds this checkout's workflows, after its installation and the manual's one command. */
 
-import { KubeConfig } from '@kubernetes/client-node';
 import { expect, onTestFinished, test } from 'vitest';
-import { Matchmaker } from '../../../examples/arena/matchmaker.ts';
 import { pausedAttribute } from '../../../workflows/search-attributes.ts';
 import { LATEST_RELEASE } from '../../replay/releases.ts';
 import { readDowngradeCommand } from '../../support/downgrade.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
@@ -69,15 +66,10 @@ const fleet: Scenario = async (plane) => {
   await plane.kubectl('label', 'pods', '--selector=app=match,holdfast.dev/state=free', 'early=true');
   return async (holdfast) => {
     // Both free pods still ask for annotations that the release's policy may refuse.
-    const config = new KubeConfig();
-    config.loadFromFile(matchmaker.kubeconfig);
-    const example = new Matchmaker(config, 'default', 'app=match,early');
-    await example.start();
-    await example.claim('by-example', HANG_LIMIT_MS).finally(() => example.stop());
     await matchmaker.claim('match', 'by-checkout', '--selector=early');
-    await waitForCounts({ free: 2, claimed: 3 });
+    await waitForCounts({ free: 2, claimed: 2 });
     await holdfast('claim', 'gamedeployment/match', '--id=second');
-    await waitForCounts({ free: 2, claimed: 4 });
+    await waitForCounts({ free: 2, claimed: 3 });
     expect(await plane.get('pod', pod)).toEqual(claimed);
   };
 };
