@@ -3,6 +3,7 @@ import { type DescMessage, type MessageShape, toJsonString } from '@bufbuild/pro
 import { Code, ConnectError, type HandlerContext } from '@connectrpc/connect';
 import { connectNodeAdapter } from '@connectrpc/connect-node';
 import { HOOK_REQUEST_HEADER } from '../activities/hooks/http/hook-header.ts';
+import { formatErrorLine } from '../core/errors.ts';
 import { invalid, toConnectError } from './errors.ts';
 import { AllocationService } from './generated/allocation_pb.ts';
 import { ClaimService } from './generated/claims_pb.ts';
@@ -18,6 +19,7 @@ type Response = Parameters<Handler>[1];
 /** Four times the largest metadata. */
 export const MAX_REQUEST_BYTES = 65_536;
 const ID_HEADER = 'idempotency-key';
+const LONG_TIMEOUT = /^(\d+[HM]|\d{3,}S)$/;
 
 const HTTP_STATUS: Partial<Record<Code, number>> = {
   [Code.Canceled]: 499,
@@ -75,7 +77,14 @@ export function createHandler(service: AllocatorService, isServing: () => boolea
       return sendError(response, new ConnectError('Hooks may not call the allocator', Code.PermissionDenied));
     const timer = setTimeout(() => request.destroy(), 2 * MAX_REQUEST_MS);
     response.once('close', () => clearTimeout(timer));
-    serve(request, response);
+    // Some clients say "no deadline" with one that would overflow a timer, which then fires at once.
+    if (LONG_TIMEOUT.test(request.headers['grpc-timeout']?.toString() ?? '')) delete request.headers['grpc-timeout'];
+    try {
+      serve(request, response);
+    } catch (error) {
+      // Connect throws if the host is missing, or does not fit into a URL.
+      sendError(response, invalid('The request', formatErrorLine(error)));
+    }
   };
 }
 

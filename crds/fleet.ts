@@ -44,6 +44,10 @@ export const fleetStatusSchema = z.object({
     .max(10_000)
     .optional()
     .describe('The same numbers for each revision that has a free or claimed pod, sorted by name.'),
+  halted: z
+    .boolean()
+    .optional()
+    .describe('True while a rollout is stopped, so that claimed pods are replaced with the stable revision.'),
 });
 
 export type FleetStatus = z.infer<typeof fleetStatusSchema>;

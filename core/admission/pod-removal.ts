@@ -1,6 +1,7 @@
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isOpen } from '../claims/claim.ts';
 import { decideStop } from '../game-stop/decide.ts';
 import { describeCutOff, describePlayers, needsQuery, passesLastCheck } from '../game-stop/last-check.ts';
 import type { Count, Stop, StopRun } from '../game-stop/types.ts';
@@ -128,7 +129,7 @@ export function describeRefusal(pod: Pod, reason: string, count: Count = 0): str
 }
 
 export const describeClaimRefusal = (pod: Pod): string =>
-  `Pod ${pod.metadata.name} is claimed. Repeat the request when its match has ended. To end the match: ${overrideCommand(pod)}`;
+  `Pod ${pod.metadata.name} is claimed. ${isOpen(pod) ? 'It takes new matches unless you cordon its node. ' : ''}Repeat the request when its match has ended. To end the match: ${overrideCommand(pod)}`;
 
 const refuse = (reason: string): RemovalDecision => ({ action: 'refuse', reason });
 

@@ -8,6 +8,7 @@ import {
   OPEN_LABEL,
   OUTDATED_LABEL,
   PLAYERS_CLAIM,
+  SHARED_CLAIM_PREFIX,
   STATE_LABEL,
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
@@ -26,7 +27,6 @@ import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminatin
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
 import {
-  claimedAtMs,
   isClaimed,
   isClaimedForPlayers,
   isListedForDeletion,
@@ -36,8 +36,8 @@ import {
   isShared,
 } from './claim.ts';
 import { findGameContainers } from './exit.ts';
-import { isSharedClaimKey, listClaimIds, placesOf } from './matches.ts';
-import { isOutdated, mayStayOpen, mustEmpty } from './places.ts';
+import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
+import { isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
 export interface OfferInput {
@@ -46,6 +46,8 @@ export interface OfferInput {
   workload?: GameWorkload;
   node?: Node;
   nowMs: number;
+  /** All pods of the workload. */
+  siblings?: () => readonly Pod[];
   /** True only if it is known that an eviction of the pod waits for its claim. */
   evictionWaits?: boolean;
   /** The cluster refuses the annotations for autoscalers, so none is added, and those that Holdfast maintains are removed. */
@@ -62,11 +64,11 @@ interface Changes {
 const WITHDRAWAL = { labels: { [STATE_LABEL]: null }, annotations: { [OFFER_ANNOTATION]: null } } as const;
 
 /** Errs on the side of the match, for the reasons in docs/adr/0044. */
-function hasRestartedSinceClaim({ pod, workload }: OfferInput): boolean {
+function hasRestartedSince({ pod, workload }: OfferInput, claimedMs: number): boolean {
   const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
   if (atOffer === undefined || !isActive(pod)) return false;
   // The kubelet's timestamps are whole seconds, so an exit in the second of the claim may have preceded it.
-  const claimMs = Math.floor(claimedAtMs(pod) / 1000) * 1000;
+  const claimMs = Math.floor(claimedMs / 1000) * 1000;
   const exitOf = ({ name }: Container) => containerStatusOf(pod, name)?.lastState?.terminated;
   const restarted = pod.spec.containers.filter((container, index) => {
     const { restartCount = 0 } = containerStatusOf(pod, container.name) ?? {};
@@ -121,11 +123,15 @@ function planClaimForPlayers(input: OfferInput): Changes | undefined {
   };
 }
 
+/** A claim can land on a shared pod after its server has exited, and then belongs to the new process. */
+const listRunningClaims = (input: OfferInput): string[] =>
+  listClaims(input.pod).flatMap(({ id, atMs }) => (hasRestartedSince(input, atMs) ? [] : [id]));
+
 function hasClaimEnded(input: OfferInput): boolean {
   const { pod } = input;
   if (isClaimedForPlayers(pod)) return isActive(pod) && !needsClaimForPlayers(input);
   // A claimant may release its part of a shared pod by removing only its own label.
-  return listClaimIds(pod).length === 0 || hasRestartedSinceClaim(input);
+  return listRunningClaims(input).length === 0;
 }
 
 function planState(input: OfferInput): Changes | undefined {
@@ -152,9 +158,11 @@ function planClaimData(pod: Pod, state: Changes | undefined): Keys | undefined {
 }
 
 /** Removes the keys of the shared claims that have ended. */
-function planSharedClaims(pod: Pod, state: Changes | undefined): Changes {
+function planSharedClaims(input: OfferInput, state: Changes | undefined): Changes {
+  const { pod } = input;
   const { labels = {}, annotations = {} } = pod.metadata;
-  const isKept = (key: string): boolean => state === undefined && isShared(pod) && key in labels;
+  const kept = new Set(state === undefined && isShared(pod) ? listRunningClaims(input) : []);
+  const isKept = (key: string): boolean => kept.has(key.slice(SHARED_CLAIM_PREFIX.length));
   const remove = (keys: Keys): Keys =>
     Object.fromEntries(
       Object.keys(keys).flatMap((key) => (isSharedClaimKey(key) && !isKept(key) ? [[key, null]] : [])),
@@ -163,13 +171,15 @@ function planSharedClaims(pod: Pod, state: Changes | undefined): Changes {
 }
 
 /** The value of `OPEN_LABEL` after the change `state`. A free pod needs one in any case, because it sets the form of its claim. */
-function countPlaces({ pod, workload, node, nowMs }: OfferInput, state: Changes | undefined): number | undefined {
+function countPlaces(input: OfferInput, state: Changes | undefined): number | undefined {
+  const { pod, workload, node, nowMs, siblings = () => [] } = input;
   if (!offersPods(workload) || node === undefined) return undefined;
   const { claimsPerPod } = workload.spec.fleet ?? {};
   if (claimsPerPod === undefined) return undefined;
   if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
     return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
-  return state === undefined && isShared(pod) && mayStayOpen(pod, workload, node, nowMs) ? claimsPerPod : undefined;
+  if (state !== undefined || !isShared(pod) || makesRoom(pod, workload, siblings)) return undefined;
+  return mayStayOpen(pod, workload, node, nowMs) ? claimsPerPod : undefined;
 }
 
 function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
@@ -209,7 +219,7 @@ export function planOffer(input: OfferInput): object | undefined {
   const autoscalers = isActive(input.pod)
     ? planAutoscalerAnnotations(input.pod, findOccupancy(input, state), input.evictionWaits === true)
     : undefined;
-  const ended = planSharedClaims(input.pod, state);
+  const ended = planSharedClaims(input, state);
   const labels = { ...ended.labels, ...planPlaces(input, state), ...state?.labels };
   const annotations = { ...address, ...data, ...autoscalers, ...ended.annotations, ...state?.annotations };
   const hasLabels = Object.keys(labels).length > 0;

@@ -27,7 +27,7 @@ export interface PickInput extends Preferences {
   pods: readonly Pod[];
   /** The claims that are under way, which the pod does not show yet. */
   reservedOn(pod: Pod): readonly NewClaim[];
-  /** Such a pod is taken only if no other would do. */
+  /** Such a pod is taken only if no other matches its selector. */
   isAvoided(pod: Pod): boolean;
   /** From 0 to below 1. It keeps concurrent claimants apart. */
   random: number;
@@ -77,8 +77,8 @@ export function pickPod(input: PickInput): Pod | undefined {
   ];
   const ranks: Rank[] = [
     ({ pod }) => Number(isLeaving(pod)),
-    ({ pod }) => Number(isAvoided(pod)),
     ({ selector }) => selector,
+    ({ pod }) => Number(isAvoided(pod)),
     ({ claims, room }) => -(spreadsPods ? room : claims),
     ...(spreadsNodes ? [] : byNode),
   ];

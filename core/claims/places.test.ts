@@ -3,7 +3,7 @@ import { OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
-import { aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
+import { aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { type OfferInput, planOffer, withoutOffer } from './offer.ts';
 import { OFFER_ANNOTATION } from './spent.ts';
@@ -25,11 +25,7 @@ const shared = (revision = 'r2') => aSharedPod(revision, { a: 9_000, b: 0 });
 it.each<[string, Partial<OfferInput>]>([
   ['its successor has not started', fleet()],
   ['a canary step keeps it', fleet({ ...SERVING, updateStrategy: { partition: 1 } })],
-  [
-    'a failed hook has halted the rollout',
-    fleet({ ...SERVING, pauseConditions: [{ reason: 'PausedByStepBasedHook' }] }),
-  ],
-  ['the spec pauses the rollout', fleet(SERVING, { updateStrategy: { paused: true } })],
+  ['the rollout is halted', fleet({ fleet: { ...SERVING.fleet, halted: true } })],
 ])('a pod of the stable revision stays open while %s', (_, changes) => {
   expect(planFor(shared('r1'), changes)).toBeUndefined();
   expect(planFor(aSharedPod('r1', { a: 0 }, null), changes)?.labels).toEqual({ [OPEN_LABEL]: '4' });
@@ -82,4 +78,24 @@ it('the leader finishes a release that has removed only a label', () => {
 
 it('a move closes a shared pod in the same write', () => {
   expect(withoutOffer({}, shared().build())).toEqual({ metadata: { labels: { [OPEN_LABEL]: null }, annotations: {} } });
+});
+
+it('one pod of a full fleet is closed, to make room for a rollout', () => {
+  const [first, second] = ['a', 'b'].map((name) =>
+    shared('r1').with(({ metadata }) => Object.assign(metadata, { name })),
+  );
+  const siblings = () => [second!.build(), first!.build()];
+  const full = (more = {}) => ({ ...fleet({ fleet: { free: 0, claimed: 9, ...more } }), siblings });
+  expect(planFor(first!, full())?.labels).toEqual({ [OPEN_LABEL]: null });
+  expect(planFor(second!, full())).toBeUndefined();
+  expect(planFor(first!, full({ halted: true }))).toBeUndefined();
+  expect(planFor(first!, full({ claimed: 8 }))).toBeUndefined();
+});
+
+it('a restart ends the claims from before the exit, and not one that has landed since', () => {
+  const pod = shared().with(({ status }) => {
+    const lastState = { terminated: { exitCode: 1, finishedAt: iso(NOW - 2_000) } };
+    Object.assign(status!.containerStatuses![0]!, { restartCount: 1, lastState });
+  });
+  expect(planFor(pod)?.labels).toEqual({ 'claims.holdfast.dev/a': null, [OPEN_LABEL]: null });
 });

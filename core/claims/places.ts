@@ -1,19 +1,34 @@
 /** Decides whether a pod takes further claims, and whether a claimed pod is told that it is outdated. */
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { resolveReplicas } from '../kinds.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
-import { isNodeReady, revisionOf } from '../pods/predicates.ts';
-import { isListedForDeletion } from './claim.ts';
+import { isActive, isNodeReady, revisionOf } from '../pods/predicates.ts';
+import { isListedForDeletion, isShared } from './claim.ts';
 import { listClaims } from './matches.ts';
 import { findAbortedRevision, formatRestartCounts, isRevisionWanted, OFFER_ANNOTATION } from './spent.ts';
 
+const isUpdateServing = ({ status = {} }: GameDeployment): boolean =>
+  status.fleet?.revisions?.some(({ name }) => name === status.updateRevision) === true;
+
 /** Whether a pod of the update revision is free or claimed, and no halt has the buffer refilled with the stable revision. */
-export function isUpdateTakingOver({ spec, status = {} }: GameDeployment): boolean {
-  const isHalted = status.pauseConditions?.some(({ reason }) => reason !== 'PausedByCanaryPauseStep');
-  if (isHalted || spec.updateStrategy?.paused) return false;
-  return status.fleet?.revisions?.some(({ name }) => name === status.updateRevision) === true;
+export const isUpdateTakingOver = (workload: GameDeployment): boolean =>
+  !workload.status?.fleet?.halted && isUpdateServing(workload);
+
+/** Whether open pods fill a fleet whose rollout has no pod yet. None of them would ever empty by itself. */
+export function needsRoom(workload: GameDeployment): boolean {
+  const { spec, status = {} } = workload;
+  const { fleet, updateStrategy, updateRevision, currentRevision } = status;
+  if (spec.fleet?.claimsPerPod === undefined || fleet === undefined || fleet.claimed < spec.fleet.maxPods) return false;
+  const isUpdating = updateRevision !== currentRevision && !fleet.halted && findAbortedRevision(workload) === undefined;
+  return isUpdating && (updateStrategy?.partition ?? 0) < resolveReplicas(spec) && !isUpdateServing(workload);
 }
+
+/** Whether this is the one pod that is left to empty then. The name decides, because it does not change with the claims. */
+export const makesRoom = (pod: Pod, workload: GameDeployment, siblings: () => readonly Pod[]): boolean =>
+  needsRoom(workload) &&
+  !siblings().some((other) => other.metadata.name < pod.metadata.name && isShared(other) && isActive(other));
 
 /** The stable revision is not outdated until its successor takes over, or the fleet would run out of places. */
 export function isOutdated(pod: Pod, workload: GameDeployment): boolean {

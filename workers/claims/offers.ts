@@ -4,7 +4,7 @@ import { CONTROLLER_INDEX, NODE_INDEX, type Ports } from '../../activities/ports
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { isOpen, stateOf } from '../../core/claims/claim.ts';
 import { offersPods, planOffer } from '../../core/claims/offer.ts';
-import { closesAtMs, isUpdateTakingOver } from '../../core/claims/places.ts';
+import { closesAtMs, isUpdateTakingOver, needsRoom } from '../../core/claims/places.ts';
 import { findAbortedRevision } from '../../core/claims/spent.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
@@ -32,6 +32,7 @@ function offerProjection(workload: GameWorkload): string {
     updateRevision,
     updateStrategy?.partition,
     isUpdateTakingOver(workload),
+    needsRoom(workload),
   ];
   return JSON.stringify([workload.metadata.generation, rollout, findAbortedRevision(workload)]);
 }
@@ -110,7 +111,16 @@ class Offers {
     if (offersPods(workload) && isOpen(pod) && isActive(pod) && workload.spec.fleet?.claimSeconds !== undefined)
       this.#dueAtMs.set(pod.metadata.uid, closesAtMs(pod, workload));
     const isAnnotationRefused = this.#refused.has(pod);
-    return planOffer({ pod, workload, node, nowMs: nowMs(), evictionWaits: evictionWaits(pod), isAnnotationRefused });
+    const siblings = (): readonly Pod[] => stores.pods.byIndex(CONTROLLER_INDEX, workload?.metadata.uid ?? '');
+    return planOffer({
+      pod,
+      workload,
+      node,
+      siblings,
+      nowMs: nowMs(),
+      evictionWaits: evictionWaits(pod),
+      isAnnotationRefused,
+    });
   }
 
   /** Plans again, because the pod may have changed in the queue. */

@@ -1568,6 +1568,9 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             format: int32
+                    halted:
+                      description: True while a rollout is stopped, so that claimed pods are replaced with the stable revision.
+                      type: boolean
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

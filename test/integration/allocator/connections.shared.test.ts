@@ -1,6 +1,8 @@
 /** Who may connect, and the limits. No pod is needed: "nothing is free" shows that a request was served. */
 import { rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { MAX_OPEN_REQUESTS } from '../../../allocator/service.ts';
 import { ApiError } from '../../../kubernetes/errors.ts';
@@ -51,6 +53,14 @@ test.each([
   expect(await allocator.post('/gameserverallocation', {}, { 'holdfast-hook': '1' })).toMatchObject({ status: 403 });
 });
 
+test('a request without a host, and one with an endless deadline, get answers', async () => {
+  await using allocator = await start(undefined, { 'client-auth': 'false', tls: 'false' });
+  const socket = connect(allocator.port, '127.0.0.1');
+  socket.write('GET /grpc.health.v1.Health/Check HTTP/1.0\r\n\r\n');
+  expect(await text(socket)).toContain('400 Bad Request');
+  expect(await allocator.grpc('Allocate', {}, 'id', Date.now() + 30 * 86_400_000)).toMatchObject({ code: 8 });
+});
+
 test('bad requests get their codes, and a namespace that cannot be watched affects no other', async () => {
   const { namespace } = cluster;
   await using allocator = await start(undefined, { namespaces: `${namespace},gone` });
@@ -60,7 +70,7 @@ test('bad requests get their codes, and a namespace that cannot be watched affec
     code: 3,
     message: expect.stringContaining('65536'),
   });
-  expect(await allocator.grpc('Allocate', large)).toMatchObject({ message: expect.stringContaining('65536') });
+  expect(await allocator.grpc('Allocate', { namespace: 'x'.repeat(66_000) })).toMatchObject({ message: expect.stringContaining('65536') });
   expect(await allocator.allocate({})).toMatchObject({
     status: 400,
     message: expect.stringContaining('namespace: is required'),

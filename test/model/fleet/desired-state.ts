@@ -161,7 +161,9 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
 
   #lead(faults?: Random): void {
     const { api } = this.env;
-    const context = { workload: this.workload, nodes: this.nodes, checker: this.#checker, nowMs: api.nowMs };
+    // The leader has decided on these, and sees its own patches only in its next step.
+    const pods = [...api.pods.values()];
+    const context = { workload: this.workload, nodes: this.nodes, checker: this.#checker, pods, nowMs: api.nowMs };
     if (this.#leader.step(this.workload, this.nodes, faults))
       for (const pod of api.pods.values()) checkPlaces(pod, context);
   }

@@ -14,7 +14,7 @@ const EXPECTED_EVENTS = [
   ...Object.keys(MOVES).map((act) => `${act} meets a claim`),
   ...['mark', 'delete'].map((act) => `${act} meets a further claim`),
   ...['a restart', 'podsToDelete', 'claimSeconds'].flatMap((by) => [`${by} ends a claim`, `${by} ends several claims`]),
-  ...['outdated', 'leaving', 'marked', 'listed', 'expired'].map((why) => `a shared pod is ${why}`),
+  ...['outdated', 'leaving', 'marked', 'making room', 'listed', 'expired'].map((why) => `a shared pod is ${why}`),
   ...['the leader completes a release', 'the fleet is full'],
 ];
 

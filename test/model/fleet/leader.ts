@@ -50,6 +50,7 @@ export class ModelLeader {
       const body = planOffer({
         pod,
         workload: owner,
+        siblings: () => this.#cache.pods().filter(hasController),
         node: this.#nodes.get(pod.spec.nodeName ?? ''),
         nowMs: api.nowMs,
       });

@@ -13,25 +13,38 @@ interface Context {
   workload: GameDeployment;
   nodes: ModelNodes;
   checker: FleetChecker;
+  pods: Pod[];
   nowMs: number;
 }
 
-/** The stable revision serves on during a canary, and until the update has a pod to offer. */
+/** The stable revision serves on during a canary or a halt, and until the update has a pod to offer. */
 function isOutdated(pod: Pod, { status = {} }: GameDeployment): boolean {
   const { currentRevision, updateRevision, conditions, updateStrategy, fleet } = status;
   const revision = revisionOf(pod);
   if (conditions?.[0]?.reason === 'RolloutAborted') return revision !== currentRevision;
   if (updateRevision === undefined || revision === updateRevision) return false;
   const hasSuccessor = fleet?.revisions?.some(({ name }) => name === updateRevision) === true;
-  return revision !== currentRevision || (hasSuccessor && updateStrategy?.partition === 0);
+  return revision !== currentRevision || (hasSuccessor && !fleet?.halted && updateStrategy?.partition === 0);
 }
 
-function findWhyClosed(pod: Pod, { workload, nodes, checker, nowMs }: Context): string | undefined {
+/** The shared pod that must empty, because claims fill the fleet and its update has no pod. */
+function findRoomMaker({ spec, status = {} }: GameDeployment, pods: Pod[]): string | undefined {
+  const { currentRevision, updateRevision, conditions, updateStrategy, fleet } = status;
+  if (updateRevision === currentRevision || conditions?.[0]?.reason === 'RolloutAborted' || fleet?.halted)
+    return undefined;
+  if (fleet?.revisions?.some(({ name }) => name === updateRevision)) return undefined;
+  if (!fleet || fleet.claimed < spec.fleet!.maxPods || updateStrategy!.partition! >= spec.replicas!) return undefined;
+  const shared = pods.filter((pod) => isShared(pod) && isActive(pod) && hasController(pod));
+  return shared.map(({ metadata }) => metadata.name).sort()[0];
+}
+
+function findWhyClosed(pod: Pod, { workload, nodes, checker, pods, nowMs }: Context): string | undefined {
   const { fleet, scaleStrategy } = workload.spec;
   const oldestMs = Math.min(...listClaimIds(pod).map(checker.claimTimeOf));
   if (isOutdated(pod, workload)) return 'outdated';
   if (nodes.isLeaving(pod.spec.nodeName) || nodes.isLost(pod.spec.nodeName)) return 'leaving';
   if (isMarked(pod)) return 'marked';
+  if (findRoomMaker(workload, pods) === pod.metadata.name) return 'making room';
   if (scaleStrategy?.podsToDelete?.includes(pod.metadata.name)) return 'listed';
   return nowMs >= oldestMs + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000 ? 'expired' : undefined;
 }

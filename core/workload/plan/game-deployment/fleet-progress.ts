@@ -21,7 +21,7 @@ import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import { countByRevision, countTotal } from '../totals.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
-import { claimedViewsOf, isServingMatch, isWithdrawnByMove } from './fleet.ts';
+import { claimedViewsOf, isContained, isServingMatch, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 /** `applyWaves` waits this long for the next claim. Waking the workflow for it would take a dozen history events. */
@@ -123,7 +123,8 @@ const getWaitEndMs = (claimed: PodView[], nowMs: number): number =>
 export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const { asked, input } = snapshot;
   const { nowMs, workload, updateRevision, stableRevision } = input;
-  const fleet = countClaims(snapshot);
+  const isHalted = updateRevision !== stableRevision && isContained(snapshot);
+  const fleet = { ...countClaims(snapshot), ...(isHalted && { halted: true }) };
   const isRefilling = isOnlyRefilling(snapshot, fleet, plan);
 
   const offers = getOfferBlockers(snapshot);
