@@ -1,8 +1,11 @@
 /** What a seed draws, and which pairs of those the seeds must cover. A new feature or fault is one more entry here. */
-import type { Random } from '../random.ts';
+import { Random } from '../random.ts';
 
 /** `timed` saves within a time limit, `kick` sends the players away, and `deadline` waits for them and gives up. */
 const HOOKS = ['none', 'timed', 'kick', 'deadline'] as const;
+
+/** These have a generator of their own, so that adding one leaves the runs of the other kinds as they are. */
+const FLEET_FEATURES = { claimsPerPod: [undefined, 3], claimSeconds: [undefined, 10] } as const;
 
 const FEATURES = {
   kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],
@@ -26,8 +29,7 @@ const FEATURES = {
   leaveServices: [false, true],
   /** With `moves`, some revisions answer only at another path, and `spec.players` changes with the template. */
   query: ['same', 'moves'],
-  claimsPerPod: [undefined, 3],
-  claimSeconds: [undefined, 10],
+  ...FLEET_FEATURES,
 } as const;
 
 const FAULTS = [
@@ -62,7 +64,10 @@ const listChoices = (scope: Scope) => Object.entries<readonly unknown[]>({ ...FE
 
 /** The faults take turns, because chance would need many more seeds to reach each pair of them. */
 export function drawFor(seed: number, random: Random, scope: Scope): Draw {
-  const features = Object.fromEntries(listChoices(scope).map(([name, values]) => [name, random.pick(values)]));
+  const forFleet = new Random(-seed);
+  const features = Object.fromEntries(
+    listChoices(scope).map(([name, values]) => [name, (name in FLEET_FEATURES ? forFleet : random).pick(values)]),
+  );
   return { ...(features as Features), faults: FAULT_SETS[seed % FAULT_SETS.length]! };
 }
 
