@@ -26,6 +26,8 @@ export interface AllocatorServer {
 }
 
 const HANDSHAKE_MS = 10_000;
+/** Longer than most clients keep an idle connection of HTTP/1.1, so that none is closed just as a request is sent. */
+const IDLE_MS = 120_000;
 /** Finds the connections of clients that have vanished. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000, noDelay: true };
 
@@ -107,6 +109,7 @@ async function createTlsServer(tls: TlsConfig, connections: Connections, options
     rejectUnauthorized: checksClients,
   };
   const server = createSecureServer({ ...KEEP_ALIVE, ...settings, ...toContext(loaded) }, connections.handle);
+  Object.assign(server, { keepAliveTimeout: IDLE_MS });
   server.on('secureConnection', connections.addSocket).on('session', connections.addSession);
   server.on('tlsClientError', (error) => log.debug({ problem: formatErrorLine(error) }, 'a TLS handshake has failed'));
   onCertificate(expiresAtMs(loaded));
@@ -131,7 +134,7 @@ async function createTlsServer(tls: TlsConfig, connections: Connections, options
 
 /** Without TLS nothing negotiates the version. Only HTTP/2 begins with "PRI". */
 function createPlainServer(connections: Connections): Server {
-  const http1 = createHttp1Server(connections.handle);
+  const http1 = createHttp1Server({ keepAliveTimeout: IDLE_MS }, connections.handle);
   const http2 = createHttp2Server(connections.handle).on('session', connections.addSession);
   return createTcpServer(KEEP_ALIVE, (socket) => {
     connections.addSocket(socket);

@@ -15,7 +15,8 @@ import { gameDeployments, pods as podType } from '../../kubernetes/resource-type
 import { connectTo, writeCertificates } from '../../test/support/allocator.ts';
 import { type ClusterOptions, SETTLE_TIMEOUT_MS, withSimulatedCluster } from '../cluster.ts';
 import { runConcurrently } from '../concurrency.ts';
-import { describeRounds, formatSpread, sum } from '../statistics.ts';
+import { type CpuTime, cpuTimePerUnit, readCpuTime } from '../cpu-time.ts';
+import { describeRounds, formatSpread, median, sum } from '../statistics.ts';
 import { NAMESPACE } from '../workloads.ts';
 import { connectAs, kubeconfigOf, kubectl } from './accounts.ts';
 import { buildFleet } from './matchmaker.ts';
@@ -47,6 +48,8 @@ interface Burst {
   pods: number;
   /** How many more nodes have a match than must. */
   extraNodes: number;
+  /** For each claim. */
+  cpuMs: CpuTime;
 }
 
 /** For each round, the bursts in the order of `CONTENDERS`. */
@@ -156,15 +159,23 @@ async function runBurst(testbed: Testbed, { replicas, hasIds, claimsPerPod }: Co
         failures += 1;
     }
   };
+  const cpuBefore = await readCpuTime(testbed.operator);
   const startedMs = performance.now();
   await Promise.all(Array.from({ length: CALLERS }, (_, caller) => call(caller)));
   const perSecond = (1000 * CLAIMS) / (performance.now() - startedMs);
+  const cpuMs = cpuTimePerUnit(cpuBefore, await readCpuTime(testbed.operator), CLAIMS);
   const claimed = (await listPods(testbed)).filter(isClaimed);
   const granted = sum(claimed.map((pod) => listClaimIds(pod).length));
   if (granted !== CLAIMS - failures)
     throw new Error(`${CLAIMS - failures} calls succeeded, and the pods have ${granted} claims`);
   const nodes = new Set(claimed.map(({ spec }) => spec.nodeName)).size;
-  return { perSecond, failures, pods: claimed.length, extraNodes: nodes - countFewestNodes(free, claimed.length) };
+  return {
+    perSecond,
+    cpuMs,
+    failures,
+    pods: claimed.length,
+    extraNodes: nodes - countFewestNodes(free, claimed.length),
+  };
 }
 
 function countFewestNodes(pods: readonly Pod[], wanted: number): number {
@@ -188,9 +199,15 @@ export function formatBurstReport(rounds: BurstResult): string {
       String(sum(rounds.map((round) => round[index]!.failures))),
       spread(({ pods }) => pods),
       spread(({ extraNodes }) => extraNodes),
+      ...[['allocator-1', 'allocator-2'], ['kube-apiserver', 'etcd'], ['bench']].map((names) =>
+        median(rounds.map((round) => sum(names.map((each) => round[index]!.cpuMs[each] ?? 0)))).toFixed(1),
+      ),
     ];
   });
-  const table = formatTable(['CLAIMANT', 'CLAIMS/S', 'RATIO', 'FAILURES', 'PODS', 'EXTRA NODES'], rows);
-  const method = `${CALLERS} callers make ${CLAIMS} claims in a fleet of ${PODS} pods on ${NODES} nodes.`;
+  const table = formatTable(
+    ['CLAIMANT', 'CLAIMS/S', 'RATIO', 'FAILURES', 'PODS', 'EXTRA NODES', 'ALLOCATORS', 'API, ETCD', 'CALLERS'],
+    rows,
+  );
+  const method = `${CALLERS} callers make ${CLAIMS} claims in a fleet of ${PODS} pods on ${NODES} nodes. The last three columns are CPU ms for a claim.`;
   return `${table}\n\n${method} ${describeRounds(rounds.length)} The aim is a ratio of 0.9, with no failure and no extra node.`;
 }

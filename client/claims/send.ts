@@ -6,6 +6,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError, isOutcomeUnknown } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { omitManagedFields } from '../../kubernetes/managed-fields.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 
@@ -64,7 +65,12 @@ async function patchUntilAnswered(ports: SendPorts, pod: Pod, body: object): Pro
   let isInDoubt = false;
   for (let sends = 1; ; sends += 1) {
     try {
-      const after = await ports.client.patch(podType, { namespace, name }, { kind: 'merge', body: body as PatchBody });
+      const after = await ports.client.patch(
+        podType,
+        { namespace, name },
+        { kind: 'merge', body: body as PatchBody },
+        { trimBody: omitManagedFields },
+      );
       return { after, isConfirmed: true };
     } catch (cause) {
       if (isApiError(cause, 'notFound')) return { after: undefined, isConfirmed: false };

@@ -38,53 +38,76 @@ interface NodeLoad {
   free: number;
 }
 
-const isLeaving = (pod: Pod): boolean => !isClaimed(pod) && pod.metadata.labels?.[LEAVING_LABEL] === 'true';
+const isLeaving = (pod: Pod): boolean => pod.metadata.labels?.[LEAVING_LABEL] === 'true' && !isClaimed(pod);
 
-function survey({ pods, reservedOn }: PickInput): { candidates: Candidate[]; nodes: Map<unknown, NodeLoad> } {
-  const candidates: Candidate[] = [];
-  const nodes = new Map<unknown, NodeLoad>();
+interface Summary extends Omit<Candidate, 'pod' | 'reserved'> {
+  isLoad: boolean;
+}
+
+/** Every claim surveys all pods, and few of them have changed since the last. A pod's object is replaced when it does. */
+const summaries = new WeakMap<Pod, Summary>();
+
+function summarize(pod: Pod): Summary {
+  const known = summaries.get(pod);
+  if (known !== undefined) return known;
+  const summary = { room: countRoom(pod), claims: listClaimIds(pod).length, isLoad: isClaimed(pod) && isActive(pod) };
+  summaries.set(pod, summary);
+  return summary;
+}
+
+interface Match extends Candidate {
+  /** The index of the first selector that it matches. */
+  selector: number;
+  node: NodeLoad;
+}
+
+function listMatches({ pods, reservedOn, selectors = [] }: PickInput): Match[] {
+  const matches: Match[] = [];
+  const nodes = new Map<string | undefined, NodeLoad>();
   for (const pod of pods) {
+    const { room, claims, isLoad } = summarize(pod);
     const reserved = reservedOn(pod);
-    const room = countRoom(pod) - reserved.length;
-    if (room > 0) candidates.push({ pod, reserved, room, claims: listClaimIds(pod).length + reserved.length });
-    const load = nodes.get(pod.spec.nodeName) ?? { claimed: 0, free: 0 };
-    nodes.set(pod.spec.nodeName, load);
-    if (reserved.length > 0 || (isClaimed(pod) && isActive(pod))) load.claimed += 1;
-    else if (room > 0) load.free += 1;
+    const node = nodes.get(pod.spec.nodeName) ?? { claimed: 0, free: 0 };
+    nodes.set(pod.spec.nodeName, node);
+    if (isLoad || reserved.length > 0) node.claimed += 1;
+    else if (room > 0) node.free += 1;
+    if (room <= reserved.length) continue;
+    const match = { pod, reserved, node, room: room - reserved.length, claims: claims + reserved.length, selector: 0 };
+    if (selectors.length > 0) match.selector = selectors.findIndex((test) => test(match));
+    if (match.selector !== -1) matches.push(match);
   }
-  return { candidates, nodes };
+  return matches;
 }
 
 const fitsData = (pod: Pod, { claim, reservedOn }: PickInput): boolean =>
   placesOf(pod) === undefined || countBytes([...listClaims(pod), ...reservedOn(pod), claim]) <= MAX_SHARED_CLAIM_BYTES;
 
-function keepLowest<T>(items: readonly T[], rank: (item: T) => number): T[] {
-  const ranks = items.map(rank);
-  const lowest = ranks.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
-  return items.filter((_, index) => ranks[index] === lowest);
+type Rank = (match: Match) => number;
+
+function keepLowest(matches: readonly Match[], rank: Rank): Match[] {
+  let [kept, lowest]: [Match[], number] = [[], Number.POSITIVE_INFINITY];
+  for (const match of matches) {
+    const value = rank(match);
+    if (value < lowest) [kept, lowest] = [[], value];
+    if (value === lowest) kept.push(match);
+  }
+  return kept;
 }
 
+const BY_NODE: Rank[] = [({ node }) => -node.claimed, ({ node }) => -node.free];
+
 export function pickPod(input: PickInput): Pod | undefined {
-  const { selectors = [], spreadsNodes, spreadsPods, isAvoided, random } = input;
-  const { candidates, nodes } = survey(input);
-  const matching = candidates
-    .map((each) => ({ ...each, selector: selectors.length === 0 ? 0 : selectors.findIndex((test) => test(each)) }))
-    .filter(({ selector }) => selector !== -1);
-  type Rank = (candidate: (typeof matching)[number]) => number;
-  const byNode: Rank[] = [
-    ({ pod }) => -(nodes.get(pod.spec.nodeName)?.claimed ?? 0),
-    ({ pod }) => -(nodes.get(pod.spec.nodeName)?.free ?? 0),
-  ];
+  const { spreadsNodes, spreadsPods, isAvoided, random } = input;
   const ranks: Rank[] = [
     ({ pod }) => Number(isLeaving(pod)),
     ({ selector }) => selector,
     ({ pod }) => Number(isAvoided(pod)),
     ({ claims, room }) => -(spreadsPods ? room : claims),
-    ...(spreadsNodes ? [] : byNode),
+    ...(spreadsNodes ? [] : BY_NODE),
   ];
   // Reading the data of all candidates would cost more than the rest.
-  for (let left = matching; left.length > 0; ) {
-    const best = ranks.reduce(keepLowest<(typeof matching)[number]>, left);
+  for (let left = listMatches(input); left.length > 0; ) {
+    const best = ranks.reduce(keepLowest, left);
     const chosen = best[Math.floor(random * best.length)];
     if (chosen === undefined || fitsData(chosen.pod, input)) return chosen?.pod;
     left = left.filter((each) => each !== chosen);
