@@ -2,7 +2,7 @@
 import { type DescField, type DescMessage, fromJson, type JsonValue, type MessageShape } from '@bufbuild/protobuf';
 import { formatErrorLine } from '../core/errors.ts';
 import { fieldsOf } from '../core/util/plain-json.ts';
-import { invalid, quote } from './errors.ts';
+import { invalid, quote } from './refusals.ts';
 
 /** Unknown fields are ignored, because a newer client may send them. @throws ConnectError */
 export function parseMessage<T extends DescMessage>(schema: T, body: string): MessageShape<T> {

@@ -16,7 +16,7 @@ import { ObjectStore } from '../kubernetes/store.ts';
 import { type Watch, WatchGroup } from '../kubernetes/watch-group.ts';
 import { podSimilarityKey } from '../workers/trim.ts';
 import type { AllocatorConfig } from './config.ts';
-import { invalid, quote } from './errors.ts';
+import { invalid, quote } from './refusals.ts';
 
 export interface NamespacePorts {
   client: KubernetesClient;

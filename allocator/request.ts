@@ -7,7 +7,6 @@ import type { Preferences } from '../core/claims/pick.ts';
 import { isLabelKey } from '../core/util/label-syntax.ts';
 import { MAX_CLAIM_DATA_BYTES } from '../crds/api.ts';
 import type { ProtocolConfig } from './config.ts';
-import { invalid, quote, requireLabels, requireList, requireNoCounters, unsupported } from './errors.ts';
 import {
   type AllocationRequest,
   AllocationRequest_Scheduling,
@@ -17,6 +16,7 @@ import {
   Priority_Type,
 } from './generated/allocation_pb.ts';
 import { toClaimId } from './ids.ts';
+import { invalid, quote, requireLabels, requireList, requireNoCounters, unsupported } from './refusals.ts';
 import { readSelectors } from './selectors.ts';
 
 export interface Allocation extends NewClaim, Preferences {

@@ -1,39 +1,16 @@
 /** Serves the calls as gRPC, and as REST with the paths and the errors that Agones has. */
 import { type DescMessage, type MessageShape, toJsonString } from '@bufbuild/protobuf';
 import { Code, ConnectError, type HandlerContext } from '@connectrpc/connect';
-import { connectNodeAdapter } from '@connectrpc/connect-node';
 import { HOOK_REQUEST_HEADER } from '../activities/hooks/http/hook-header.ts';
-import { formatErrorLine } from '../core/errors.ts';
-import { invalid, toConnectError } from './errors.ts';
+import { toConnectError } from './errors.ts';
 import { AllocationService } from './generated/allocation_pb.ts';
 import { ClaimService } from './generated/claims_pb.ts';
 import { Health, HealthCheckResponse_ServingStatus } from './generated/health_pb.ts';
+import { createGrpcHandler, type Handler, type Request, type Response, readBody, send, sendError } from './http.ts';
 import { parseMessage } from './json.ts';
 import { type AllocatorService, type Call, MAX_REQUEST_MS } from './service.ts';
 
-/** For both versions of HTTP. */
-export type Handler = ReturnType<typeof connectNodeAdapter>;
-type Request = Parameters<Handler>[0];
-type Response = Parameters<Handler>[1];
-
-/** Four times the largest metadata. */
-export const MAX_REQUEST_BYTES = 65_536;
 const ID_HEADER = 'idempotency-key';
-const LONG_TIMEOUT = /^(\d+[HM]|\d{3,}S)$/;
-
-const HTTP_STATUS: Partial<Record<Code, number>> = {
-  [Code.Canceled]: 499,
-  [Code.InvalidArgument]: 400,
-  [Code.DeadlineExceeded]: 504,
-  [Code.NotFound]: 404,
-  [Code.AlreadyExists]: 409,
-  [Code.PermissionDenied]: 403,
-  [Code.ResourceExhausted]: 429,
-  [Code.FailedPrecondition]: 400,
-  [Code.Aborted]: 409,
-  [Code.Unimplemented]: 501,
-  [Code.Unavailable]: 503,
-};
 
 type Route = (body: string, call: Call) => Promise<string>;
 
@@ -62,8 +39,7 @@ export function createHandler(service: AllocatorService, isServing: () => boolea
     ['/release', toRoute(ClaimService.method.release, release)],
   ]);
   const { SERVING, NOT_SERVING } = HealthCheckResponse_ServingStatus;
-  const serve = connectNodeAdapter({
-    ...{ grpc: true, grpcWeb: false, connect: false, readMaxBytes: MAX_REQUEST_BYTES },
+  const serve = createGrpcHandler({
     routes: (router) =>
       router
         .service(AllocationService, { allocate: (request, context) => allocate(request, callOf(context)) })
@@ -77,14 +53,7 @@ export function createHandler(service: AllocatorService, isServing: () => boolea
       return sendError(response, new ConnectError('Hooks may not call the allocator', Code.PermissionDenied));
     const timer = setTimeout(() => request.destroy(), 2 * MAX_REQUEST_MS);
     response.once('close', () => clearTimeout(timer));
-    // Some clients say "no deadline" with one that would overflow a timer, which then fires at once.
-    if (LONG_TIMEOUT.test(request.headers['grpc-timeout']?.toString() ?? '')) delete request.headers['grpc-timeout'];
-    try {
-      serve(request, response);
-    } catch (error) {
-      // Connect throws if the host is missing, or does not fit into a URL.
-      sendError(response, invalid('The request', formatErrorLine(error)));
-    }
+    serve(request, response);
   };
 }
 
@@ -101,28 +70,4 @@ async function serveRest(routes: ReadonlyMap<string, Route>, request: Request, r
   } catch (error) {
     sendError(response, toConnectError(error));
   }
-}
-
-async function readBody(request: Request): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-    size += chunk.length;
-    if (size > MAX_REQUEST_BYTES) break;
-    chunks.push(chunk);
-  }
-  if (size <= MAX_REQUEST_BYTES) return Buffer.concat(chunks).toString();
-  // A client may not read the answer until it has sent the rest.
-  request.resume();
-  throw invalid('The body', `may have at most ${MAX_REQUEST_BYTES} bytes`);
-}
-
-function sendError(response: Response, { code, rawMessage }: ConnectError): void {
-  send(response, HTTP_STATUS[code] ?? 500, JSON.stringify({ code, message: rawMessage, details: [] }));
-}
-
-function send(response: Response, status: number, json: string): void {
-  response.statusCode = status;
-  response.setHeader('content-type', 'application/json');
-  response.end(json);
 }

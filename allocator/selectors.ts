@@ -5,7 +5,6 @@ import { listClaimIds } from '../core/claims/matches.ts';
 import type { Candidate } from '../core/claims/pick.ts';
 import { matchesLabelSelector } from '../core/util/label-selector.ts';
 import type { LabelSelectorRequirement, Pod } from '../crds/kubernetes.ts';
-import { invalid, requireLabel, requireLabels, requireList, requireNoCounters } from './errors.ts';
 import {
   type AllocationRequest,
   type GameServerSelector,
@@ -15,6 +14,7 @@ import {
   type ListSelector,
 } from './generated/allocation_pb.ts';
 import { toClaimId } from './ids.ts';
+import { invalid, requireLabel, requireLabels, requireList, requireNoCounters } from './refusals.ts';
 
 type Test = (candidate: Candidate) => boolean;
 

@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { type Certificates, expiresAtMs, readCertificates } from './certificates.ts';
 import type { AllocatorConfig, TlsConfig } from './config.ts';
-import type { Handler } from './routes.ts';
+import type { Handler } from './http.ts';
 import { MAX_REQUEST_MS } from './service.ts';
 
 export interface ServerOptions extends Pick<AllocatorConfig, 'listen' | 'tls'> {

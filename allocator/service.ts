@@ -7,12 +7,13 @@ import { countRoom } from '../core/claims/matches.ts';
 import { formatErrorLine } from '../core/errors.ts';
 import { startDeadline } from '../kubernetes/deadline.ts';
 import type { ProtocolConfig } from './config.ts';
-import { invalid, toConnectError } from './errors.ts';
+import { toConnectError } from './errors.ts';
 import type { AllocationRequest, AllocationResponse } from './generated/allocation_pb.ts';
 import { type ReleaseRequest, type ReleaseResponse, ReleaseResponseSchema } from './generated/claims_pb.ts';
 import { toClaimId } from './ids.ts';
 import type { AllocatorMetrics, Method } from './metrics.ts';
 import type { Namespaces, ServedNamespace } from './namespaces.ts';
+import { invalid } from './refusals.ts';
 import { readAllocation } from './request.ts';
 import { buildResponse } from './response.ts';
 

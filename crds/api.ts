@@ -77,6 +77,14 @@ export const MAX_CLAIMS_PER_POD = 200;
 export const OPEN_LABEL = 'holdfast.dev/open';
 /** "true" on a claimed pod whose revision is no longer wanted. */
 export const OUTDATED_LABEL = 'holdfast.dev/outdated';
+/** The ServiceAccount of pods with `fleet.agonesSdk`, its ClusterRole, and the admission policy that limits it. */
+export const AGONES_SDK_ACCOUNT = 'holdfast-agones-sdk';
+/** Of the labels and annotations that a game sets through the Agones SDK. */
+export const AGONES_SDK_PREFIX = 'agones.dev/sdk-';
+/** With the pod's UID, the IDs of the claims that a game makes on its own pod. */
+export const OWN_CLAIM_PREFIXES = { allocated: 'allocated.', reserved: 'reserved.' } as const;
+/** On a pod that its own sidecar has retired: `shutdown` or `unhealthy`. */
+export const RETIRED_BY_ANNOTATION = 'holdfast.dev/retired-by';
 /** "true" on a free pod whose node is cordoned or about to be removed. Claimants take such a pod last. */
 export const LEAVING_LABEL = 'holdfast.dev/leaving';
 /** What a pod's game has last said about its players. See `PlayerState`. */

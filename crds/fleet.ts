@@ -5,6 +5,20 @@ import type { IntOrString, PodTemplateSpec } from './kubernetes.ts';
 import { count } from './primitives.ts';
 import type { Rule } from './rule.ts';
 
+const agonesHealthSchema = z.object({
+  disabled: z.boolean().optional().describe('If true, the game need not send health pings.'),
+  periodSeconds: count.min(1).optional().describe('How often the game must send a ping. Defaults to 5.'),
+  failureThreshold: count
+    .min(1)
+    .optional()
+    .describe('Periods without a ping after which the pod is retired. Defaults to 3.'),
+  initialDelaySeconds: count
+    .optional()
+    .describe("Time from the game's first call of the SDK until the first period. Defaults to 5."),
+});
+
+export type AgonesHealth = z.infer<typeof agonesHealthSchema>;
+
 export const fleetSchema = z
   .object({
     maxPods: count
@@ -25,6 +39,11 @@ export const fleetSchema = z
         'Number of matches that one pod can host. A claimed pod with room is taken before a free one, unless it is ' +
           'outdated or its node is leaving. By default a claim takes the whole pod.',
       ),
+    agonesSdk: z
+      .boolean()
+      .optional()
+      .describe('Adds a sidecar that serves the Agones SDK to the game. A change starts a rollout.'),
+    agonesHealth: agonesHealthSchema.optional().describe('The health pings of `agonesSdk`. A change starts a rollout.'),
   })
   .optional()
   .describe(

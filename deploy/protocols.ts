@@ -1,4 +1,4 @@
-/** Writes the TypeScript for the allocator's messages. With `--verify`, reports the committed files that are out of date. */
+/** Writes the TypeScript for the messages of gRPC. With `--verify`, reports the committed files that are out of date. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,13 +8,21 @@ import { writeOrVerify } from './generated-files.ts';
 const ROOT = dirname(import.meta.dirname);
 const binOf = (name: string): string => join(ROOT, 'node_modules', '.bin', name);
 
-const out = mkdtempSync(join(tmpdir(), 'holdfast-protocols-'));
-try {
-  const plugin = { local: binOf('protoc-gen-es'), out, opt: ['target=ts', 'erasable_syntax=true'] };
-  const template = JSON.stringify({ version: 'v2', plugins: [plugin] });
-  execFileSync(binOf('buf'), ['generate', '--template', template, 'allocator/proto'], { cwd: ROOT, stdio: 'inherit' });
-  const files = readdirSync(out).map((name) => [name, readFileSync(join(out, name), 'utf8')]);
-  writeOrVerify(join(ROOT, 'allocator', 'generated'), Object.fromEntries(files));
-} finally {
-  rmSync(out, { recursive: true, force: true });
+function generate(folder: string): void {
+  const out = mkdtempSync(join(tmpdir(), 'holdfast-protocols-'));
+  try {
+    const plugin = { local: binOf('protoc-gen-es'), out, opt: ['target=ts', 'erasable_syntax=true'] };
+    const template = JSON.stringify({ version: 'v2', plugins: [plugin] });
+    execFileSync(binOf('buf'), ['generate', '--template', template, `${folder}/proto`], {
+      cwd: ROOT,
+      stdio: 'inherit',
+    });
+    const files = readdirSync(out).map((name) => [name, readFileSync(join(out, name), 'utf8')]);
+    writeOrVerify(join(ROOT, folder, 'generated'), Object.fromEntries(files));
+  } finally {
+    rmSync(out, { recursive: true, force: true });
+  }
 }
+
+generate('allocator');
+generate('agones-sdk');

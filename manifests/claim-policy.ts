@@ -1,6 +1,7 @@
 /** The admission policy that checks claims, and the role that it limits. Needs Kubernetes 1.30. See docs/adr/0044-claims.md. */
 import { KEEP_NODE } from '../core/pods/autoscaler-annotations.ts';
 import {
+  AGONES_SDK_ACCOUNT,
   API_GROUP,
   AUTOSCALER_ANNOTATIONS,
   CLAIM_DATA_ANNOTATION,
@@ -11,6 +12,7 @@ import {
   MAX_CLAIM_DATA_BYTES,
   MAX_SHARED_CLAIM_BYTES,
   OPEN_LABEL,
+  OWN_CLAIM_PREFIXES,
   PLAYERS_CLAIM,
   SHARED_CLAIM,
   SHARED_CLAIM_PREFIX,
@@ -54,7 +56,7 @@ const mapOf = (version: Version, field: 'labels' | 'annotations'): string =>
 const IS_SHARED_KEY = `key.startsWith("${SHARED_CLAIM_PREFIX}")`;
 
 /** A CEL list of the keys that were added, removed or changed. */
-function changedKeys(field: 'labels' | 'annotations'): string {
+export function changedKeys(field: 'labels' | 'annotations'): string {
   const [before, after] = [mapOf('oldObject', field), mapOf('object', field)];
   return `${before}.filter(key, !(key in ${after})) + ${after}.filter(key, ${after}[?key] != ${before}[?key])`;
 }
@@ -68,12 +70,17 @@ const MATCH_CONDITION = {
   expression: `${hasState('object', 'claimed')} || ${hasVerb(CLAIM_VERB)}`,
 };
 
+export const IS_SDK_SIDECAR = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:${AGONES_SDK_ACCOUNT}$")`;
+export const IS_OWN_CLAIM = `${id('object')}.orValue("") in ${JSON.stringify(Object.values(OWN_CLAIM_PREFIXES))}.map(prefix, prefix + object.metadata.uid)`;
+
 const VARIABLES = {
   isClaimed: hasState('object', 'claimed'),
   isNewClaim: `variables.isClaimed && !(${isUnchanged(state)} && ${isUnchanged(id)})`,
   isClaimant: `${hasVerb(CLAIM_VERB)} && !${hasVerb('update')}`,
   // Players do not wait for an offer.
   isForPlayers: `${id('object')}.orValue("") == "${PLAYERS_CLAIM}" && !(${hasState('oldObject', 'claimed')}) && !variables.isClaimant`,
+  // Nor does a game that claims itself. The policy in agones-sdk.ts checks that.
+  isByGame: `${IS_SDK_SIDECAR} && ${IS_OWN_CLAIM}`,
   isShared: `variables.isClaimed && ${id('object')}.orValue("") == "${SHARED_CLAIM}"`,
   shares: `${mapOf('object', 'labels')}.filter(key, ${IS_SHARED_KEY})`,
   newShares: `variables.shares.filter(key, !(key in ${mapOf('oldObject', 'labels')}))`,
@@ -88,7 +95,7 @@ const VARIABLES = {
 
 /** `Invalid` lets a client tell a pod that cannot be claimed from a lack of permission. */
 const forNewClaims = (expression: string, message: string): object => ({
-  expression: `!variables.isNewClaim || variables.isForPlayers || ${expression}`,
+  expression: `!variables.isNewClaim || variables.isForPlayers || variables.isByGame || ${expression}`,
   message,
   reason: 'Invalid',
 });
@@ -164,7 +171,7 @@ const forClaimants = (expression: string, what: string): object => ({
 });
 
 /** Everything else that an update of a pod can change, apart from `managedFields`, which every write changes. */
-const READ_ONLY_FIELDS = ['spec', 'metadata.?finalizers', 'metadata.?ownerReferences', 'metadata.?generateName'];
+export const READ_ONLY_FIELDS = ['spec', 'metadata.?finalizers', 'metadata.?ownerReferences', 'metadata.?generateName'];
 
 /** A claim may keep autoscalers away, but only with an annotation that Holdfast maintains on that pod. */
 function forAutoscalerAnnotation([key, value]: [string, string]): object {

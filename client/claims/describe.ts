@@ -1,6 +1,6 @@
 /** What the CLI and the dashboard say about claimed pods. */
 import type { HeldClaim } from '../../core/claims/matches.ts';
-import { type Address, readAddress } from '../../core/pods/host-ports.ts';
+import { type Address, addressOf } from '../../core/pods/host-ports.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
@@ -8,13 +8,6 @@ import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import type { WorkloadView } from '../workload/view.ts';
-
-/** Where players connect. A pod without host ports has only its own IPs. */
-export const addressOf = (pod: Pod): Address =>
-  readAddress(pod) ?? {
-    ports: {},
-    addresses: (pod.status?.podIPs ?? []).map(({ ip }) => ({ type: 'PodIP', address: ip })),
-  };
 
 /** Such as `port players 7003` and `ExternalIP 203.0.113.7`. Anyone who may edit the pod can change its annotation. */
 export const listAddress = ({ ports, addresses }: Address): string[] =>

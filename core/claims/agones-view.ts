@@ -1,6 +1,7 @@
-/** The labels and annotations that an Agones client expects a server to have. A request's own are the data of its claim. */
+/** The metadata and the address that an Agones client expects a server to have. A request's own metadata is the data of its claim. */
 import { CLAIM_DATA_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { addressOf } from '../pods/host-ports.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -57,5 +58,24 @@ export function viewMetadata(pod: Pod, latest: readonly NewClaim[] = []): Metada
       ...parts.map(({ annotations }) => annotations),
       lastMs === undefined ? {} : { [LAST_ALLOCATED_ANNOTATION]: new Date(lastMs).toISOString() },
     ),
+  };
+}
+
+const ADDRESS_ORDER = ['ExternalDNS', 'ExternalIP', 'InternalDNS', 'InternalIP', 'PodIP'];
+
+export interface AddressView {
+  address: string | undefined;
+  addresses: { type: string; address: string }[];
+  ports: { name: string; port: number }[];
+}
+
+/** Whoever may edit the pod can change the annotation that this reads. */
+export function viewAddress(pod: Pod): AddressView {
+  const { ports, addresses: all } = addressOf(pod);
+  const addresses = all.map(fieldsOf).map(({ type, address }) => ({ type: String(type), address: String(address) }));
+  return {
+    address: ADDRESS_ORDER.flatMap((type) => addresses.filter((each) => each.type === type))[0]?.address,
+    addresses,
+    ports: Object.entries(ports).flatMap(([name, port]) => (Number.isInteger(port) ? [{ name, port }] : [])),
   };
 }

@@ -5,6 +5,7 @@ import {
   CLAIMED_AT_ANNOTATION,
   OPEN_LABEL,
   PLAYERS_CLAIM,
+  RETIRED_BY_ANNOTATION,
   SHARED_CLAIM,
   STATE_LABEL,
 } from '../../crds/api.ts';
@@ -14,7 +15,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { keepNodeWith, managedKeysOf } from '../pods/autoscaler-annotations.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
-import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 
 export type Fleet = NonNullable<GameDeploymentSpec['fleet']>;
 
@@ -48,6 +49,14 @@ export const isFree = (pod: Pod): boolean => isOffered(pod) && isActive(pod) && 
 /** Somebody has asked to remove the pod, so it is never offered again. */
 export const isRetired = (pod: Pod): boolean => stateOf(pod) === 'retired';
 
+export type RetiredBy = 'shutdown' | 'unhealthy';
+
+/** Why the sidecar of the Agones SDK has retired its pod, if it has. */
+export function retiredBy(pod: Pod): RetiredBy | undefined {
+  const cause = isRetired(pod) ? pod.metadata.annotations?.[RETIRED_BY_ANNOTATION] : undefined;
+  return cause === 'shutdown' || cause === 'unhealthy' ? cause : undefined;
+}
+
 /** `podsToDelete` ends a claim on purpose. */
 export const isListedForDeletion = ({ metadata }: Pod, workload: GameWorkload): boolean =>
   workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(metadata.name) === true;
@@ -78,7 +87,8 @@ export const buildClaimPatch = (
     labels: { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: id },
     annotations: {
       ...keepNodeWith(autoscalerKeys),
-      [CLAIMED_AT_ANNOTATION]: formatRfc3339(nowMs),
+      // A game with the Agones SDK tells two matches apart by their times.
+      [CLAIMED_AT_ANNOTATION]: new Date(nowMs).toISOString(),
       [CLAIM_DATA_ANNOTATION]: data ?? null,
     },
   },

@@ -8,10 +8,10 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion } from './claim.ts';
+import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion, retiredBy } from './claim.ts';
 import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
 import { formatClaimIds } from './matches.ts';
-import { OFFER_ANNOTATION } from './spent.ts';
+import { OFFER_ANNOTATION, WHY_RETIRED } from './spent.ts';
 
 /** Values of the metric label `reason`. */
 export const CLAIM_END_REASONS = [
@@ -135,6 +135,8 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
   )
     return { reason: 'completed' };
   if (after === undefined) return { reason: 'unknown' };
+  if (retiredBy(after) === 'shutdown') return { reason: 'completed' };
+  if (retiredBy(after) === 'unhealthy') return { reason: 'failed', cause: WHY_RETIRED.unhealthy };
   if (!isSameClaim(before, after)) return { reason: 'released' };
   if (isListedForDeletion(before, context.workload)) return { reason: 'canceled' };
   if (hasExpired(before, context)) return { reason: 'expired' };

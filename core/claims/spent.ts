@@ -4,7 +4,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
-import { isRetired, stateOf } from './claim.ts';
+import { isRetired, retiredBy, stateOf } from './claim.ts';
 
 /**
  * Written with the label `free`, and removed when Holdfast withdraws that. The value is the restart counts of the
@@ -41,11 +41,17 @@ export function isRevisionWanted(revision: string, input: Omit<SpentInput, 'isLi
   return revision === status.updateRevision || (revision === status.currentRevision && keepsStable);
 }
 
+export const WHY_RETIRED = {
+  request: 'its eviction or deletion was requested',
+  shutdown: 'its game has called Shutdown',
+  unhealthy: 'its game has stopped sending health pings',
+} as const;
+
 /** Returns the reason for the pod's deletion, or undefined if the pod is still of use. */
 export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   const revision = revisionOf(pod);
   if (input.isListed) return 'it is listed in spec.scaleStrategy.podsToDelete';
-  if (isRetired(pod)) return 'its eviction or deletion was requested';
+  if (isRetired(pod)) return WHY_RETIRED[retiredBy(pod) ?? 'request'];
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
   if (!isReleased(pod)) return undefined;
   // The new process has seen the claim at its start, and may have loaded that match.

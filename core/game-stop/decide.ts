@@ -14,6 +14,7 @@ import {
   hasCrashedEntirely,
   hasExitedCleanly,
   hasMatch,
+  hasShutDown,
   isOccupied,
   isPendingAndUnanswered,
   isStopped,
@@ -74,7 +75,7 @@ function isSilenceExplained(stop: Stop): boolean {
   const { cause, isNodeReady } = stop;
   const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
   // Such a server may never answer again, so only the label `occupied` keeps it. Without a controller, that label is stale.
-  if (isLost || hasExitedCleanly(stop)) return stop.isUnattended === true || !isOccupied(stop);
+  if (isLost || hasExitedCleanly(stop) || hasShutDown(stop)) return stop.isUnattended === true || !isOccupied(stop);
   if (hasCountedPlayers(stop)) return false;
   return isPendingAndUnanswered(stop) || seemsCrashed(stop) || isHalfRestarted(stop) || seemsBrokenByUpdate(stop);
 }

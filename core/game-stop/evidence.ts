@@ -1,5 +1,5 @@
 /** What a pod shows about its game. A counted player outranks what only seems so, but not `isStopped`. */
-import { isClaimedForMatch } from '../claims/claim.ts';
+import { isClaimedForMatch, retiredBy } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.ts';
@@ -29,6 +29,9 @@ export const hasExitedCleanly = (stop: Stop): boolean =>
   classifyContainers(stop.pod, stop.workload).likely.every(
     (name) => containerStatusOf(stop.pod, name)?.state?.terminated?.exitCode === 0,
   );
+
+/** Such a game may close its ports, and then wait for SIGTERM. */
+export const hasShutDown = ({ pod }: Stop): boolean => retiredBy(pod) === 'shutdown';
 
 /** A match survives the crashes of a proxy, so in its pod any container may be the game. */
 export const hasMatch = (stop: Stop): boolean => isClaimedForMatch(stop.pod) && isActive(stop.pod) && !hasExited(stop);

@@ -15,6 +15,7 @@ import {
   hasCountedPlayers,
   hasCrashedEntirely,
   hasExited,
+  hasShutDown,
   isOccupied,
   isPendingAndUnanswered,
   restartsOnlyCrashed,
@@ -108,7 +109,7 @@ function mayBypass(stop: Stop): boolean {
   if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   const lacksAnswers = hookRun !== undefined && getsNoAnswers(hookRun);
-  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop);
+  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop) || hasShutDown(stop);
   if (!isCrashed && !seemsBrokenByUpdate(stop)) return lacksAnswers && isPendingAndUnanswered(stop);
   // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
   if (lacksAnswers || cause === 'scaleIn' || cause === 'eviction') return lacksAnswers;

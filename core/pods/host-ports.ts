@@ -221,3 +221,10 @@ export function readAddress(pod: Pod): Address | undefined {
   const { ports, addresses } = parseAnnotation(pod, ADDRESS_ANNOTATION);
   return isFields(ports) && Array.isArray(addresses) ? ({ ports, addresses } as Address) : undefined;
 }
+
+/** Where players connect. A pod without host ports has only its own IPs. */
+export const addressOf = (pod: Pod): Address =>
+  readAddress(pod) ?? {
+    ports: {},
+    addresses: (pod.status?.podIPs ?? []).map(({ ip }) => ({ type: 'PodIP', address: ip })),
+  };

@@ -1,7 +1,7 @@
 /** Claims by a patch, as the matchmaker of an installation that has no allocator yet. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { claimPod } from '../../client/claims/claim.ts';
-import { addressOf } from '../../client/claims/describe.ts';
+import { addressOf } from '../../core/pods/host-ports.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { createClaimant } from '../../test/support/claimant.ts';
 import { FLEET } from '../manifests.ts';

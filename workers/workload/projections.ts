@@ -26,7 +26,7 @@ import {
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { EVICTION_REFUSED_ANNOTATION } from '../../crds/api.ts';
+import { AGONES_SDK_PREFIX, EVICTION_REFUSED_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
@@ -88,9 +88,9 @@ export function podProjection(pod: Pod): string {
   return JSON.stringify([
     uid,
     deletionTimestamp,
-    // The planner sees a shared pod as claimed, however many matches it has.
+    // The planner sees a shared pod as claimed, however many matches it has. A game may set labels every second.
     Object.entries(labels)
-      .filter(([key]) => !isSharedClaimKey(key))
+      .filter(([key]) => !isSharedClaimKey(key) && !key.startsWith(AGONES_SDK_PREFIX))
       .sort(),
     controller,
     status?.phase,

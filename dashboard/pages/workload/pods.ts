@@ -1,9 +1,9 @@
 /** Counts the pods of a workload by revision and state, and picks those to list. */
-import { addressOf, listAddress } from '../../../client/claims/describe.ts';
+import { listAddress } from '../../../client/claims/describe.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { isClaimed, isClaimedForPlayers, isOffered, stateOf } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
-import { readAddress } from '../../../core/pods/host-ports.ts';
+import { addressOf, readAddress } from '../../../core/pods/host-ports.ts';
 import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../../core/pods/player-state.ts';
 import {

@@ -27,6 +27,8 @@ spec:
       expression: authorizer.group("").resource("pods").namespace(request.namespace).check("claim").allowed() && !authorizer.group("").resource("pods").namespace(request.namespace).check("update").allowed()
     - name: isForPlayers
       expression: object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.players" && !(oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "claimed") && !variables.isClaimant
+    - name: isByGame
+      expression: request.userInfo.username.matches("^system:serviceaccount:[^:]+:holdfast-agones-sdk$") && object.metadata.?labels[?"holdfast.dev/claim"].orValue("") in ["allocated.","reserved."].map(prefix, prefix + object.metadata.uid)
     - name: isShared
       expression: variables.isClaimed && object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.shared"
     - name: shares
@@ -79,28 +81,28 @@ spec:
     - expression: "!variables.isClaimant || variables.isShared || size(variables.shares) == 0"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the state of a pod that has other claims" + "."'
       reason: Forbidden
-    - expression: '!variables.isNewClaim || variables.isForPlayers || oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "free"'
+    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "free"'
       message: "The pod cannot be claimed: its label holdfast.dev/state is not free."
       reason: Invalid
-    - expression: "!variables.isNewClaim || variables.isForPlayers || !has(oldObject.metadata.deletionTimestamp)"
+    - expression: "!variables.isNewClaim || variables.isForPlayers || variables.isByGame || !has(oldObject.metadata.deletionTimestamp)"
       message: "The pod cannot be claimed: it is terminating."
       reason: Invalid
-    - expression: '!variables.isNewClaim || variables.isForPlayers || oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True")'
+    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True")'
       message: "The pod cannot be claimed: it is not Ready."
       reason: Invalid
-    - expression: '!variables.isNewClaim || variables.isForPlayers || object.metadata.?labels[?"holdfast.dev/claim"].orValue("") != ""'
+    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || object.metadata.?labels[?"holdfast.dev/claim"].orValue("") != ""'
       message: A claim needs an ID in the label holdfast.dev/claim.
       reason: Invalid
     - expression: '!variables.isClaimed || (!variables.isNewClaim && object.metadata.?annotations[?"holdfast.dev/claimed-at"] == oldObject.metadata.?annotations[?"holdfast.dev/claimed-at"]) || object.metadata.?annotations[?"holdfast.dev/claimed-at"].orValue("").matches("^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$")'
       message: A claim needs an RFC 3339 time, such as 2027-01-05T19:00:00Z, in the annotation holdfast.dev/claimed-at.
       reason: Invalid
-    - expression: '!variables.isNewClaim || variables.isForPlayers || !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claim-data"] != oldObject.metadata.?annotations[?"holdfast.dev/claim-data"]'
+    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claim-data"] != oldObject.metadata.?annotations[?"holdfast.dev/claim-data"]'
       message: "The pod cannot be claimed: it still has the annotation holdfast.dev/claim-data of an earlier claim."
       reason: Invalid
     - expression: object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || size(bytes(object.metadata.?annotations[?"holdfast.dev/claim-data"].orValue(""))) <= 16384
       message: The annotation holdfast.dev/claim-data may have at most 16384 bytes.
       reason: Invalid
-    - expression: "!variables.isNewClaim || variables.isForPlayers || !variables.isShared || size(variables.newShares) > 0"
+    - expression: "!variables.isNewClaim || variables.isForPlayers || variables.isByGame || !variables.isShared || size(variables.newShares) > 0"
       message: The ID holdfast.shared needs a label claims.holdfast.dev/ID.
       reason: Invalid
     - expression: size(variables.newShares) == 0 || variables.isShared

@@ -315,6 +315,34 @@ spec:
                       minimum: 1
                       maximum: 200
                       format: int32
+                    agonesSdk:
+                      description: Adds a sidecar that serves the Agones SDK to the game. A change starts a rollout.
+                      type: boolean
+                    agonesHealth:
+                      description: The health pings of `agonesSdk`. A change starts a rollout.
+                      type: object
+                      properties:
+                        disabled:
+                          description: If true, the game need not send health pings.
+                          type: boolean
+                        periodSeconds:
+                          description: How often the game must send a ping. Defaults to 5.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        failureThreshold:
+                          description: Periods without a ping after which the pod is retired. Defaults to 3.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        initialDelaySeconds:
+                          description: Time from the game's first call of the SDK until the first period. Defaults to 5.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
                 hostPorts:
                   description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change does not affect pods that are already scheduled. Cannot be used with `hostNetwork`.
                   maxItems: 16

@@ -70,7 +70,9 @@ test('bad requests get their codes, and a namespace that cannot be watched affec
     code: 3,
     message: expect.stringContaining('65536'),
   });
-  expect(await allocator.grpc('Allocate', { namespace: 'x'.repeat(66_000) })).toMatchObject({ message: expect.stringContaining('65536') });
+  expect(await allocator.grpc('Allocate', { namespace: 'x'.repeat(66_000) })).toMatchObject({
+    message: expect.stringContaining('65536'),
+  });
   expect(await allocator.allocate({})).toMatchObject({
     status: 400,
     message: expect.stringContaining('namespace: is required'),

@@ -1,0 +1,152 @@
+/**
+ * What a game has asked for, what is known of its pod, and the patches that bring the two together. A call takes effect here
+ * at once, so that the game never waits for the API server. This reads no clock and sends nothing.
+ */
+import {
+  buildClaimPatch,
+  buildUnclaimPatch,
+  isClaimed,
+  isClaimedForPlayers,
+  isRetired,
+  isShared,
+  type RetiredBy,
+  retiredBy,
+  stateOf,
+} from '../core/claims/claim.ts';
+import { buildChangePatch, type HeldClaim, listClaims } from '../core/claims/matches.ts';
+import { OFFER_ANNOTATION } from '../core/claims/spent.ts';
+import { preconditions } from '../core/pods/in-place/patches.ts';
+import { isTerminating } from '../core/pods/predicates.ts';
+import { CLAIM_LABEL, OWN_CLAIM_PREFIXES, RETIRED_BY_ANNOTATION, STATE_LABEL } from '../crds/api.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+
+export type GameState = 'Scheduled' | 'Ready' | 'Reserved' | 'Allocated' | 'Unhealthy' | 'Shutdown';
+
+interface OwnClaim {
+  kind: keyof typeof OWN_CLAIM_PREFIXES;
+  untilMs?: number;
+}
+
+/** A game that gives up as it starts usually exits next. It then counts as a failed start, which has a backoff and keeps its log. */
+const FAILED_START_MS = 30_000;
+
+const keyOf = ({ id, atMs }: HeldClaim): string => `${id} ${atMs}`;
+
+export class Game {
+  #pod: Pod;
+  #isReady: boolean;
+  #own: OwnClaim | undefined;
+  /** The matches that the game has ended, and the pod still has. The time tells a later claim with the same ID apart. */
+  readonly #ended = new Set<string>();
+  #stop: { cause: RetiredBy; atMs: number } | undefined;
+
+  /** If the sidecar has restarted, the pod tells what the game had asked for. */
+  constructor(pod: Pod) {
+    this.#pod = pod;
+    this.#isReady = stateOf(pod) !== undefined || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
+    this.#own = this.#findOwnClaim();
+    const cause = retiredBy(pod);
+    this.#stop = cause && { cause, atMs: 0 };
+  }
+
+  get pod(): Pod {
+    return this.#pod;
+  }
+
+  /** `pod` must not be older than the last one. Returns the matches that are new in it, oldest first. */
+  observe(pod: Pod): HeldClaim[] {
+    const before = new Set(this.listMatches().map(({ id }) => id));
+    this.#pod = pod;
+    const held = new Set(listClaims(pod).map(keyOf));
+    for (const key of this.#ended) if (!held.has(key)) this.#ended.delete(key);
+    const matches = this.listMatches();
+    // A matchmaker's claim came first, and protects the pod as well.
+    if (matches.length > 0) this.#own = undefined;
+    return matches.filter(({ id }) => !before.has(id));
+  }
+
+  /** The claims of matchmakers that the game has not ended. */
+  listMatches(): HeldClaim[] {
+    if (isClaimedForPlayers(this.#pod) || this.#findOwnClaim() !== undefined) return [];
+    return listClaims(this.#pod).filter((claim) => !this.#ended.has(keyOf(claim)));
+  }
+
+  get state(): GameState {
+    if (this.#stop?.cause === 'shutdown' || isTerminating(this.#pod)) return 'Shutdown';
+    if (this.#stop !== undefined) return 'Unhealthy';
+    if (this.listMatches().length > 0 || this.#own?.kind === 'allocated') return 'Allocated';
+    if (this.#own !== undefined) return 'Reserved';
+    return this.#isReady ? 'Ready' : 'Scheduled';
+  }
+
+  /** The result of the readiness probe. A pod must not be offered while the game's own claim is on its way. */
+  get isServing(): boolean {
+    return (
+      this.#isReady &&
+      this.#stop === undefined &&
+      (this.#own === undefined || stateOf(this.#pod) === 'claimed' || isRetired(this.#pod))
+    );
+  }
+
+  /** A shared pod may have got another match since the game saw its last player leave, so there each must be ended by name. */
+  ready(): void {
+    this.#isReady = true;
+    this.#own = undefined;
+    if (!isShared(this.#pod)) for (const claim of this.listMatches()) this.#ended.add(keyOf(claim));
+  }
+
+  /** A matchmaker's claim stays as it is. `untilMs` is when the claim ends by itself. */
+  claim(kind: OwnClaim['kind'], untilMs?: number): void {
+    this.#isReady = true;
+    if (this.listMatches().length === 0) this.#own = { kind, untilMs };
+  }
+
+  /** Returns false if there is no such match. */
+  endMatch(id: string): boolean {
+    const claim = this.listMatches().find((each) => each.id === id);
+    if (claim !== undefined) this.#ended.add(keyOf(claim));
+    return claim !== undefined;
+  }
+
+  stop(cause: RetiredBy, nowMs: number): void {
+    this.#stop ??= { cause, atMs: this.#isReady ? nowMs : nowMs + FAILED_START_MS };
+  }
+
+  /** Ends a reservation whose time is up. */
+  advance(nowMs: number): void {
+    if (nowMs >= (this.#own?.untilMs ?? Number.POSITIVE_INFINITY)) this.ready();
+  }
+
+  /** The merge patch that the pod needs, if any. It applies only to this version. */
+  planPatch(nowMs: number): object | undefined {
+    const pod = this.#pod;
+    if (this.#stop !== undefined && nowMs >= this.#stop.atMs && retiredBy(pod) === undefined && !isTerminating(pod)) {
+      const labels = { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null };
+      return {
+        metadata: { ...preconditions(pod), labels, annotations: { [RETIRED_BY_ANNOTATION]: this.#stop.cause } },
+      };
+    }
+    if (isRetired(pod) || isTerminating(pod)) return undefined;
+    const [wanted, held] = [this.#own, this.#findOwnClaim()];
+    if (wanted !== undefined) {
+      if (wanted.kind === held?.kind && wanted.untilMs === held.untilMs) return undefined;
+      const until = wanted.untilMs === undefined ? undefined : new Date(wanted.untilMs).toISOString();
+      // The leader adds the annotations for autoscalers.
+      return buildClaimPatch(pod, this.#idOf(wanted.kind), nowMs, until, []);
+    }
+    if (held !== undefined) return buildUnclaimPatch(pod);
+    const releases = listClaims(pod).flatMap((claim) => (this.#ended.has(keyOf(claim)) ? [claim.id] : []));
+    return releases.length === 0 ? undefined : buildChangePatch(pod, { claims: [], releases }, nowMs);
+  }
+
+  #idOf(kind: OwnClaim['kind']): string {
+    return OWN_CLAIM_PREFIXES[kind] + this.#pod.metadata.uid;
+  }
+
+  /** A reservation's data is its end. */
+  #findOwnClaim(): OwnClaim | undefined {
+    const id = isClaimed(this.#pod) ? this.#pod.metadata.labels?.[CLAIM_LABEL] : undefined;
+    const kind = (['allocated', 'reserved'] as const).find((each) => this.#idOf(each) === id);
+    return kind && { kind, untilMs: Date.parse(listClaims(this.#pod)[0]?.data ?? '') || undefined };
+  }
+}

@@ -1,0 +1,50 @@
+/** Serves the SDK over gRPC. No stream has a time limit, because most SDKs never open one again. */
+import { createServer, type Http2Server } from 'node:http2';
+import { Code } from '@connectrpc/connect';
+import { createGrpcHandler } from '../allocator/http.ts';
+import { SDK as Lists } from './generated/lists_pb.ts';
+import { SDK } from './generated/sdk_pb.ts';
+import type { Sidecar } from './sidecar.ts';
+
+export const describeUnimplemented = (call: string): string =>
+  `Holdfast does not implement ${call.slice(0, 100)}. It serves the stable calls, GetList and RemoveListValue`;
+
+const acknowledge =
+  <T>(call: (request: T) => void) =>
+  (request: T): object => {
+    call(request);
+    return {};
+  };
+
+export function createGrpcServer(sidecar: Sidecar): Http2Server {
+  const handler = createGrpcHandler({
+    routes: (router) =>
+      router
+        .service(SDK, {
+          ready: acknowledge(() => sidecar.ready()),
+          allocate: acknowledge(() => sidecar.allocate()),
+          reserve: acknowledge(({ seconds }) => sidecar.reserve(seconds)),
+          shutdown: acknowledge(() => sidecar.shutdown()),
+          setLabel: acknowledge(({ key, value }) => sidecar.set('labels', key, value)),
+          setAnnotation: acknowledge(({ key, value }) => sidecar.set('annotations', key, value)),
+          getGameServer: () => sidecar.get(),
+          watchGameServer: (_, { signal }) => sidecar.watch(signal),
+          async health(pings) {
+            for await (const _ of pings) sidecar.ping();
+            return {};
+          },
+        })
+        .service(Lists, {
+          getList: ({ name }) => sidecar.getList(name),
+          removeListValue: ({ name, value }) => sidecar.removeListValue(name, value),
+        }),
+    fallback(request, response) {
+      const message = encodeURIComponent(describeUnimplemented(request.url ?? '').toWellFormed());
+      request.resume();
+      response.setHeader('content-type', 'application/grpc');
+      response.addTrailers({ 'grpc-status': String(Code.Unimplemented), 'grpc-message': message });
+      response.end();
+    },
+  });
+  return createServer(handler);
+}

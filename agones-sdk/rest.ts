@@ -1,0 +1,100 @@
+/** Serves the SDK over HTTP, and its watch also as a WebSocket. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { create, type DescMessage, type MessageShape, toJsonString } from '@bufbuild/protobuf';
+import { Code, ConnectError } from '@connectrpc/connect';
+import { readBody, send, sendError } from '../allocator/http.ts';
+import { parseMessage } from '../allocator/json.ts';
+import { ListSchema, ListValueSchema } from './generated/lists_pb.ts';
+import { DurationSchema, type GameServer, GameServerSchema, KeyValueSchema } from './generated/sdk_pb.ts';
+import { describeUnimplemented } from './grpc.ts';
+import type { Sidecar } from './sidecar.ts';
+
+const WATCH_PATH = '/watch/gameserver';
+const LIST_PATH = /^\/v1beta1\/lists\/([^/:]+)/;
+
+const format = <T extends DescMessage>(schema: T, message: MessageShape<T>): string =>
+  toJsonString(schema, message, { useProtoFieldName: true, alwaysEmitImplicit: true });
+
+const formatChange = (server: GameServer): string => `{"result":${format(GameServerSchema, server)}}`;
+
+const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0] ?? '';
+
+/** Some HTTP clients offer an upgrade to HTTP/2 with every request, and expect it to be ignored. */
+const shouldUpgradeCallback = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket';
+
+export function createRestServer(sidecar: Sidecar): Server {
+  // A connection that the sidecar closes as idle could lose the game's next call.
+  const server = createServer(
+    { keepAliveTimeout: 0, requestTimeout: 0, noDelay: true, shouldUpgradeCallback },
+    (request, response) => {
+      serve(sidecar, request, response).catch((error: unknown) => {
+        if (!response.headersSent) sendError(response, ConnectError.from(error, Code.Internal));
+      });
+    },
+  );
+  return server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    socket.on('error', () => socket.destroy());
+    upgrade(sidecar, request, socket, head).catch(() => socket.destroy());
+  });
+}
+
+async function serve(sidecar: Sidecar, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const call = `${request.method} ${pathOf(request)}`;
+  if (call === `GET ${WATCH_PATH}`) return await watch(sidecar, response);
+  if (call !== 'POST /health') return send(response, 200, answer(sidecar, request, await readBody(request)) ?? '{}');
+  // A client may send all its pings in one body.
+  sidecar.ping();
+  for await (const _ of request) sidecar.ping();
+  send(response, 200, '{}');
+}
+
+/** Returns the body of the response, unless that is empty. */
+function answer(sidecar: Sidecar, request: IncomingMessage, body: string): string | undefined {
+  const path = pathOf(request);
+  const list = (): string => decodeURIComponent(LIST_PATH.exec(path)?.[1] ?? '');
+  const set = (field: 'labels' | 'annotations'): void => {
+    const { key, value } = parseMessage(KeyValueSchema, body);
+    sidecar.set(field, key, value);
+  };
+  const calls: Record<string, () => unknown> = {
+    'POST /ready': () => sidecar.ready(),
+    'POST /allocate': () => sidecar.allocate(),
+    'POST /reserve': () => sidecar.reserve(parseMessage(DurationSchema, body).seconds),
+    'POST /shutdown': () => sidecar.shutdown(),
+    'PUT /metadata/label': () => set('labels'),
+    'PUT /metadata/annotation': () => set('annotations'),
+    'GET /gameserver': () => format(GameServerSchema, sidecar.get()),
+    'GET LIST': () => format(ListSchema, create(ListSchema, sidecar.getList(list()))),
+    'POST LIST:removeValue': () =>
+      format(
+        ListSchema,
+        create(ListSchema, sidecar.removeListValue(list(), parseMessage(ListValueSchema, body).value)),
+      ),
+  };
+  const call = calls[`${request.method} ${path.replace(LIST_PATH, 'LIST')}`];
+  if (call === undefined)
+    throw new ConnectError(describeUnimplemented(`${request.method} ${path}`), Code.Unimplemented);
+  return call() as string | undefined;
+}
+
+async function watch(sidecar: Sidecar, response: ServerResponse): Promise<void> {
+  const closed = new AbortController();
+  response.once('close', () => closed.abort()).setHeader('content-type', 'application/json');
+  for await (const server of sidecar.watch(closed.signal))
+    if (!response.write(`${formatChange(server)}\n`)) await once(response, 'drain', { signal: closed.signal });
+}
+
+/** Only games of Unreal need the library, so the others do not load it. */
+async function upgrade(sidecar: Sidecar, request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+  if (pathOf(request) !== WATCH_PATH)
+    return void socket.end('HTTP/1.1 501 Not Implemented\r\nconnection: close\r\n\r\n');
+  const { WebSocketServer } = await import('ws');
+  new WebSocketServer({ noServer: true, maxPayload: 1024 }).handleUpgrade(request, socket, head, async (client) => {
+    const closed = new AbortController();
+    client.on('error', () => client.terminate()).once('close', () => closed.abort());
+    for await (const server of sidecar.watch(closed.signal))
+      await new Promise((sent) => client.send(formatChange(server), sent));
+  });
+}

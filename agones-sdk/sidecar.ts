@@ -1,0 +1,200 @@
+/** The SDK's calls, whichever protocol has carried them, and the loop that writes them to the pod. */
+import { Code, ConnectError } from '@connectrpc/connect';
+import { toClaimId } from '../allocator/ids.ts';
+import { invalid, quote, requireList } from '../allocator/refusals.ts';
+import { type HeldClaim, listClaims } from '../core/claims/matches.ts';
+import { formatErrorLine } from '../core/errors.ts';
+import type { SdkSettings } from '../core/pods/agones-sdk.ts';
+import { getHostPorts, readAddress } from '../core/pods/host-ports.ts';
+import { canonicalJson } from '../core/util/canonical-json.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+import { Game } from './game.ts';
+import type { GameServer } from './generated/sdk_pb.ts';
+import { HealthCheck } from './health.ts';
+import { PendingMetadata } from './metadata.ts';
+import type { PatchOwnPod } from './own-pod.ts';
+import { type MatchList, View } from './view.ts';
+
+export interface SidecarPorts {
+  patch: PatchOwnPod;
+  nowMs(): number;
+  log(message: string, fields?: object): void;
+}
+
+export const TICK_MS = 100;
+const RETRY_MS = { first: 200, max: 5_000 };
+/** The longest time that a date can have is much longer. */
+const MAX_RESERVE_SECONDS = 2n ** 31n;
+
+const formatFields = ({ metadata: { labels = {}, annotations = {} } }: Pod): string =>
+  canonicalJson([labels, annotations]);
+
+export class Sidecar {
+  readonly #ports: SidecarPorts;
+  readonly #listName: string;
+  readonly #game: Game;
+  readonly #metadata = new PendingMetadata();
+  readonly #health: HealthCheck;
+  readonly #view: View;
+  #needsRead = true;
+  #hasRead = false;
+  #isSyncing = false;
+  #retry = { afterTicks: 0, delayMs: 0 };
+  /** The time of the latest claim that the pod is known to have had. */
+  #latestClaimMs = 0;
+
+  /** `pod` is from the downward API. */
+  constructor(settings: SdkSettings, pod: Pod, ports: SidecarPorts) {
+    this.#ports = ports;
+    this.#listName = settings.listName;
+    this.#game = new Game(pod);
+    this.#health = new HealthCheck(settings.health, this.#game.state !== 'Scheduled');
+    this.#view = new View(settings, this.#game, this.#metadata);
+    this.#publish(this.#game.listMatches());
+  }
+
+  /** A game reads its address as it starts. One whose sidecar cannot write would never be released or retired. */
+  get isStarted(): boolean {
+    const { pod } = this.#game;
+    return this.#hasRead && (Object.keys(getHostPorts(pod)).length === 0 || readAddress(pod) !== undefined);
+  }
+
+  get isServing(): boolean {
+    return this.#game.isServing;
+  }
+
+  ready(): void {
+    this.#change(() => this.#game.ready());
+  }
+
+  allocate(): void {
+    this.#change(() => this.#game.claim('allocated'));
+  }
+
+  /** 0 stands for no limit. */
+  reserve(seconds: bigint): void {
+    if (seconds < 0n || seconds > MAX_RESERVE_SECONDS)
+      throw invalid('seconds', `must be between 0 and ${MAX_RESERVE_SECONDS}`);
+    const untilMs = seconds === 0n ? undefined : this.#ports.nowMs() + 1000 * Number(seconds);
+    this.#change(() => this.#game.claim('reserved', untilMs));
+  }
+
+  shutdown(): void {
+    this.#change(() => this.#game.stop('shutdown', this.#ports.nowMs()));
+  }
+
+  ping(): void {
+    this.#health.recordPing();
+  }
+
+  set(field: 'labels' | 'annotations', key: string, value: string): void {
+    this.#change(() => this.#metadata.set(this.#game.pod, field, key, value));
+  }
+
+  get(): GameServer {
+    this.#health.recordCall();
+    return this.#view.current;
+  }
+
+  watch(signal: AbortSignal): AsyncIterable<GameServer> {
+    this.#health.recordCall();
+    return this.#view.watch(signal);
+  }
+
+  getList(name: string): MatchList {
+    requireList(name, this.#listName, 'name');
+    return this.#view.list;
+  }
+
+  removeListValue(name: string, value: string): MatchList {
+    requireList(name, this.#listName, 'name');
+    this.#change(() => {
+      if (!this.#game.endMatch(toClaimId(value)))
+        throw new ConnectError(`value: this server has no match ${quote(value)}`, Code.NotFound);
+    });
+    return this.#view.list;
+  }
+
+  /** Must be called every `TICK_MS`, with the downward API's pod if that has changed. */
+  tick(files: Pod | undefined): void {
+    const [state, nowMs] = [this.#game.state, this.#ports.nowMs()];
+    if (files !== undefined) this.#observeFiles(files);
+    if (this.#health.tick(TICK_MS)) this.#game.stop('unhealthy', nowMs);
+    this.#game.advance(nowMs);
+    if (this.#game.state !== state) this.#publish();
+    this.#retry.afterTicks -= 1;
+    void this.#sync();
+  }
+
+  #change(apply: () => void): void {
+    this.#health.recordCall();
+    apply();
+    this.#publish();
+    void this.#sync();
+  }
+
+  /**
+   * The files have no version, and may be older than a response. So they only prompt a read, unless they have a newer claim:
+   * a game must learn of its match even if the API server is slow, or out of the sidecar's reach.
+   */
+  #observeFiles({ metadata }: Pod): void {
+    const { pod } = this.#game;
+    const next = { ...pod, metadata: { ...pod.metadata, ...metadata, resourceVersion: undefined } };
+    if (formatFields(next) === formatFields(pod)) return;
+    this.#needsRead = true;
+    if (listClaims(next).some(({ atMs }) => atMs > this.#latestClaimMs)) this.#observe(next);
+  }
+
+  #observe(pod: Pod): void {
+    this.#metadata.observe(pod);
+    this.#publish(this.#game.observe(pod));
+  }
+
+  #publish(newMatches: readonly HeldClaim[] = []): void {
+    const before = this.#view.current.status?.state;
+    this.#latestClaimMs = Math.max(this.#latestClaimMs, ...listClaims(this.#game.pod).map(({ atMs }) => atMs));
+    this.#view.publish(newMatches);
+    if (this.#game.state !== before) this.#ports.log('the state has changed', { state: this.#game.state });
+  }
+
+  /** One request at a time. A failure is retried for as long as the pod lives. */
+  async #sync(): Promise<void> {
+    if (this.#isSyncing || this.#retry.afterTicks > 0) return;
+    this.#isSyncing = true;
+    try {
+      if (this.#needsRead) await this.#send({});
+      // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up a release.
+      try {
+        await this.#write(this.#metadata.planPatch(this.#game.pod));
+      } finally {
+        await this.#write(this.#game.planPatch(this.#ports.nowMs()));
+      }
+      this.#retry.delayMs = 0;
+    } catch (error) {
+      this.#needsRead = true;
+      const delayMs = Math.min(RETRY_MS.max, this.#retry.delayMs * 2 || RETRY_MS.first);
+      this.#retry = { delayMs, afterTicks: delayMs / TICK_MS };
+      this.#ports.log('cannot patch this pod; retrying', { problem: formatErrorLine(error) });
+    } finally {
+      this.#isSyncing = false;
+    }
+  }
+
+  /** Without a version, as from the files, the patch would have no precondition. */
+  async #write(body: object | undefined): Promise<void> {
+    if (body !== undefined && this.#game.pod.metadata.resourceVersion !== undefined) await this.#send(body);
+  }
+
+  async #send(body: object): Promise<void> {
+    const known = this.#game.pod;
+    this.#needsRead = false;
+    const pod = await this.#ports.patch(body);
+    // Files that were taken meanwhile may be newer than the response.
+    if (pod === undefined || this.#game.pod !== known) {
+      this.#needsRead = true;
+      return;
+    }
+    this.#hasRead = true;
+    this.#observe(pod);
+  }
+}

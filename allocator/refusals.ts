@@ -1,0 +1,33 @@
+/** Refuses a request by field. The sidecar of the Agones SDK does so too. */
+import { Code, ConnectError } from '@connectrpc/connect';
+import { isLabelKey, isLabelValue } from '../core/util/label-syntax.ts';
+
+/** gRPC sends the message in a header, so it must stay short. */
+export const quote = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
+
+export const invalid = (field: string, problem: string): ConnectError =>
+  new ConnectError(`${field}: ${problem}`, Code.InvalidArgument);
+
+export const unsupported = (field: string, hint: string): ConnectError =>
+  new ConnectError(`${field} is not supported: ${hint}`, Code.Unimplemented);
+
+export function requireLabel(key: string, value: string, field: string): void {
+  if (!isLabelKey(key)) throw invalid(field, `${quote(key)} is not a valid label key`);
+  if (!isLabelValue(value)) throw invalid(field, `${quote(value)} is not a valid value of the label ${key}`);
+}
+
+export function requireLabels(labels: Record<string, string>, field: string): void {
+  for (const [key, value] of Object.entries(labels)) requireLabel(key, value, field);
+}
+
+export function requireNoCounters(counters: object, field: string): void {
+  if (Object.keys(counters).length > 0) throw unsupported(field, 'count matches with spec.fleet.claimsPerPod instead');
+}
+
+export function requireList(name: string, listName: string, field: string): void {
+  if (name !== listName)
+    throw unsupported(
+      `${field}: the list ${quote(name)}`,
+      `the only list is ${quote(listName)}, which allocator.listName sets`,
+    );
+}
