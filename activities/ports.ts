@@ -16,6 +16,7 @@ import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { QueryPlayers } from './players/types.ts';
+import type { AgonesSdk } from './pods/agones-sdk.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
 import type { RolloutKey } from './rollout/types.ts';
@@ -104,6 +105,8 @@ export interface Ports {
   temporalNamespace?: string;
   /** The image that provides a shell to loader sidecars and pull pods. Defaults to DEFAULT_BUSYBOX_IMAGE. */
   busyboxImage?: string;
+  /** Without it, a template with `fleet.agonesSdk` is invalid. */
+  agonesSdk?: AgonesSdk;
   /** Epoch milliseconds. */
   nowMs: () => number;
   /** The same monotonic clock as `performance.now()`. */

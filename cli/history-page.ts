@@ -2,12 +2,13 @@
 
 import type { AppliedCommand } from '../client/commands/applied.ts';
 import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
-import { listContents, summarizeRevision } from '../client/revisions/summary.ts';
+import { describeSdk, listContents, summarizeRevision } from '../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff } from '../client/revisions/template-diff.ts';
 import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
 import { toYaml } from '../client/yaml.ts';
 import type { ConfigChange } from '../core/config-maps/changes.ts';
-import { revisionTemplateOf, withoutContents } from '../core/config-maps/template.ts';
+import { revisionTemplateOf, toWrittenTemplate } from '../core/config-maps/template.ts';
+import { hasAgonesSdk } from '../core/pods/agones-sdk.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
 import { getCountColumns } from './claims-table.ts';
@@ -54,11 +55,12 @@ export function renderRevision(
   isDiff: boolean,
   changes?: ConfigChange[],
 ): CliOutput {
-  const template = withoutContents(entry.template);
+  const template = toWrittenTemplate(entry.template);
   const data = { ...toOutputData(history, entry), template };
   const head = `# revision ${formatHistoryEntry(history, entry)}`;
   const contents = listContents(entry.template).map((content) => `# ConfigMap ${content}`);
-  if (!isDiff) return { text: [head, ...contents, toYaml(template).trimEnd()].join('\n'), data };
+  const sdk = hasAgonesSdk(entry.template) ? [`# spec.fleet: ${describeSdk(entry.template)}`] : [];
+  if (!isDiff) return { text: [head, ...contents, ...sdk, toYaml(template).trimEnd()].join('\n'), data };
   const difference = formatTemplateDiff(compareWithSpec(entry, history), changes);
   const lines = difference === '' ? 'The spec has the same template.' : difference;
   return {

@@ -6,7 +6,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { stringify } from 'yaml';
 import { pollUntilTrue } from '../client/poll.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import { CLAIM_POLICY, COMMAND_POLICY } from '../crds/api.ts';
+import { AGONES_SDK_ACCOUNT, CLAIM_POLICY, COMMAND_POLICY } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
@@ -17,6 +17,7 @@ import {
   namespaces,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
+import { agonesSdkObjects } from '../manifests/agones-sdk.ts';
 import { CLAIMANT_ROLE, claimObjects } from '../manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
@@ -144,6 +145,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...playersPolicyObjects(),
     ...hostPortPolicyObjects(),
     ...claimObjects(),
+    ...agonesSdkObjects(),
     ...rbacObjects(),
     ...userRoleObjects(),
     leaseReaderBinding(),
@@ -180,12 +182,18 @@ async function install(flags: InstallFlags): Promise<void> {
 /** A busy API server can be slow to apply a CRD. No pod waits for this request, so a long timeout is harmless. */
 const APPLY_TIMEOUT_MS = 50_000;
 
+const POLICIES_OF_ROLES: Record<string, string> = {
+  [CLAIMANT_ROLE]: CLAIM_POLICY,
+  [AGONES_SDK_ACCOUNT]: AGONES_SDK_ACCOUNT,
+};
+
 export async function applyAll(client: KubernetesClient, objects: readonly KubernetesObject[]): Promise<void> {
   const skipped = new Set<string>();
   for (const object of objects) {
     const { name } = object.metadata;
-    if (name === CLAIMANT_ROLE && skipped.has(CLAIM_POLICY))
-      printLine(`${object.kind} ${name} skipped: without the policy ${CLAIM_POLICY}, it could change any pod`);
+    const policy = object.kind === 'ClusterRole' ? POLICIES_OF_ROLES[name] : undefined;
+    if (policy !== undefined && skipped.has(policy))
+      printLine(`${object.kind} ${name} skipped: without the policy ${policy}, it could change any pod`);
     else if (!(await apply(client, object))) skipped.add(name);
   }
 }
@@ -197,6 +205,7 @@ function describeSkippedPolicy(name: string): string | undefined {
   if (name === PLAYERS_POLICY) return 'before Kubernetes 1.30, spec.players can name any Secret';
   if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';
   if (name === CLAIM_POLICY) return 'before Kubernetes 1.30, claims are not checked';
+  if (name === AGONES_SDK_ACCOUNT) return 'fleet.agonesSdk needs Kubernetes 1.30';
   const isForReleases = releasePolicyObjects().some(({ metadata }) => metadata.name === name);
   return isForReleases ? 'Releases need Kubernetes 1.30' : undefined;
 }

@@ -85,6 +85,8 @@ export const ATTEMPT_LABEL = 'holdfast.dev/attempt';
 export const SUMMARY_ANNOTATION = 'holdfast.dev/summary';
 /** On a `MigrationFailed` event: the reason of the migration. */
 export const MIGRATION_REASON_ANNOTATION = 'holdfast.dev/migration-reason';
+/** On a recorded template, and so on its pods: they have the sidecar of the Agones SDK. Holds `fleet.agonesHealth` as JSON. */
+export const AGONES_SDK_ANNOTATION = 'holdfast.dev/agones-sdk';
 
 export const CORDON_TAINT = 'node.kubernetes.io/unschedulable';
 export const SAFE_TO_EVICT_ANNOTATION = 'cluster-autoscaler.kubernetes.io/safe-to-evict';

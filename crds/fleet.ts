@@ -77,11 +77,13 @@ interface FleetFields {
   scaleStrategy?: { createBatch?: IntOrString };
   players?: unknown;
   preDeleteUpdateStrategy?: { hook?: unknown };
-  updateStrategy?: { partition?: IntOrString; canary?: { steps?: { partition?: IntOrString }[] } };
+  updateStrategy?: { type?: string; partition?: IntOrString; canary?: { steps?: { partition?: IntOrString }[] } };
 }
 
 const WHY_PERCENT = 'because a fixed number of canary pods would be claimed and not come back during a pause';
 const NO_STRATEGY = '!has(self.fleet) || !has(self.updateStrategy)';
+const HAS_SDK = 'has(self.fleet.agonesSdk) && self.fleet.agonesSdk';
+const SDK_UPDATE_TYPES = ['RollingUpdate', 'OnDelete'];
 
 export const fleetRules: Rule<FleetFields>[] = [
   {
@@ -116,6 +118,22 @@ export const fleetRules: Rule<FleetFields>[] = [
     reason: 'FieldValueInvalid',
     fieldPath: '.scaleStrategy.createBatch',
     isValid: ({ fleet, scaleStrategy }) => fleet === undefined || scaleStrategy?.createBatch === undefined,
+  },
+  {
+    cel: `${NO_STRATEGY} || !(${HAS_SDK}) || !has(self.updateStrategy.type) || self.updateStrategy.type in ${JSON.stringify(SDK_UPDATE_TYPES)}`,
+    message:
+      'With fleet.agonesSdk, type must be RollingUpdate or OnDelete, because a restarted game would inherit Ready.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.updateStrategy.type',
+    isValid: ({ fleet, updateStrategy: { type = 'RollingUpdate' } = {} }) =>
+      !fleet?.agonesSdk || SDK_UPDATE_TYPES.includes(type),
+  },
+  {
+    cel: `!has(self.fleet) || !has(self.fleet.agonesHealth) || (${HAS_SDK})`,
+    message: 'agonesHealth needs agonesSdk: true.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.fleet.agonesHealth',
+    isValid: ({ fleet }) => fleet?.agonesHealth === undefined || fleet.agonesSdk === true,
   },
   {
     cel: `!has(self.template.metadata) || !has(self.template.metadata.labels) || !('${STATE_LABEL}' in self.template.metadata.labels)`,

@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { agonesSdkObjects } from '../manifests/agones-sdk.ts';
 import { claimObjects } from '../manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
@@ -104,6 +105,7 @@ const FILES: Record<string, string> = {
   'chart/generated/players-policy.yaml': yamlFile('manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/host-port-policy.yaml': yamlFile('manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/claim-policy.yaml': yamlFile('manifests/claim-policy.ts', claimObjects()),
+  'chart/generated/agones-sdk.yaml': yamlFile('manifests/agones-sdk.ts', agonesSdkObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('manifests/user-roles.ts', [releaseMemberRole()]),
   'chart/generated/lease-reader-binding.yaml': yamlFile('manifests/user-roles.ts', [leaseReaderBinding()]),
   'chart/generated/user-roles.yaml': yamlFile('manifests/user-roles.ts', userRoleObjects()),

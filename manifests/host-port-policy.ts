@@ -1,10 +1,20 @@
 /**
- * The admission policy that compares `spec.hostPorts` and `spec.players` with the template. Needs Kubernetes 1.30.
+ * The admission policy that compares `spec.hostPorts`, `spec.players` and `fleet.agonesSdk` with the template. Needs
+ * Kubernetes 1.30.
  *
  * A CRD's rules see only the fields that its schema types, and need a limit on each list. Typing a container's `ports`
  * would reject stored objects, and on 1.29 a rule that runs on create cannot exempt a mistake that is already stored.
  */
-import { API_GROUP, API_VERSION_NAME, GAME_DEPLOYMENT, GAME_STATEFUL_SET } from '../crds/api.ts';
+import { SDK_CONTAINER, SDK_PORTS, SDK_VOLUME } from '../core/pods/agones-sdk.ts';
+import {
+  ACCOUNT_FIELDS,
+  formatSdkProblem,
+  OS_LABEL,
+  SDK_FORBIDDEN_FLAGS,
+  type SdkDemand,
+} from '../core/pods/agones-sdk-problems.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION } from '../core/pods/hot-patch/config.ts';
+import { AGONES_SDK_ACCOUNT, API_GROUP, API_VERSION_NAME, GAME_DEPLOYMENT, GAME_STATEFUL_SET } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { policyObjects } from './objects.ts';
 
@@ -150,6 +160,82 @@ const LEAVE_SERVICES_VALIDATION = {
   reason: 'Invalid',
 };
 
+/** `isWrong` is a CEL condition on the workload's `spec`. `findSdkProblem` checks the objects that this policy has not seen. */
+function refuseWithSdk(path: string, demand: SdkDemand, isWrong: string): object {
+  const hasMistake = (version: Version): string =>
+    `[dyn(${version}).spec].exists(spec, spec.?fleet.?agonesSdk.orValue(false) && ${isWrong})`;
+  return {
+    expression: `!${hasMistake('object')} || (oldObject != null && ${hasMistake('oldObject')})`,
+    message: `${formatSdkProblem(path, demand)}.`,
+    reason: 'Invalid',
+  };
+}
+
+const POD = 'spec.template.spec';
+
+/** `isWrong` is a CEL condition on `item`. */
+const refuseItem = (list: string, field: string, demand: SdkDemand, isWrong: string): object =>
+  refuseWithSdk(`${POD}.${list}[*]${field}`, demand, `${listOf(`${POD}.${list}`)}.exists(item, ${isWrong})`);
+
+const SDK_VALIDATIONS = [
+  refuseWithSdk(`${POD}.restartPolicy`, 'restartPolicy', `${POD}.?restartPolicy.orValue("") != "Never"`),
+  refuseWithSdk(
+    `spec.template.metadata.annotations["${HOT_PATCH_CONFIG_ANNOTATION}"]`,
+    'hotPatch',
+    `spec.template.?metadata.?annotations[?"${HOT_PATCH_CONFIG_ANNOTATION}"].hasValue()`,
+  ),
+  ...SDK_FORBIDDEN_FLAGS.map((field) =>
+    refuseWithSdk(`${POD}.${field}`, field, `${POD}.?${field}.orValue(false) == true`),
+  ),
+  ...ACCOUNT_FIELDS.map((field) =>
+    refuseWithSdk(
+      `${POD}.${field}`,
+      'serviceAccountName',
+      `!${POD}.?${field}.orValue("").matches("^(${AGONES_SDK_ACCOUNT})?$")`,
+    ),
+  ),
+  refuseWithSdk(`${POD}.os.name`, 'os', `${POD}.?os.?name.orValue("") == "windows"`),
+  refuseWithSdk(
+    `${POD}.nodeSelector["${OS_LABEL}"]`,
+    'os',
+    `${POD}.?nodeSelector[?"${OS_LABEL}"].orValue("") == "windows"`,
+  ),
+  refuseItem(
+    'containers',
+    '.restartPolicy',
+    'restartPolicy',
+    'item.?restartPolicy.orValue("") in ["Always", "OnFailure"]',
+  ),
+  ...['containers', 'initContainers'].flatMap((list) => [
+    refuseItem(list, '', 'container', `item.name == "${SDK_CONTAINER}"`),
+    refuseItem(list, '.restartPolicyRules', 'restartPolicyRules', `size(${listOf('item.restartPolicyRules')}) > 0`),
+    refuseItem(
+      list,
+      '.ports',
+      'port',
+      `${listOf('item.ports')}.exists(port, port.containerPort in [${Object.values(SDK_PORTS).join(', ')}])`,
+    ),
+    refuseItem(
+      list,
+      '.volumeMounts',
+      'volume',
+      `${listOf('item.volumeMounts')}.exists(mount, mount.name == "${SDK_VOLUME}")`,
+    ),
+  ]),
+  refuseItem('volumes', '', 'volume', `item.name == "${SDK_VOLUME}"`),
+  refuseItem(
+    'volumes',
+    '.projected',
+    'token',
+    'item.?projected.?sources.orValue([]).exists(source, has(source.serviceAccountToken))',
+  ),
+  refuseWithSdk(
+    'spec.hostPorts[*].passthrough',
+    'passthrough',
+    `spec.?hostPorts.orValue([]).exists(range, ${isPassthrough('range')} && range.from <= ${SDK_PORTS.probes} && ${SDK_PORTS.grpc} <= range.to)`,
+  ),
+];
+
 export const hostPortPolicyObjects = (): KubernetesObject[] =>
   policyObjects(HOST_PORT_POLICY, {
     // The expressions fail on a malformed template, which the controller reports with a better message.
@@ -169,5 +255,11 @@ export const hostPortPolicyObjects = (): KubernetesObject[] =>
       { name: 'playersPort', expression: playersPort('object') },
       { name: 'unknownContainers', expression: NEW_UNKNOWN_CONTAINERS },
     ],
-    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION, CONTAINERS_VALIDATION, LEAVE_SERVICES_VALIDATION],
+    validations: [
+      ...CHECKS.map(toValidation),
+      PLAYERS_VALIDATION,
+      CONTAINERS_VALIDATION,
+      LEAVE_SERVICES_VALIDATION,
+      ...SDK_VALIDATIONS,
+    ],
   });

@@ -73,6 +73,9 @@ export const RULES: PolicyRule[] = [
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
   // For `spec.config`. The controller writes only its own copies, but RBAC cannot select by label.
   rule('', ['configmaps'], [...WATCH, 'create', 'patch', 'delete']),
+  // For `fleet.agonesSdk`. Without `bind`, the API server accepts only a role that exists and grants no more than these rules.
+  rule('', ['serviceaccounts'], ['create']),
+  rule(RBAC_GROUP, ['rolebindings'], ['create']),
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
   rule('', ['pods/log'], ['get']),

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { UserFacingError } from '../core/errors.ts';
+import type { SdkProgram } from '../core/pods/agones-sdk.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import { isDnsLabel } from '../crds/primitives.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
@@ -39,6 +40,8 @@ export interface ControllerConfig {
   slots: { observe: number; move: number; hooks: number };
   hooks: HookConfig;
   busyboxImage: string;
+  /** Absent without an image. */
+  agonesSdk?: SdkProgram;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
   /** The chart runs Temporal, with its Secrets in the namespace of the Lease. */
@@ -146,6 +149,20 @@ const BUSYBOX_IMAGE = setting(
   z.string().regex(/^\S+$/, { error: 'must be an image reference' }),
   'image with a statically linked /bin/busybox, for prewarming and hot patches',
 );
+const AGONES_SDK_IMAGE = setting(
+  '--agones-sdk-image',
+  'image',
+  '',
+  z.string().regex(/^\S*$/, { error: 'must be an image reference' }),
+  "Holdfast's own image, for the sidecar of fleet.agonesSdk in new pods; the chart sets this",
+);
+const AGONES_SDK_LIST_NAME = setting(
+  '--agones-sdk-list-name',
+  'name',
+  'matches',
+  z.string().min(1, { error: 'must not be empty' }),
+  "name of the Agones list in which that sidecar shows a pod's claims; it should equal the allocator's --list-name",
+);
 const CACHED = setting(
   '--cached-workflows',
   'n',
@@ -181,7 +198,7 @@ export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, METRICS_MODE, IDENTITY, LEADER_ELECTION_NAMESPACE, OUTAGE_AFTER, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER, BUILT_IN_TEMPORAL, ADMISSION_SECRET],
   ...HOOK_SETTINGS,
-  BUSYBOX_IMAGE,
+  ...[BUSYBOX_IMAGE, AGONES_SDK_IMAGE, AGONES_SDK_LIST_NAME],
   ...DEPLOYMENT_SETTINGS,
   ...ADMISSION_SETTINGS,
   ...VM_SETTINGS,
@@ -194,6 +211,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** @throws UserFacingError with exit code 2 that names the invalid flag or variable. */
 export function readConfig(flags: Flags, env: Environment): ControllerConfig {
   const read = <T>(definition: Setting) => readSetting<T>(definition, flags, env);
+  const agonesSdk = { image: read<string>(AGONES_SDK_IMAGE), listName: read<string>(AGONES_SDK_LIST_NAME) };
   return {
     kubeconfigPath: text(flags.kubeconfig),
     context: text(flags.context),
@@ -210,6 +228,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     slots: { observe: read<number>(OBSERVE_SLOTS), move: read<number>(MOVE_SLOTS), hooks: read<number>(HOOK_SLOTS) },
     hooks: readHookConfig(read),
     busyboxImage: read<string>(BUSYBOX_IMAGE),
+    agonesSdk: agonesSdk.image === '' ? undefined : agonesSdk,
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
+import { AgonesSdk } from '../activities/pods/agones-sdk.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Stores } from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
@@ -127,7 +128,8 @@ function createPorts(
   parts: Pick<FeaturePorts, 'client' | 'stores' | 'log' | 'metrics'>,
   shutdown: Shutdown,
 ): FeaturePorts {
-  const { identity, busyboxImage, hooks } = config;
+  const { identity, busyboxImage, agonesSdk, hooks } = config;
+  const monotonicMs = (): number => performance.now();
   const { client, log } = parts;
   const onWriteError = (error: unknown): void =>
     log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
@@ -137,9 +139,10 @@ function createPorts(
     ...parts,
     recorder,
     busyboxImage,
+    agonesSdk: agonesSdk && new AgonesSdk(agonesSdk, client, monotonicMs),
     queryPlayers: openPlayerQuerier(client, hooks, readTemporalOptions(config).address, shutdown),
     nowMs: Date.now,
-    monotonicMs: () => performance.now(),
+    monotonicMs,
     newSeed: randomUUID,
     limiter: new WriteLimiter(),
   };

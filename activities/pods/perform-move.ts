@@ -2,11 +2,12 @@
 
 import { getsOwnCopies } from '../../core/config-maps/copies.ts';
 import { isGameStatefulSet } from '../../core/kinds.ts';
+import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
-import { newPod } from '../../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../../core/pods/new-pod.ts';
 import { withPlayerLabel, withUnplayed } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
@@ -21,6 +22,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies.ts';
 import { withAdmissionCheck } from './admission-check.ts';
+import { injectSdk, prepareSdk } from './agones-sdk.ts';
 import type { CheckContext } from './check-context.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
@@ -78,6 +80,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   const { workload, input } = context.observed;
   const revision = input.revisions.find(({ name }) => name === item.revision);
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
+  const sdkFailure = await checkSdk(workload, revision, context);
+  if (sdkFailure !== undefined) return sdkFailure;
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
   if (claimFailure !== undefined) return claimFailure;
@@ -87,7 +91,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
       item.hostPorts,
       workload.spec.hostPorts,
     );
-    const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
+    const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
+    const pod = injectSdk(loaded, workload, context.ports.agonesSdk);
     const isOnTrial = workload.spec.players !== undefined && revision.name !== (input.stableRevision ?? revision.name);
     return withUnplayed(withPlayerLabel(pod, workload, 'starting'), isOnTrial);
   };
@@ -96,6 +101,21 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     : await createPod(context.tools, build());
   if (outcome.result === 'done' && outcome.pod !== undefined) await finishCreate(outcome.pod, context);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
+}
+
+/** The validation of the template is not enough: it is not repeated after an edit of `spec.hostPorts` or of the flags. */
+async function checkSdk(
+  workload: GameWorkload,
+  { template }: Revision,
+  { ports }: MoveContext,
+): Promise<WriteOutcome | undefined> {
+  try {
+    const message = findSdkProblem(workload, template) ?? (await prepareSdk(ports.agonesSdk, workload, template));
+    return message === undefined ? undefined : { result: 'refused', message };
+  } catch (error) {
+    if (!isApiError(error)) throw error;
+    return { result: 'moved', isUnsent: true };
+  }
 }
 
 /** A gate that is slow to open must not hold up the next create. */

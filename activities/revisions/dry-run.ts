@@ -4,6 +4,7 @@
  */
 
 import { hasConfig } from '../../core/config-maps/template.ts';
+import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
 import { validateHotPatch } from '../../core/pods/hot-patch/config.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
@@ -15,20 +16,21 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { CallOptions } from '../../kubernetes/calls.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
+import { injectSdk, prepareSdk } from '../pods/agones-sdk.ts';
 import { injectLoader } from '../pods/hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 
 type DryRunOptions = Pick<CallOptions, 'onWarning'> & { signal: AbortSignal };
-type DryRunPorts = Pick<Ports, 'client' | 'limiter' | 'busyboxImage' | 'stores'>;
+type DryRunPorts = Pick<Ports, 'client' | 'limiter' | 'busyboxImage' | 'agonesSdk' | 'stores'>;
 
 function dryRunCreate(
-  { client, limiter, busyboxImage, stores }: DryRunPorts,
+  { client, limiter, busyboxImage, agonesSdk, stores }: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
   options: DryRunOptions,
 ) {
   const plain = withAnyHostPorts(newPod(workload, revision, dryRunPodName(workload)), workload);
-  const pod = injectLoader(plain, revision, { busyboxImage, stores });
+  const pod = injectSdk(injectLoader(plain, revision, { busyboxImage, stores }), workload, agonesSdk);
   const { namespace = '' } = workload.metadata;
   const send = (): Promise<Pod> => client.create(pods, pod, { ...options, dryRun: true });
   return limiter.runDryRun(namespace, () => options.signal.aborted, send);
@@ -66,7 +68,12 @@ export async function validatePodTemplate(
 ): Promise<string | undefined> {
   const configProblem = hasConfig(workload) ? workload.status?.config?.problem : undefined;
   const problem =
-    validateSelector(workload) ?? configProblem ?? findHostPortProblem(workload) ?? validateHotPatch(revision.template);
+    validateSelector(workload) ??
+    configProblem ??
+    findHostPortProblem(workload) ??
+    findSdkProblem(workload, revision.template) ??
+    validateHotPatch(revision.template) ??
+    (await prepareSdk(ports.agonesSdk, workload, revision.template));
   if (problem !== undefined) return formatStatusMessage(problem);
   try {
     await dryRunCreate(ports, workload, revision, options);

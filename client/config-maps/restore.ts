@@ -1,7 +1,7 @@
 /** Builds the patch that gives a workload the template and the ConfigMap contents of a revision. No ConfigMap is written. */
 
 import { listConfigMapNames } from '../../core/config-maps/references.ts';
-import { type Content, contentsOf, withoutContents } from '../../core/config-maps/template.ts';
+import { type Content, contentsOf, toWrittenTemplate } from '../../core/config-maps/template.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { ConfigSource } from '../../crds/config.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -52,7 +52,7 @@ export function planRestoration(
     config.push({ configMap, reload, rollback: now.hash === to ? undefined : { to, from: now.hash, generation } });
   }
   const operations: JsonPatchOperation[] = [
-    { op: 'replace', path: '/spec/template', value: withoutContents(template) },
+    { op: 'replace', path: '/spec/template', value: toWrittenTemplate(template) },
   ];
   const path = '/spec/config';
   if (canonicalJson(config) !== canonicalJson(before))

@@ -1,5 +1,9 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
+
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { hasAgonesSdk, PLACEHOLDER_SDK, withRevisionSdk } from '../../core/pods/agones-sdk.ts';
+import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { findContainer } from '../../core/pods/containers.ts';
 import { findDeclaredPort } from '../../core/pods/declared-ports.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
@@ -13,6 +17,7 @@ import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
@@ -36,10 +41,17 @@ function findPlayersProblem({ spec: { players, template } }: GameWorkload): stri
 export function checkTemplate(workload: GameWorkload): void {
   const problem =
     validateSelector(workload) ??
+    findSdkProblem(workload, revisionTemplateOf(workload)) ??
     validateHotPatch(workload.spec.template) ??
     findHostPortProblem(workload) ??
     findPlayersProblem(workload);
   if (problem !== undefined) throw new UserFacingError(problem);
+}
+
+/** Uses the default ServiceAccount, because the controller may have yet to create the sidecar's. */
+function withDryRunSdk(plain: Pod, workload: GameWorkload): Pod {
+  const pod = withRevisionSdk(plain, workload, PLACEHOLDER_SDK);
+  return hasAgonesSdk(pod) ? { ...pod, spec: { ...pod.spec, serviceAccountName: 'default' } } : pod;
 }
 
 /** @throws UserFacingError if the API server finds the pod invalid. */
@@ -48,11 +60,15 @@ export async function dryRunPod(
   workload: GameWorkload,
   skipped: readonly SkippedObject[],
 ): Promise<Findings> {
-  const revision = { name: DRY_RUN_ID, number: 0, template: workload.spec.template };
+  const revision = {
+    name: DRY_RUN_ID,
+    number: 0,
+    template: revisionTemplateOf({ spec: { ...workload.spec, config: undefined } }),
+  };
   const owner = { ...workload, metadata: { uid: NEW_UID, ...workload.metadata } };
   const plain = withAnyHostPorts(newPod(owner, revision, dryRunPodName(workload)), workload);
   const config = hotPatchConfigOf(revision.template);
-  const pod = config === undefined ? plain : withLoader(plain, config, LOADER);
+  const pod = config === undefined ? withDryRunSdk(plain, workload) : withLoader(plain, config, LOADER);
   const warnings = new Set<string>();
   const onWarning = (text: string): void => {
     const field = unknownFieldOf(text);

@@ -1,5 +1,5 @@
 /** Reads what the preview of each kind needs. The objects of the input count as applied. */
-import { hasConfig } from '../../core/config-maps/template.ts';
+import { hasConfig, recordSdk } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -93,7 +93,10 @@ async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): P
   const { live, applied } = edit;
   checkTemplate(applied);
   const isPodNew =
-    live === undefined || !equalTemplates(live.spec.template, applied.spec.template) || hasNewHostPorts(live, applied);
+    live === undefined ||
+    !equalTemplates(live.spec.template, applied.spec.template) ||
+    recordSdk(live) !== recordSdk(applied) ||
+    hasNewHostPorts(live, applied);
   const [dependents, listed, hookTemplates, readyReaders, findings] = await Promise.all([
     reader.dependents(applied),
     reader.nodes(),

@@ -6,10 +6,11 @@ import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { clustersOf, inNameOrder, isInStage } from '../../core/release/draft.ts';
 import { hashOfRevision } from '../../core/release/member.ts';
 import { truncateList } from '../../core/util/truncate.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
-import { isConfigured, isUnsettled } from '../config-maps/live.ts';
+import { isUnsettled } from '../config-maps/live.ts';
 import { type Restoration, UNSETTLED } from '../config-maps/restore.ts';
 import { OperationError } from '../errors.ts';
 import { isHelmManaged } from '../plan/applier.ts';
@@ -136,7 +137,7 @@ function findReturn(
   if (entry === undefined)
     return `its revision of version ${to} was deleted (revisionHistoryLimit): restore its template and version annotation first`;
   if (isUnsettled(object)) return UNSETTLED;
-  const current = isConfigured(object) ? revisionTemplateOf(object) : object.spec.template;
+  const current = revisionTemplateOf(object as GameWorkload);
   const template = equalTemplates(current, entry.template) ? undefined : entry.template;
   // The first record of a member takes its stable revision for the released one, which is wrong in mid-release.
   const releasedAtMs = Date.parse(releasedAt);

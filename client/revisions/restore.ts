@@ -1,13 +1,19 @@
-/** Builds the patch of a rollback: the template, the ConfigMap contents and the query for players of a revision. */
+/** Builds the patch of a rollback: the template, the ConfigMap contents, the query for players and the SDK's sidecar of a revision. */
 
+import { fleetOf } from '../../core/claims/claim.ts';
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
+import { updatesInPlace } from '../../core/kinds.ts';
 import { formatQuery } from '../../core/players/recorded-query.ts';
+import { agonesHealthOf, findSdkChange } from '../../core/pods/agones-sdk.ts';
 import { findDeclaredPort } from '../../core/pods/declared-ports.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { parsePlayers } from '../../crds/players.ts';
+import type { JsonPatchOperation } from '../../kubernetes/patches.ts';
 import type { LiveContents } from '../config-maps/live.ts';
 import { planRestoration, type Restoration } from '../config-maps/restore.ts';
 import type { HistoryEntry } from '../workload/view.ts';
+import { describeSdk } from './summary.ts';
 
 const path = '/spec/players';
 const UNCHANGED: Restoration = { operations: [], notes: [] };
@@ -31,6 +37,27 @@ function restorePlayers(object: KubernetesObject, target: HistoryEntry, entries:
   return { operations: [{ op: 'remove', path }], notes: [`spec.players is removed, because ${problem}.`] };
 }
 
+function restoreSdk(workload: GameWorkload, { template }: HistoryEntry): Restoration | string {
+  if (findSdkChange(revisionTemplateOf(workload), template) === undefined) return UNCHANGED;
+  const fleet = fleetOf(workload);
+  if (fleet === undefined) return 'the revision has fleet.agonesSdk: add spec.fleet first';
+  if (updatesInPlace(workload))
+    return 'the revision has fleet.agonesSdk: set spec.updateStrategy.type to RollingUpdate first';
+  const health = agonesHealthOf(template);
+  const restore = (field: 'agonesSdk' | 'agonesHealth', value: true | object | undefined): JsonPatchOperation[] => {
+    const path = `/spec/fleet/${field}`;
+    if (value !== undefined) return [{ op: 'add', path, value }];
+    return fleet[field] === undefined ? [] : [{ op: 'remove', path }];
+  };
+  return {
+    operations: [
+      ...restore('agonesSdk', health && true),
+      ...restore('agonesHealth', Object.keys(health ?? {}).length > 0 ? health : undefined),
+    ],
+    notes: [`spec.fleet returns to ${describeSdk(template)}`],
+  };
+}
+
 /** Returns a string if the revision cannot be restored. */
 export function restoreRevision(
   object: KubernetesObject,
@@ -41,5 +68,8 @@ export function restoreRevision(
   if (typeof template === 'string') return template;
   const players = restorePlayers(object, target, entries);
   if (typeof players === 'string') return players;
-  return { operations: [...template.operations, ...players.operations], notes: [...template.notes, ...players.notes] };
+  const sdk = restoreSdk(object as GameWorkload, target);
+  if (typeof sdk === 'string') return sdk;
+  const parts = [template, players, sdk];
+  return { operations: parts.flatMap(({ operations }) => operations), notes: parts.flatMap(({ notes }) => notes) };
 }

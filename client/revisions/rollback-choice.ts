@@ -147,9 +147,9 @@ function describeChange(history: History, entry: HistoryEntry): string {
   }
 }
 
-/** `where` can also be `spec.config`, or name what an init container reads. */
+/** `where` can also be `spec.config` or in `spec.fleet`, or name what an init container reads. */
 const toWorkloadPath = (where: string): string =>
-  /^(spec|metadata)\b/.test(where) && where !== 'spec.config' ? `spec.template.${where}` : where;
+  /^(spec|metadata)\b/.test(where) && !/^spec\.(config$|fleet\.)/.test(where) ? `spec.template.${where}` : where;
 
 function listInPlaceChanges(
   from: PodTemplateSpec,

@@ -34,7 +34,7 @@ export interface RollbackResult {
   target: HistoryEntry;
   /** What happens to the pods, one effect per line. */
   effects: string[];
-  /** What happens to the ConfigMaps and to `spec.players`. */
+  /** What happens to the ConfigMaps, `spec.players` and `spec.fleet`. */
   notes: string[];
   /** Only for a dry run. */
   diff?: string;

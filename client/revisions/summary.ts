@@ -1,6 +1,7 @@
 /** What tells a person which version a revision is. Its name is only a hash. */
 
 import { contentsOf } from '../../core/config-maps/template.ts';
+import { agonesHealthOf } from '../../core/pods/agones-sdk.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import { formatContent } from '../config-maps/describe.ts';
@@ -24,6 +25,13 @@ export function summarizeRevision(entries: readonly HistoryEntry[], entry: Histo
 }
 
 export const listContents = (template: PodTemplateSpec): string[] => contentsOf(template).map(formatContent);
+
+/** The fields of `spec.fleet` that a revision records. */
+export function describeSdk(template: PodTemplateSpec): string {
+  const health = agonesHealthOf(template);
+  const rest = Object.keys(health ?? {}).length > 0 ? `, agonesHealth: ${printable(JSON.stringify(health))}` : '';
+  return `agonesSdk: ${health !== undefined}${rest}`;
+}
 
 /** The distinct images, ready to print. Those of init containers come last. */
 export function listTemplateImages({ spec }: PodTemplateSpec): string[] {

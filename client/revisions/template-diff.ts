@@ -1,10 +1,11 @@
-/** The diff of two revisions as a person reads it. Comment lines stand for the annotation with the hashes of ConfigMaps. */
+/** The diff of two revisions as a person reads it. Comment lines stand for the annotations that Holdfast adds to a template. */
 
 import { type ConfigChange, describeConfigChange, readConfigChanges } from '../../core/config-maps/changes.ts';
 import { snapshotName } from '../../core/config-maps/copies.ts';
 import { listContentChanges } from '../../core/config-maps/keys.ts';
-import { contentsOf, withoutContents } from '../../core/config-maps/template.ts';
+import { contentsOf, toWrittenTemplate } from '../../core/config-maps/template.ts';
 import { updatesInPlace } from '../../core/kinds.ts';
+import { findSdkChange } from '../../core/pods/agones-sdk.ts';
 import { diffRevisions, listPatchedContainers } from '../../core/pods/in-place/diff.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -14,6 +15,7 @@ import { createConfigMapReader } from '../config-maps/read.ts';
 import type { WorkloadView } from '../workload/view.ts';
 import { toYaml } from '../yaml.ts';
 import { diffLines } from './diff.ts';
+import { describeSdk } from './summary.ts';
 
 export interface Comparison {
   workload: Pick<WorkloadView, 'metadata'> & { spec: Pick<WorkloadView['spec'], 'template' | 'updateStrategy'> };
@@ -46,11 +48,15 @@ export function formatTemplateDiff(
   const comments = [
     ...changes.map((change) => describeConfigChange(change, String, MAX_KEYS)),
     ...describeReloadChanges(comparison),
+    ...describeSdkChange(comparison),
     ...(changes.length > 0 ? describeContainers(comparison) : []),
   ];
-  const lines = diffLines(toYaml(withoutContents(comparison.from)), toYaml(withoutContents(comparison.to)));
+  const lines = diffLines(toYaml(toWrittenTemplate(comparison.from)), toYaml(toWrittenTemplate(comparison.to)));
   return [...comments.map((line) => `# ${printable(line)}`), lines].filter(Boolean).join('\n');
 }
+
+const describeSdkChange = ({ from, to }: Comparison): string[] =>
+  findSdkChange(from, to) ? [`spec.fleet: ${describeSdk(from)} → ${describeSdk(to)}`] : [];
 
 const describeReloadChanges = ({ from, to }: Comparison): string[] =>
   contentsOf(to)

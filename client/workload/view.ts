@@ -5,6 +5,7 @@ import type { RecordedRevision } from '../../core/revisions/revisions.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { FleetStatus } from '../../crds/fleet.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 
@@ -22,7 +23,8 @@ export interface WorkloadKey {
  */
 export interface WorkloadView extends KubernetesObject {
   kind: WorkloadKind;
-  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players' | 'config'>;
+  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players' | 'config'> &
+    Pick<GameDeployment['spec'], 'fleet'>;
   status?: WorkloadStatusView;
 }
 

@@ -1,14 +1,16 @@
 /**
  * Makes the content of ConfigMaps a part of a revision. The recorded template has an annotation with their hashes, so
- * whatever compares templates covers them. See docs/adr/0055-versioned-configuration.md.
+ * whatever compares templates covers them. See docs/adr/0055-versioned-configuration.md. `fleet.agonesSdk` and
+ * `fleet.agonesHealth` become a part of it in the same way.
  */
 import type { ContentStatus } from '../../crds/config.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
 import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
-import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
+import { AGONES_SDK_ANNOTATION, MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { listConfigMapNames } from './references.ts';
 
 export const CONFIG_ANNOTATION = 'holdfast.dev/config';
@@ -18,7 +20,7 @@ export type Content = Pick<ContentStatus, 'configMap' | 'reload' | 'hash' | 'byt
 
 /** A workload, or a client's view of one. */
 export interface Configured {
-  spec: Pick<GameWorkload['spec'], 'template' | 'config'>;
+  spec: Pick<GameWorkload['spec'], 'template' | 'config'> & Pick<GameDeployment['spec'], 'fleet'>;
   status?: Pick<NonNullable<GameWorkload['status']>, 'config'>;
 }
 
@@ -31,10 +33,10 @@ export function contentsOf({ metadata }: { metadata?: { annotations?: Record<str
 }
 
 /** The template as its user wrote it. */
-export function withoutContents(template: PodTemplateSpec): PodTemplateSpec {
-  if (template.metadata?.annotations?.[CONFIG_ANNOTATION] === undefined) return template;
-  const { annotations: all, ...metadata } = template.metadata;
-  const { [CONFIG_ANNOTATION]: _contents, ...annotations } = all;
+export function toWrittenTemplate(template: PodTemplateSpec): PodTemplateSpec {
+  const { annotations: all, ...metadata } = template.metadata ?? {};
+  if ((all?.[CONFIG_ANNOTATION] ?? all?.[AGONES_SDK_ANNOTATION]) === undefined) return template;
+  const { [CONFIG_ANNOTATION]: _contents, [AGONES_SDK_ANNOTATION]: _sdk, ...annotations } = all ?? {};
   return { ...template, metadata: { ...(Object.keys(annotations).length > 0 && { annotations }), ...metadata } };
 }
 
@@ -42,27 +44,36 @@ export function withoutContents(template: PodTemplateSpec): PodTemplateSpec {
 const sortKeys = <T extends object>(fields: T): T =>
   Object.fromEntries(Object.entries(fields).sort(([left], [right]) => (left < right ? -1 : 1))) as T;
 
+function withAnnotation(template: PodTemplateSpec, key: string, value: string): PodTemplateSpec {
+  const annotations = sortKeys({ ...template.metadata?.annotations, [key]: value });
+  return sortKeys({ ...template, metadata: sortKeys({ ...template.metadata, annotations }) });
+}
+
 /** Slots follow the template's references, so neither a new name nor a new order of `spec.config` moves one. */
 export function withContents(template: PodTemplateSpec, all: readonly Content[]): PodTemplateSpec {
   const names = listConfigMapNames(template.spec);
   const contents = all
     .map(({ configMap, hash, bytes, reload }) => ({ configMap, hash, bytes, reload: reload || undefined }))
     .sort((left, right) => names.indexOf(left.configMap) - names.indexOf(right.configMap));
-  const annotations = sortKeys({
-    ...template.metadata?.annotations,
-    [CONFIG_ANNOTATION]: JSON.stringify({ contents }),
-  });
-  return sortKeys({ ...template, metadata: sortKeys({ ...template.metadata, annotations }) });
+  return withAnnotation(template, CONFIG_ANNOTATION, JSON.stringify({ contents }));
 }
+
+/** Leaves out the defaults, so that a rollback restores the fields as they were written. */
+export const recordSdk = ({ spec: { fleet } }: Configured): string | undefined =>
+  fleet?.agonesSdk ? canonicalJson(fleet.agonesHealth ?? {}) : undefined;
 
 /** Comparisons of templates are cached by identity. */
 const templateCache = new WeakMap<Configured, PodTemplateSpec>();
 
 /** The template that the workload's revision has. It is outdated while `isConfigUnread`. */
 export function revisionTemplateOf(workload: Configured): PodTemplateSpec {
-  const { spec, status } = workload;
-  if (!hasConfig(workload)) return withoutContents(spec.template);
-  const template = templateCache.get(workload) ?? withContents(spec.template, status?.config?.contents ?? []);
+  const cached = templateCache.get(workload);
+  if (cached !== undefined) return cached;
+  const written = toWrittenTemplate(workload.spec.template);
+  const sdk = recordSdk(workload);
+  if (!hasConfig(workload) && sdk === undefined) return written;
+  const configured = hasConfig(workload) ? withContents(written, workload.status?.config?.contents ?? []) : written;
+  const template = sdk === undefined ? configured : withAnnotation(configured, AGONES_SDK_ANNOTATION, sdk);
   templateCache.set(workload, template);
   return template;
 }
@@ -78,7 +89,9 @@ const hashCache = new WeakMap<GameWorkload, string>();
 export function hashConfigSpec(workload: GameWorkload): string {
   const { spec, metadata } = workload;
   const version = metadata.annotations?.[MEMBER_VERSION_ANNOTATION] ?? '';
-  const hash = hashCache.get(workload) ?? shortHash(canonicalJson([spec.template, spec.config, version]));
+  const sdk = recordSdk(workload);
+  const edits = [spec.template, spec.config, version, ...(sdk === undefined ? [] : [sdk])];
+  const hash = hashCache.get(workload) ?? shortHash(canonicalJson(edits));
   hashCache.set(workload, hash);
   return hash;
 }

@@ -1,14 +1,16 @@
 /** Adds the sidecar that serves the Agones SDK to a new pod. agones-sdk/ has its program. See docs/adr/0060-agones-sdk.md. */
 import { AGONES_SDK_ACCOUNT } from '../../crds/api.ts';
 import type { AgonesHealth } from '../../crds/fleet.ts';
-import type { Container, Pod } from '../../crds/kubernetes.ts';
-import { itemsOf } from '../util/plain-json.ts';
-import { RESTRICTED_SECURITY_CONTEXT } from './busybox.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
+import { AGONES_SDK_ANNOTATION } from '../well-known-keys.ts';
+import { fitResources, fitSecurityContext } from './added-containers.ts';
 
 export const SDK_CONTAINER = 'agones-sdk';
 /** The first two are the SDK's, on localhost. The kubelet's probes come from outside the pod, so they have their own. */
 export const SDK_PORTS = { grpc: 9357, http: 9358, probes: 9359 } as const;
-const VOLUME = 'holdfast-agones-sdk';
+export const SDK_VOLUME = 'holdfast-agones-sdk';
 const DIRECTORY = '/var/run/holdfast';
 export const SETTINGS_VARIABLE = 'HOLDFAST_AGONES_SDK';
 
@@ -25,9 +27,16 @@ export interface SdkSettings {
   directory: string;
 }
 
-export interface SdkOptions extends Pick<SdkSettings, 'fleet' | 'listName'> {
+/** Comes from the controller's flags. It is no part of a revision, so that an upgrade starts no rollout. */
+export interface SdkProgram extends Pick<SdkSettings, 'listName'> {
   /** Holdfast's own image. */
   image: string;
+}
+
+/** For a pod that never runs. */
+export const PLACEHOLDER_SDK: SdkProgram = { image: 'holdfast', listName: '' };
+
+export interface SdkOptions extends SdkProgram, Pick<SdkSettings, 'fleet'> {
   health?: AgonesHealth;
   claimsPerPod?: number;
 }
@@ -59,6 +68,11 @@ const SOURCES = [
   },
 ];
 
+const RESOURCES = {
+  guaranteed: { limits: { cpu: '100m', memory: '128Mi' } },
+  burstable: { requests: { cpu: '20m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
+};
+
 const probe = (path: string, failureThreshold: number): object => ({
   httpGet: { path, port: SDK_PORTS.probes },
   periodSeconds: 1,
@@ -66,7 +80,7 @@ const probe = (path: string, failureThreshold: number): object => ({
   failureThreshold,
 });
 
-function buildSidecar({ image, fleet, listName, health, claimsPerPod = 1 }: SdkOptions): Container {
+function buildSidecar(spec: PodSpec, { image, fleet, listName, health, claimsPerPod = 1 }: SdkOptions): Container {
   const { disabled = false, periodSeconds = 5, failureThreshold = 3, initialDelaySeconds = 5 } = health ?? {};
   const settings: SdkSettings = {
     ...{ fleet, listName, claimsPerPod, ports: SDK_PORTS, directory: DIRECTORY },
@@ -85,9 +99,9 @@ function buildSidecar({ image, fleet, listName, health, claimsPerPod = 1 }: SdkO
     // A restart would break the game's streams, so there is no liveness probe, and this one never gives up.
     startupProbe: probe('/started', 1_000_000),
     readinessProbe: probe('/ready', 3),
-    resources: { requests: { cpu: '20m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
-    securityContext: RESTRICTED_SECURITY_CONTEXT,
-    volumeMounts: [{ name: VOLUME, mountPath: DIRECTORY, readOnly: true }],
+    resources: fitResources(spec.containers, RESOURCES),
+    securityContext: fitSecurityContext(spec, spec.containers[0]),
+    volumeMounts: [{ name: SDK_VOLUME, mountPath: DIRECTORY, readOnly: true }],
   };
 }
 
@@ -100,9 +114,47 @@ export function withAgonesSdk(pod: Pod, options: SdkOptions): Pod {
       ...spec,
       serviceAccountName: AGONES_SDK_ACCOUNT,
       automountServiceAccountToken: false,
-      initContainers: [...(spec.initContainers ?? []), buildSidecar(options)],
+      initContainers: [...(spec.initContainers ?? []), buildSidecar(spec, options)],
       containers: spec.containers.map((each) => ({ ...each, env: [...itemsOf(each.env), ...GAME_VARIABLES] })),
-      volumes: [...itemsOf(spec.volumes), { name: VOLUME, projected: { sources: SOURCES } }],
+      volumes: [...itemsOf(spec.volumes), { name: SDK_VOLUME, projected: { sources: SOURCES } }],
     },
   };
+}
+
+/** A recorded template, or a pod. */
+interface Annotated {
+  metadata?: { annotations?: Record<string, string> };
+}
+
+const sdkAnnotationOf = ({ metadata }: Annotated): string | undefined => metadata?.annotations?.[AGONES_SDK_ANNOTATION];
+
+export const hasAgonesSdk = (object: Annotated): boolean => sdkAnnotationOf(object) !== undefined;
+
+/** Undefined without the sidecar. */
+export const agonesHealthOf = (object: Annotated): AgonesHealth | undefined =>
+  hasAgonesSdk(object) ? (parseObject(sdkAnnotationOf(object)) ?? {}) : undefined;
+
+/** The field of `spec.fleet` in which two revisions differ. */
+export function findSdkChange(from: Annotated, to: Annotated): 'agonesSdk' | 'agonesHealth' | undefined {
+  if (hasAgonesSdk(from) !== hasAgonesSdk(to)) return 'agonesSdk';
+  return sdkAnnotationOf(from) === sdkAnnotationOf(to) ? undefined : 'agonesHealth';
+}
+
+/** Without the annotation, a container of this name is the user's. */
+export const isSdkContainer = (pod: Pod, name: string): boolean => name === SDK_CONTAINER && hasAgonesSdk(pod);
+
+/** Adds the sidecar if the revision of the new pod asks for it. */
+export function withRevisionSdk(pod: Pod, { metadata, spec }: GameWorkload, program: SdkProgram): Pod {
+  const health = agonesHealthOf(pod);
+  if (health === undefined) return pod;
+  const claimsPerPod = 'fleet' in spec ? spec.fleet?.claimsPerPod : undefined;
+  return withAgonesSdk(pod, { ...program, fleet: metadata.name, health, claimsPerPod });
+}
+
+/** Removes the parts of the sidecar that depend on the release and the controller's flags, not on the revision. */
+export function withoutSdkProgram(pod: Pod): Pod {
+  if (!hasAgonesSdk(pod)) return pod;
+  const initContainers = pod.spec.initContainers?.filter(({ name }) => name !== SDK_CONTAINER);
+  const volumes = itemsOf(pod.spec.volumes).filter((volume) => fieldsOf(volume).name !== SDK_VOLUME);
+  return { ...pod, spec: { ...pod.spec, initContainers, volumes } };
 }

@@ -4,6 +4,7 @@
  */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { isSdkContainer } from './agones-sdk.ts';
 import { containerStatusOf, runningContainers, terminationGraceSecondsOf } from './containers.ts';
 import { LOADER_CONTAINER } from './hot-patch/loader-status.ts';
 import { appliedAtMs } from './in-place/completion.ts';
@@ -48,7 +49,8 @@ interface Exit {
 
 function findSigkill(before: Pod, after: Pod, name: string): Exit | undefined {
   const previous = containerStatusOf(before, name);
-  if (previous?.state?.running === undefined || name === LOADER_CONTAINER) return undefined;
+  if (previous?.state?.running === undefined || name === LOADER_CONTAINER || isSdkContainer(before, name))
+    return undefined;
   const { state, lastState } = containerStatusOf(after, name) ?? {};
   const exit = [state?.terminated, lastState?.terminated].find((each) => each?.containerID === previous.containerID);
   if (exit?.exitCode !== SIGKILL_EXIT_CODE || OTHER_CAUSES.has(exit.reason)) return undefined;

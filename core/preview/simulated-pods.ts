@@ -5,6 +5,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { getsOwnCopies } from '../config-maps/copies.ts';
+import { PLACEHOLDER_SDK, withRevisionSdk } from '../pods/agones-sdk.ts';
 import { containerStatusOf, isSidecar } from '../pods/containers.ts';
 import { withHostPorts } from '../pods/host-ports.ts';
 import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
@@ -98,7 +99,10 @@ export function createPod(
     workload.spec.hostPorts,
   );
   const config = hotPatchConfigOf(revision.template);
-  const pod = config === undefined ? plain : withLoader(plain, config, { script: '' });
+  const pod =
+    config === undefined
+      ? withRevisionSdk(plain, workload, PLACEHOLDER_SDK)
+      : withLoader(plain, config, { script: '' });
   const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };
   return toReadyPod(
     withPlayerLabel({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload, 'starting'),

@@ -1,6 +1,7 @@
 /** The pod with which a template is validated, and the meaning of its rejection. The controller and the plan share both. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
+import { hasAgonesSdk } from '../pods/agones-sdk.ts';
 import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { lastOrdinal, ordinalPodName } from '../pods/ordinals.ts';
@@ -34,9 +35,10 @@ export function findTemplateProblem(
 ): string | undefined {
   const { reason, message } = error;
   if (reason === 'invalid' || reason === 'badRequest') return describeInvalid(workload, error);
-  // The loader's resources are fixed, so a LimitRange that excludes them would reject every replacement.
-  const excludesLoader = reason === 'forbidden' && hotPatchConfigOf(template) && /per Container/.test(message);
-  return excludesLoader ? `A LimitRange rejects the pod with its hot patch loader: ${message}` : undefined;
+  // The resources of Holdfast's sidecars are fixed, so a LimitRange that excludes them would reject every replacement.
+  if (reason !== 'forbidden' || !/per Container/.test(message)) return undefined;
+  if (hasAgonesSdk(template)) return `A LimitRange rejects the pod with its sidecar for the Agones SDK: ${message}`;
+  return hotPatchConfigOf(template) && `A LimitRange rejects the pod with its hot patch loader: ${message}`;
 }
 
 function describeInvalid(workload: GameWorkload, { message, details }: Rejection): string {

@@ -8,6 +8,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { withSnapshots } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
+import { findSdkChange, withoutSdkProgram } from '../pods/agones-sdk.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
 import { getHostPorts, withHostPorts, withoutHostPorts } from '../pods/host-ports.ts';
 import {
@@ -47,6 +48,7 @@ export function matchesDryRunPod(workload: GameWorkload, dryRunPod: Pod, pod: Po
 }
 
 function hasMetadataOf({ metadata }: PodTemplateSpec, pod: Pod): boolean {
+  if (findSdkChange({ metadata }, pod) !== undefined) return false;
   const [expected, actual] = [metadata?.annotations, pod.metadata.annotations].map((annotations = {}) =>
     hasLoader(pod) ? withEvictableVolumes(annotations, LOADER_LOCAL_VOLUMES) : annotations,
   );
@@ -65,7 +67,8 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
 
 /** Removes the fields that differ between pods of the same template. */
 function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
-  const spec = withoutHostPorts(withoutLoaderProgram(withLoadedImage(withoutPins(withSnapshots(pod))).spec), pod);
+  const comparable = withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod))));
+  const spec = withoutHostPorts(withoutLoaderProgram(comparable.spec), pod);
   const templateFields = Object.fromEntries(
     Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
   );

@@ -4,7 +4,8 @@ import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts
 import { describeEditors, type FieldPath, findEditors } from '../audit/editors.ts';
 import { findChangedFields, formatPath } from '../audit/field-changes.ts';
 import { quote, toSummary } from '../audit/text.ts';
-import { type Configured, revisionTemplateOf, withoutContents } from '../config-maps/template.ts';
+import { type Configured, revisionTemplateOf, toWrittenTemplate } from '../config-maps/template.ts';
+import { findSdkChange } from '../pods/agones-sdk.ts';
 import { equalTemplates, withoutUnset } from '../pods/normalize-template.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -31,7 +32,7 @@ interface ImageChange {
 export interface Change {
   images: ImageChange[];
   configMaps?: ConfigEdit[];
-  /** Of the other changed fields, below `spec.template`. Absent if there is no earlier template. */
+  /** Of the other changed fields, below `spec.template` unless they are of `spec.fleet`. Absent if there is no earlier template. */
   paths?: string[];
   cause?: string;
   /** An annotation that nobody updates passes to every later revision. */
@@ -56,18 +57,21 @@ export function readChangeCause({ metadata }: KubernetesObject): string | undefi
 
 export function findChange(sources: ChangeSources): Change {
   const { live, before, beforeCause, after, configMaps } = sources;
-  const toFields = (template: PodTemplateSpec) => withoutUnset(fieldsOf(withoutContents(template)));
+  const toFields = (template: PodTemplateSpec) => withoutUnset(fieldsOf(toWrittenTemplate(template)));
   const changed = before ? findChangedFields(toFields(before), toFields(after)) : [[]];
+  const sdkField = before && findSdkChange(before, after);
+  const outside = sdkField ? [['spec', 'fleet', sdkField]] : [];
   const change = {
     images: findImageChanges(before, after),
     configMaps,
-    paths: before && changed.filter((path) => !isImage(path)).map(formatPath),
+    paths: before && [...changed.filter((path) => !isImage(path)), ...outside].map(formatPath),
   };
   // The annotation and the field managers may already be those of the next edit.
   if (!equalTemplates(revisionTemplateOf(live), after)) return { ...change, editors: [] };
   const cause = readChangeCause(live);
   const isOldCause = cause !== undefined && cause === beforeCause;
-  return { ...change, cause, isOldCause, editors: findTemplateEditors(sources, changed) };
+  const edited = [...changed.map((path) => ['spec', 'template', ...path]), ...outside];
+  return { ...change, cause, isOldCause, editors: findTemplateEditors(sources, edited) };
 }
 
 const isImage = (path: FieldPath): boolean =>
@@ -86,7 +90,7 @@ function findImageChanges(before: PodTemplateSpec | undefined, after: PodTemplat
 /** The CLI returns the fields of its edits to their earlier owners, and keeps only an entry with the time of the edit. */
 function findTemplateEditors({ live, configMaps = [], nowMs }: ChangeSources, changed: FieldPath[]): string[] {
   const isConfigOnly = changed.length === 0;
-  const paths = isConfigOnly ? [['spec', 'config']] : changed.map((path) => ['spec', 'template', ...path]);
+  const paths = isConfigOnly ? [['spec', 'config']] : changed;
   const editors = findEditors(live, paths);
   const timeOf = (name: string): number =>
     Math.max(...managedFieldsOf(live).map(({ manager, time = '' }) => (manager === name && Date.parse(time)) || 0), 0);

@@ -9,7 +9,10 @@ import { findSharedNodeChanges } from './node-changes.ts';
 const FLAGS = ['--deployments=opt-in'];
 const OPTIONS: OperatorOptions = {
   nodes: 3 + Object.keys(CORDONED_NODES).length,
-  prepare: async () => ({ install: [...FLAGS, '--write-paused'], controller: FLAGS }),
+  prepare: async () => ({
+    install: [...FLAGS, '--write-paused'],
+    controller: [...FLAGS, '--agones-sdk-image=holdfast:test'],
+  }),
   useServiceAccount: true,
   log: () => {},
   signal: new AbortController().signal,

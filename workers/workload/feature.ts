@@ -34,6 +34,7 @@ import { createWorkloadController, isFleet } from './controller.ts';
 import { watchWorkloadDoubts } from './doubts.ts';
 import { reportKilledServers } from './killed-servers.ts';
 import { openLeftoverGates } from './readiness-gates.ts';
+import { restoreSdkAccounts } from './sdk-accounts.ts';
 import { protectVolumeClaims } from './volume-claim-protection.ts';
 import { growVolumeClaims } from './volume-growth.ts';
 
@@ -69,6 +70,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       () => copyChangeCauses(ports),
       () => reportKilledServers(ports),
       () => protectVolumeClaims(ports),
+      () => restoreSdkAccounts(ports),
       () => growVolumeClaims({ ...ports, isStandby }),
       () => offerPods({ ...ports, evictionWaits }),
       () => reportClaimEnds(ports, ports.metrics.claims),

@@ -1,16 +1,9 @@
 /** Adds the loader sidecar and its volumes to a new pod. See docs/adr/0027-hot-patch-loader.md. */
-import type { Container, Pod, PodSpec } from '../../../crds/kubernetes.ts';
-import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
-import { canonicalQuantity } from '../../util/quantity.ts';
-import {
-  BUSYBOX,
-  BUSYBOX_MOUNT,
-  BUSYBOX_VOLUME,
-  buildBusyboxInstaller,
-  RESTRICTED_SECURITY_CONTEXT,
-} from '../busybox.ts';
+import type { Container, Pod } from '../../../crds/kubernetes.ts';
+import { itemsOf } from '../../util/plain-json.ts';
+import { fitResources, fitSecurityContext } from '../added-containers.ts';
+import { BUSYBOX, BUSYBOX_MOUNT, BUSYBOX_VOLUME, buildBusyboxInstaller } from '../busybox.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
-import { quantityOf } from '../in-place/resources.ts';
 import { type HotPatchConfig, RELOAD_SIGNALS } from './config.ts';
 import { FILES_VOLUME, LOAD_ANNOTATION, LOAD_VOLUME, LOADER_CONTAINER, LOADER_LOCAL_VOLUMES } from './loader-status.ts';
 
@@ -34,6 +27,11 @@ const RESTART_PROBE = {
   failureThreshold: 1,
 };
 
+const RESOURCES = {
+  guaranteed: { limits: { cpu: '100m', memory: '64Mi' } },
+  burstable: { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '250m', memory: '64Mi' } },
+};
+
 export interface LoaderProgram {
   script: string;
   busyboxImage?: string;
@@ -46,10 +44,10 @@ export function withLoader(pod: Pod, config: HotPatchConfig, program: LoaderProg
   const { script, busyboxImage, needsRestartProbe } = program;
   const { spec } = pod;
   const target = spec.containers.find(({ name }) => name === config.container)!;
-  const resources = getLoaderResources(target);
+  const resources = fitResources([target], RESOURCES);
   const installer = {
     ...buildBusyboxInstaller(busyboxImage),
-    securityContext: getInstallerContext(spec, target),
+    securityContext: fitSecurityContext(spec, target),
     resources,
   };
   const loader = { ...buildLoader(target, config, script), resources };
@@ -109,23 +107,4 @@ function buildLoader(
     lifecycle: { postStart: { exec: { command: [BUSYBOX, 'sh', '-c', WAIT_FOR_LOAD] } } },
     volumeMounts: [BUSYBOX_MOUNT, FILES_MOUNT],
   };
-}
-
-/** Uses the workload's user if it names one, because a policy may allow no other. */
-function getInstallerContext(spec: PodSpec, target: Container): object {
-  const runAsUser = fieldsOf(target.securityContext).runAsUser ?? fieldsOf(spec.securityContext).runAsUser;
-  return { ...RESTRICTED_SECURITY_CONTEXT, ...(runAsUser ? { runAsUser } : {}) };
-}
-
-/** Follows the target, so that the pod keeps its QoS class and passes a ResourceQuota that requires these values. */
-function getLoaderResources(target: Container): object | undefined {
-  const amounts = (['cpu', 'memory'] as const).map((resource) => ({
-    request: canonicalQuantity(quantityOf(target, { list: 'requests', resource })),
-    limit: canonicalQuantity(quantityOf(target, { list: 'limits', resource })),
-  }));
-  if (amounts.every(({ request }) => request === undefined)) return undefined;
-  const isGuaranteed = amounts.every(({ request, limit }) => limit !== undefined && request === limit);
-  return isGuaranteed
-    ? { limits: { cpu: '100m', memory: '64Mi' } }
-    : { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '250m', memory: '64Mi' } };
 }

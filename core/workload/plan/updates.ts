@@ -4,6 +4,7 @@ import { fleetOf } from '../../claims/claim.ts';
 import { findExitedContainers } from '../../claims/exit.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { updatesInPlace } from '../../kinds.ts';
+import { hasAgonesSdk } from '../../pods/agones-sdk.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,
@@ -57,6 +58,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     return diff;
   };
   const podRules = [
+    withSdkRequirement,
     withSidecarRequirement,
     withInputRequirements,
     withAdmissionOutcome,
@@ -69,6 +71,12 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     for (const applyRule of podRules) diff = applyRule(snapshot, view, diff);
     return diff;
   };
+}
+
+/** The CRD refuses the in-place types with `fleet.agonesSdk`, but an abort can lead to an earlier revision that has it. */
+function withSdkRequirement(snapshot: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): RevisionDiff {
+  if (diff.kind !== 'images' || !isInPlaceStrategy(snapshot) || !hasAgonesSdk(pod)) return diff;
+  return { kind: 'other', where: 'spec.containers', cause: 'a game with the Agones SDK is never restarted in place' };
 }
 
 /** The kubelet does not start a container that has exited for good, not even for a new image. */

@@ -1,6 +1,5 @@
 /** `holdfast rollback release/<name>` for the page. What needs one of that command's flags is left to the CLI. */
 
-import { isConfigured } from '../../../client/config-maps/live.ts';
 import { OperationError } from '../../../client/errors.ts';
 import { applyRollback, prepareRollback } from '../../../client/release/rollback.ts';
 import { type MemberReturn, needsEdit, type RollbackPlan } from '../../../client/release/rollback-plan.ts';
@@ -9,6 +8,7 @@ import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { holdfastCommand } from '../../../core/rollout/command-text.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { TargetKey } from '../../protocol/pages.ts';
 import { type EditOptions, toSentences } from './check.ts';
@@ -61,7 +61,7 @@ function toComparison({ object, template }: MemberReturn): Comparison | undefine
   if (template === undefined || object.kind === 'ComputeNode') return undefined;
   return {
     workload: object,
-    from: isConfigured(object) ? revisionTemplateOf(object) : object.spec.template,
+    from: revisionTemplateOf(object as GameWorkload),
     to: template,
   };
 }

@@ -132,6 +132,14 @@ spec:
                   message: createBatch cannot be used with fleet, because claims would keep the first batch from ever being complete.
                   reason: FieldValueInvalid
                   fieldPath: .scaleStrategy.createBatch
+                - rule: '!has(self.fleet) || !has(self.updateStrategy) || !(has(self.fleet.agonesSdk) && self.fleet.agonesSdk) || !has(self.updateStrategy.type) || self.updateStrategy.type in ["RollingUpdate","OnDelete"]'
+                  message: With fleet.agonesSdk, type must be RollingUpdate or OnDelete, because a restarted game would inherit Ready.
+                  reason: FieldValueInvalid
+                  fieldPath: .updateStrategy.type
+                - rule: "!has(self.fleet) || !has(self.fleet.agonesHealth) || (has(self.fleet.agonesSdk) && self.fleet.agonesSdk)"
+                  message: "agonesHealth needs agonesSdk: true."
+                  reason: FieldValueInvalid
+                  fieldPath: .fleet.agonesHealth
                 - rule: "!has(self.template.metadata) || !has(self.template.metadata.labels) || !('holdfast.dev/state' in self.template.metadata.labels)"
                   message: The template cannot have the label holdfast.dev/state, which Holdfast and claimants set.
                   reason: FieldValueInvalid

@@ -11,4 +11,6 @@
 {{ .Files.Get "generated/host-port-policy.yaml" }}
 ---
 {{ .Files.Get "generated/claim-policy.yaml" }}
+---
+{{ .Files.Get "generated/agones-sdk.yaml" }}
 {{- end }}

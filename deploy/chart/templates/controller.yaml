@@ -4,6 +4,7 @@
 {{- $tls := $temporal.tls }}
 {{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
 {{- $mode := include "holdfast.deploymentMode" . }}
+{{- $image := merge (dict) .Values.image (dict "tag" .Chart.AppVersion) }}
 apiVersion: apps/v1
 kind: {{ include "holdfast.controllerKind" . }}
 metadata:
@@ -57,7 +58,7 @@ spec:
         {{- end }}
       containers:
         - name: controller
-          {{- include "holdfast.container" (merge (dict) .Values.image (dict "tag" .Chart.AppVersion)) | nindent 10 }}
+          {{- include "holdfast.container" $image | nindent 10 }}
           args:
             - controller
             # No host, so that probes work on IPv4 and IPv6 clusters.
@@ -78,6 +79,10 @@ spec:
             {{- end }}
             {{- with .Values.busyboxImage }}
             - {{ printf "--busybox-image=%s" . | quote }}
+            {{- end }}
+            - {{ printf "--agones-sdk-image=%s" (include "holdfast.image" $image) | quote }}
+            {{- with (.Values.allocator).listName }}
+            - {{ printf "--agones-sdk-list-name=%s" . | quote }}
             {{- end }}
             {{- if ne $mode "none" }}
             - --deployments={{ $mode }}

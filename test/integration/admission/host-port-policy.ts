@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
+import { makeSdkFleet, SDK_MISTAKES, SDK_NEAR_MISSES } from '../../support/fixtures/sdk-mistakes.ts';
 import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { type Changes, change, type MakeManifest, makeGameDeployment, makeGameStatefulSet } from '../crds/objects.ts';
 
@@ -112,6 +113,12 @@ const ACCEPTED: [string, Changes][] = [
   ['a port without a number, which the controller reports', { [RANGES]: [passed], [PORTS]: [{ name: 'players' }] }],
 ];
 
+const REFUSED_BY_THE_CRD: [string, Changes][] = [
+  ['spec.updateStrategy.type', { 'spec.updateStrategy.type': 'InplaceUpdate' }],
+  ['spec.fleet.agonesHealth', { 'spec.fleet': { maxPods: 9, agonesHealth: {} } }],
+  ['spec.fleet.agonesHealth.periodSeconds', { 'spec.fleet.agonesHealth': { periodSeconds: 2 ** 31 } }],
+];
+
 export function testHostPortPolicy(getStack: () => Devstack, namespace: string): void {
   function tryCreate(make: MakeManifest, changes: Changes) {
     const manifest = change(make(), { [RANGES]: [range], [PORTS]: [players], ...changes });
@@ -134,6 +141,19 @@ export function testHostPortPolicy(getStack: () => Devstack, namespace: string):
 
     test.each(ACCEPTED)('is accepted with %s', async (_, changes) => {
       expect(await tryCreate(make, changes)).toMatchObject({ status: 201 });
+    });
+  });
+
+  describe('a fleet with agonesSdk', () => {
+    const tryFleet = (changes: Changes) => tryCreate(makeSdkFleet, { [RANGES]: undefined, ...changes });
+
+    test.each([...SDK_MISTAKES, ...REFUSED_BY_THE_CRD])('is refused for %s', async (path, changes) => {
+      const body = { message: expect.stringContaining(path.replace('[0]', '[*]')) };
+      expect(await tryFleet(changes)).toMatchObject({ status: 422, body });
+    });
+
+    test.each(SDK_NEAR_MISSES)('is accepted with %s', async (_, changes) => {
+      expect(await tryFleet(changes)).toMatchObject({ status: 201 });
     });
   });
 }

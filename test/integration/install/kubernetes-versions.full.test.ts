@@ -108,8 +108,8 @@ for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
     if (minor >= 30) describe('the host port policy', () => testHostPortPolicy(() => installation.stack, 'default'));
 
     if (minor < 30) {
-      test('the claimant role is not installed without its policy', async () => {
-        expect(await cluster.kubectl('get', 'clusterroles')).not.toContain('holdfast-claimant');
+      test('no role that patches pods is installed without its policy', async () => {
+        expect(await cluster.kubectl('get', 'clusterroles')).not.toMatch(/holdfast-claimant|holdfast-agones-sdk/);
       });
 
       test('--delete-protection names the version that it needs', async () => {

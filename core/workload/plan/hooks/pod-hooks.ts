@@ -7,6 +7,7 @@ import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
 import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../../../hooks/names.ts';
 import { WAIT_HOOK } from '../../../players/wait.ts';
+import { isSdkContainer } from '../../../pods/agones-sdk.ts';
 import { runningContainers } from '../../../pods/containers.ts';
 import { LOADER_CONTAINER } from '../../../pods/hot-patch/loader-status.ts';
 import { diffRevisions, listPatchedContainers } from '../../../pods/in-place/diff.ts';
@@ -29,9 +30,11 @@ export const getHookForMark = (
 export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): LifecycleHookType =>
   findStopHookType(workload, 'restart') ?? 'predelete';
 
-/** Leaves out the loader, which is not in the user's template. */
-const getContainerNames = ({ spec }: Pod): string[] =>
-  runningContainers(spec).flatMap(({ name }) => (name === LOADER_CONTAINER ? [] : [name]));
+/** Leaves out Holdfast's sidecars, which are not in the user's template. */
+const getContainerNames = (pod: Pod): string[] =>
+  runningContainers(pod.spec).flatMap(({ name }) =>
+    name === LOADER_CONTAINER || isSdkContainer(pod, name) ? [] : [name],
+  );
 
 /** Returns the containers that the update will restart or give a new image, in template order. */
 export function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {

@@ -1,0 +1,42 @@
+import { expect, it, vi } from 'vitest';
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
+import { aWorkload } from '../../test/support/fixtures/pods.ts';
+import { ACCOUNT_CHECK_MS, AgonesSdk, prepareSdk } from './agones-sdk.ts';
+
+const fleet = aWorkload({ fleet: { maxPods: 9, agonesSdk: true } });
+const template = revisionTemplateOf(fleet);
+
+function setUp() {
+  const [create, clock] = [vi.fn(), { nowMs: 0 }];
+  const client = { create } as unknown as KubernetesClient;
+  const sdk = new AgonesSdk({ image: 'holdfast:1', listName: 'matches' }, client, () => clock.nowMs);
+  return { create, clock, prepare: (workload = fleet) => prepareSdk(sdk, workload, template) };
+}
+
+it('names the flag if the controller has no image', async () => {
+  expect(await prepareSdk(undefined, fleet, template)).toContain('--agones-sdk-image');
+  expect(await prepareSdk(undefined, fleet, fleet.spec.template)).toBeUndefined();
+});
+
+it('creates the account once for many pods, and again later or in a recreated namespace', async () => {
+  const { create, clock, prepare } = setUp();
+  await Promise.all([prepare(), prepare(), prepare()]);
+  expect(create.mock.calls.map(([type]) => type.kind)).toEqual(['ServiceAccount', 'RoleBinding']);
+  await prepare({ ...fleet, metadata: { ...fleet.metadata, uid: 'recreated' } });
+  expect(create).toHaveBeenCalledTimes(4);
+  clock.nowMs += ACCOUNT_CHECK_MS;
+  await prepare();
+  expect(create).toHaveBeenCalledTimes(6);
+});
+
+it.each([
+  ['notFound', 'Kubernetes 1.30'],
+  ['forbidden', 'its RoleBinding'],
+] as const)('reports a binding that fails with %s, and tries again', async (reason, text) => {
+  const { create, prepare } = setUp();
+  create.mockRejectedValueOnce(apiError('alreadyExists')).mockRejectedValueOnce(apiError(reason));
+  expect(await prepare()).toContain(text);
+  expect(await prepare()).toBeUndefined();
+});
