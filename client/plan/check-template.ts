@@ -48,9 +48,12 @@ export function checkTemplate(workload: GameWorkload): void {
   if (problem !== undefined) throw new UserFacingError(problem);
 }
 
-/** Uses the default ServiceAccount, because the controller may have yet to create the sidecar's. */
+/**
+ * Uses the default ServiceAccount, because the controller may have yet to create the sidecar's. Only the controller knows
+ * the image, so the game's stands in for it, which a policy on registries accepts.
+ */
 function withDryRunSdk(plain: Pod, workload: GameWorkload): Pod {
-  const pod = withRevisionSdk(plain, workload, PLACEHOLDER_SDK);
+  const pod = withRevisionSdk(plain, workload, { ...PLACEHOLDER_SDK, image: plain.spec.containers[0]?.image ?? '' });
   return hasAgonesSdk(pod) ? { ...pod, spec: { ...pod.spec, serviceAccountName: 'default' } } : pod;
 }
 

@@ -13,11 +13,15 @@ const ACCOUNT = 'holdfast-agones-sdk';
 const listPods = async (): Promise<Pod[]> => (await cluster.get('pods')).items;
 const listSidecars = async () => (await listPods()).map(({ spec }) => spec.initContainers?.[0]?.image);
 
-test('a fleet gets the sidecar, loses it in a rollout, and gets it back by a rollback', async () => {
-  const manifest = makeSdkFleet({ 'spec.fleet.agonesHealth': { periodSeconds: 9 } });
+function plan(manifest: object): Promise<string> {
   const file = join(cluster.stack.dir, 'fleet.json');
   writeFileSync(file, JSON.stringify(manifest));
-  expect(await cluster.holdfast('plan', '-f', file)).not.toContain(ACCOUNT);
+  return cluster.holdfast('plan', '-f', file);
+}
+
+test('a fleet gets the sidecar, loses it in a rollout, and gets it back by a rollback', async () => {
+  const manifest = makeSdkFleet({ 'spec.fleet.agonesHealth': { periodSeconds: 9 } });
+  expect(await plan(manifest)).not.toContain(ACCOUNT);
 
   await cluster.apply(manifest);
   await cluster.holdfast('status', 'gd/lobby');
@@ -29,7 +33,9 @@ test('a fleet gets the sidecar, loses it in a rollout, and gets it back by a rol
     subjects: [{ name: ACCOUNT, namespace: cluster.namespace }],
   });
 
-  await cluster.apply(makeSdkFleet({ 'spec.fleet.agonesSdk': undefined }));
+  const without = makeSdkFleet({ 'spec.fleet.agonesSdk': undefined });
+  expect(await plan(without)).toMatch(/fleet\.agonesSdk.*recreate/is);
+  await cluster.apply(without);
   await cluster.holdfast('status', 'gd/lobby');
   await expect.poll(listSidecars).toEqual([undefined]);
 

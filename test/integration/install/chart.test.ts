@@ -43,6 +43,8 @@ describe('rendering', () => {
         '--hook-dialect=Holdfast',
         '--hook-job-service-accounts=default',
         '--hook-providers=web,prometheus,kubernetes,rcon',
+        `--agones-sdk-image=${IMAGE.repository}:${readVersion()}`,
+        '--agones-sdk-list-name=matches',
       ],
       ports: [{ containerPort: readConfig({}, {}).listen.port }],
       livenessProbe: { httpGet: { path: '/healthz' } },
