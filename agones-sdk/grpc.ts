@@ -42,7 +42,8 @@ export function createGrpcServer(sidecar: Sidecar): Http2Server {
       const message = encodeURIComponent(describeUnimplemented(request.url ?? '').toWellFormed());
       request.resume();
       response.setHeader('content-type', 'application/grpc');
-      response.addTrailers({ 'grpc-status': String(Code.Unimplemented), 'grpc-message': message });
+      response.setHeader('grpc-status', String(Code.Unimplemented));
+      response.setHeader('grpc-message', message);
       response.end();
     },
   });

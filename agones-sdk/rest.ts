@@ -1,6 +1,7 @@
 /** Serves the SDK over HTTP, and its watch also as a WebSocket. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { unescape as decodeName } from 'node:querystring';
 import type { Duplex } from 'node:stream';
 import { create, type DescMessage, type MessageShape, toJsonString } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
@@ -53,7 +54,7 @@ async function serve(sidecar: Sidecar, request: IncomingMessage, response: Serve
 /** Returns the body of the response, unless that is empty. */
 function answer(sidecar: Sidecar, request: IncomingMessage, body: string): string | undefined {
   const path = pathOf(request);
-  const list = (): string => decodeURIComponent(LIST_PATH.exec(path)?.[1] ?? '');
+  const list = (): string => decodeName(LIST_PATH.exec(path)?.[1] ?? '');
   const set = (field: 'labels' | 'annotations'): void => {
     const { key, value } = parseMessage(KeyValueSchema, body);
     sidecar.set(field, key, value);

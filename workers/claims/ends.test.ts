@@ -248,3 +248,15 @@ test('counts each claim of a shared pod, and each end', async () => {
   for (const change of [share('a', 'b'), share('b', 'c'), exit('game', 0)]) match.write(change);
   expect(await settle()).toEqual(['claim', 'claim', 'claim', 'released', 'completed', 'completed']);
 });
+
+test.each([
+  ['shutdown', ['completed']],
+  ['unhealthy', ['failed', 'its game has stopped sending health pings']],
+])("a pod that the Agones SDK's sidecar retires for %s", async (cause, ends) => {
+  const { match, settle } = startMatch(NEVER);
+  match.write(({ metadata }) => {
+    metadata.labels!['holdfast.dev/state'] = 'retired';
+    metadata.annotations!['holdfast.dev/retired-by'] = cause;
+  });
+  expect(await settle()).toEqual(['claim', ...ends]);
+});
