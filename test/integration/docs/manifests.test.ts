@@ -23,6 +23,8 @@ const GUIDES = readGuides();
 
 /** The manifests that are never sent, by `apiVersion` and `kind`, with the reason. */
 const NOT_SENT: Readonly<Record<string, string>> = {
+  'agones.dev/v1 Fleet': 'the tests do not install Agones',
+  'autoscaling.agones.dev/v1 FleetAutoscaler': 'the tests do not install Agones',
   'argoproj.io/v1alpha1 Application': "the tests have only Argo CD's programs, and not its CRDs",
   'k8s.cni.cncf.io/v1 NetworkAttachmentDefinition': 'the tests have only a substitute for Multus, and not its CRD',
 };
