@@ -12,11 +12,11 @@ import type { Devstack } from '../../devstack/stack.ts';
 import { CACHED_VM_IMAGES, VM_IMAGES } from '../../devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 
-const HOLDFAST: CachedImage = {
+export const HOLDFAST: CachedImage = {
   name: 'devstack/holdfast:1',
   definition: holdfastImage,
   sources: [
-    '{activities,allocator,cli,client,core,crds,dashboard,deploy,kubernetes,manifests,vm-agent,workers,workflows}/**',
+    '{activities,agones-sdk,allocator,cli,client,core,crds,dashboard,deploy,kubernetes,manifests,vm-agent,workers,workflows}/**',
     '{package,tsconfig}*.json',
   ],
 };

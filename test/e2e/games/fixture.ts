@@ -23,13 +23,13 @@ export interface Games {
 }
 
 /** Call in a `describe` block. */
-export function useGames(images: readonly CachedImage[] = IMAGES, realNodes = 1): Games {
+export function useGames(images: readonly CachedImage[] = IMAGES, realNodes = 1, moreValues: object = {}): Games {
   const games = {} as Games;
   beforeAll(async () => {
     const stack = await startDevstack({ realNodes, components: [] });
     Object.assign(games, { stack, admin: commandsFor(stack.env) });
     await Promise.all([publishChartImages(stack), publishCachedImages(stack.env.DEVSTACK_REGISTRY, images)]);
-    const values = { ...CHART_IMAGE_VALUES, execHooks: { enabled: true } };
+    const values = { ...CHART_IMAGE_VALUES, execHooks: { enabled: true }, ...moreValues };
     await games.admin.helm(['install', ...RELEASE, '--create-namespace'], values);
   });
   afterAll(() => games.stack?.stop());

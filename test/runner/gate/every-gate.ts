@@ -3,6 +3,7 @@
 /** A feature's main path that `npm test` does not run on real servers. Where a file samples its variants, the gate runs a third. */
 const MAIN_PATHS = [
   'chaos/sweep',
+  'e2e/agones-sdk',
   'e2e/allocator',
   'e2e/cloud-init',
   'e2e/configuration',

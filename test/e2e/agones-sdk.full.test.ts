@@ -1,0 +1,285 @@
+/** A game that was built for Agones, on a real node with the chart. The tests depend on their order. */
+import { readFileSync } from 'node:fs';
+import { beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { isClaimed } from '../../core/claims/claim.ts';
+import { listClaims } from '../../core/claims/matches.ts';
+import { SDK_CONTAINER } from '../../core/pods/agones-sdk.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
+import { AGONES_SDK_ACCOUNT } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { connectApi } from '../../devstack/api.ts';
+import { readCredentials } from '../../devstack/credentials.ts';
+import { pushImage } from '../../devstack/images/build.ts';
+import { buildCachedImage, type CachedImage } from '../../devstack/images/cached.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { commandsWithToken } from '../support/developer.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { SKIRMISH_IMAGE } from './agones-sdk/image.ts';
+import {
+  fleetOf,
+  type Game,
+  join,
+  PROTOCOLS,
+  type Protocol,
+  printFigure,
+  readGuideFleet,
+  readPrivateMemory,
+} from './agones-sdk/steps.ts';
+import { type ChartFixture, RELEASE, SYSTEM } from './chart.ts';
+import { podsOf } from './fixture.ts';
+import { claim, waitForOffers, waitForRemoval } from './fleet.ts';
+import { useGames } from './games/fixture.ts';
+import { HOLDFAST } from './images.ts';
+
+const [V1, V2] = [SKIRMISH_IMAGE.name, 'example/skirmish:2'];
+const REMATCHES = 11;
+
+describeWith(VM_PREREQUISITES, 'a game with the Agones SDK', () => {
+  const cluster = useGames([SKIRMISH_IMAGE], 1, { replicas: 1, allocator: { namespaces: ['default'], replicas: 1 } });
+  let developer: ChartFixture;
+  const games = {} as Record<Protocol, Game>;
+
+  const forBoth = (step: (protocol: Protocol) => Promise<unknown>) => Promise.all(PROTOCOLS.map(step));
+  const getPod = (name: string): Promise<Pod> => developer.get(`pod/${name}`);
+  const listClaimIds = async (pod: string) => listClaims(await getPod(pod)).map(({ id }) => id);
+  const readFailedMatches = () => developer.kubectl('get', 'events', '--field-selector=reason=MatchFailed');
+  const patchSpec = (protocol: Protocol, spec: object) =>
+    developer.kubectl('patch', `gd/${fleetOf(protocol)}`, '--type=merge', `--patch=${JSON.stringify({ spec })}`);
+  const allocate = (protocol: Protocol, data: string) =>
+    claim(developer, fleetOf(protocol), `${protocol}-${data}`, { data });
+
+  async function startMatch(protocol: Protocol, data: string): Promise<Game> {
+    const game = await join(cluster.stack, await allocate(protocol, data));
+    await game.waitForMatch(data);
+    return game;
+  }
+
+  async function pushAs(image: CachedImage, name: string): Promise<void> {
+    await pushImage(await buildCachedImage(image), `${cluster.stack.env.DEVSTACK_REGISTRY}/${name}`);
+  }
+
+  /** Changes if a pod is replaced, or if any of its containers restarts. */
+  async function listContainerIds(): Promise<string[]> {
+    const pods: Pod[] = (await developer.get('pods')).items;
+    return pods.flatMap(({ metadata, status }) =>
+      [...status!.initContainerStatuses!, ...status!.containerStatuses!].map(
+        ({ name, containerID, restartCount }) => `${metadata.name} ${name} ${containerID} ${restartCount}`,
+      ),
+    );
+  }
+
+  const expectMatchesToGoOn = () =>
+    forBoth(async (protocol) => {
+      expect(await games[protocol].call('get')).toMatchObject({ state: 'Allocated', annotations: { data: 'final' } });
+      expect(await listClaimIds(games[protocol].pod)).toEqual([`${protocol}-final`]);
+    });
+
+  beforeAll(async () => {
+    const { stack, admin } = cluster;
+    await admin.kubectl('create', 'serviceaccount', 'developer');
+    await admin.kubectl('create', 'rolebinding', 'edit', '--clusterrole=edit', '--serviceaccount=default:developer');
+    developer = { stack, ...commandsWithToken(stack, (await admin.kubectl('create', 'token', 'developer')).trim()) };
+    await forBoth((protocol) => developer.apply(readGuideFleet(protocol)));
+  });
+
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(async () => {
+      const { kubectl } = cluster.admin;
+      console.log(await kubectl('get', 'gamedeployments,pods,events', '--show-labels'));
+      console.log(await kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
+      console.log(await kubectl('logs', '--selector=app', '--all-containers', '--prefix', '--ignore-errors'));
+    }),
+  );
+
+  test.each(PROTOCOLS)('over %s, it gets ready, is allocated, and reads its match and address', async (protocol) => {
+    await waitForOffers(developer, fleetOf(protocol), [V1]);
+    const game = await startMatch(protocol, 'harbor');
+    games[protocol] = game;
+    const identity = { name: game.pod, address: game.host, ports: [{ name: 'players', port: game.port }] };
+    expect(await game.call('atStart')).toMatchObject({ ...identity, state: 'Scheduled' });
+    expect(await game.call('get')).toMatchObject({
+      ...identity,
+      labels: { 'agones.dev/fleet': fleetOf(protocol) },
+      annotations: { data: 'harbor' },
+    });
+    expect(await game.listStates()).toEqual(['Scheduled', 'Ready', 'Allocated']);
+    const megabytes = await readPrivateMemory(cluster.admin, await getPod(game.pod));
+    printFigure(`${protocol}: the sidecar has ${megabytes.toFixed(1)} MB of private memory in its first match`);
+  });
+
+  test.each(PROTOCOLS)('over %s, Ready ends a match, and the next has a new last-allocated', async (protocol) => {
+    const game = games[protocol];
+    const delaysMs: number[] = [];
+    for (let round = 1; round <= REMATCHES; round++) {
+      await game.call('ready');
+      await waitForOffers(developer, fleetOf(protocol), [V1]);
+      expect((await allocate(protocol, `round-${round}`)).pod).toBe(game.pod);
+      const answeredAtMs = Date.now();
+      delaysMs.push((await game.waitForMatch(`round-${round}`)).atMs - answeredAtMs);
+    }
+    expect(await game.listAllocationTimes()).toEqual(Array(1 + REMATCHES).fill(expect.any(String)));
+    delaysMs.sort((a, b) => a - b);
+    const figures = `median ${delaysMs[(REMATCHES - 1) / 2]} ms, maximum ${delaysMs.at(-1)} ms`;
+    printFigure(`${protocol}: from the allocator's answer until the watch has the match, ${figures} of ${REMATCHES}`);
+  });
+
+  test.each(PROTOCOLS)('over %s, Reserve and Allocate claim its own pod', async (protocol) => {
+    const game = games[protocol];
+    await game.call('ready');
+    await waitForOffers(developer, fleetOf(protocol), [V1]);
+    await game.call('reserve', 0);
+    await expect.poll(() => listClaimIds(game.pod)).toEqual([expect.stringMatching(/^reserved\./)]);
+    await game.call('reserve', 1);
+    await waitForOffers(developer, fleetOf(protocol), [V1]);
+    await game.call('allocate');
+    await expect.poll(() => listClaimIds(game.pod)).toEqual([expect.stringMatching(/^allocated\./)]);
+    await game.call('ready');
+    expect((await allocate(protocol, 'final')).pod).toBe(game.pod);
+    await game.waitForMatch('final');
+    expect((await game.listStates()).slice(-6).join(' ')).toBe('Ready Reserved Ready Allocated Ready Allocated');
+  });
+
+  test("its container has no token, and a pod's token is refused for another pod", async () => {
+    await forBoth(async (protocol) => expect(await games[protocol].call('findTokens')).toEqual([]));
+    const [own, other] = [games.gRPC.pod, games.HTTP.pod];
+    expect((await getPod(own)).spec.containers[0]).not.toHaveProperty('volumeMounts');
+
+    const binding = ['--bound-object-kind=Pod', `--bound-object-name=${own}`];
+    const token = (await developer.kubectl('create', 'token', AGONES_SDK_ACCOUNT, ...binding)).trim();
+    // kubectl would read the pod first, which the token may not do even for its own.
+    const api = connectApi({
+      ...readCredentials(cluster.stack.dir, cluster.stack.ports.apiserver, 'localhost'),
+      token,
+    });
+    const patch = (pod: string, body: object) => api.call('PATCH', `/api/v1/namespaces/default/pods/${pod}`, body);
+    const label = { metadata: { labels: { 'agones.dev/sdk-mode': 'duel' } } };
+    const refusal = { status: 403, body: { message: expect.stringContaining('another pod') } };
+    try {
+      expect(await patch(own, label)).toMatchObject({ status: 200 });
+      expect(await patch(other, label)).toMatchObject(refusal);
+      expect(await patch(other, {})).toMatchObject(refusal);
+      expect(await api.call('GET', `/api/v1/namespaces/default/pods/${other}`)).toMatchObject({ status: 403 });
+    } finally {
+      await api.close();
+    }
+  });
+
+  test('a match goes on through a rollout', async () => {
+    await pushAs(SKIRMISH_IMAGE, V2);
+    await forBoth(async (protocol) => {
+      await patchSpec(protocol, { fleet: { maxPods: 4 } });
+      await waitForOffers(developer, fleetOf(protocol), [V1]);
+      await developer.setImage(`gd/${fleetOf(protocol)}`, V2);
+      await waitForOffers(developer, fleetOf(protocol), [V2]);
+      await developer.holdfast('status', `gd/${fleetOf(protocol)}`);
+      await expect.poll(() => podsOf(developer, fleetOf(protocol))).toHaveLength(2);
+      await expect
+        .poll(async () => (await games[protocol].call('seen')).at(-1)?.labels['holdfast.dev/outdated'])
+        .toBe('true');
+    });
+    await expectMatchesToGoOn();
+  });
+
+  test('a match goes on through a restart of the API server, and what the game sets meanwhile arrives', async () => {
+    const before = await listContainerIds();
+    const apiServer = cluster.stack.process('kube-apiserver');
+    await apiServer.kill();
+    const set = { labels: { 'agones.dev/sdk-phase': 'overtime' }, annotations: { 'agones.dev/sdk-score': '3:3' } };
+    try {
+      await forBoth(async (protocol) => {
+        await games[protocol].call('setLabel', 'phase', 'overtime');
+        await games[protocol].call('setAnnotation', 'score', '3:3');
+        expect(await games[protocol].call('get')).toMatchObject({ state: 'Allocated', ...set });
+      });
+    } finally {
+      await apiServer.start();
+    }
+    await forBoth((protocol) => expect.poll(() => getPod(games[protocol].pod)).toMatchObject({ metadata: set }));
+    await expectMatchesToGoOn();
+    expect(await listContainerIds()).toEqual(before);
+  });
+
+  test("an upgrade of Holdfast's image and list name restarts no sidecar, and starts no rollout", async () => {
+    const before = await listContainerIds();
+    const [free] = await waitForOffers(developer, fleetOf('gRPC'), [V2]);
+    await pushAs(HOLDFAST, 'devstack/holdfast:2');
+    const values = { image: { tag: '2' }, allocator: { listName: 'rooms' } };
+    await cluster.admin.helm(['upgrade', ...RELEASE, '--reuse-values'], values);
+    await eventually('the old controller has stopped', async () => {
+      const pods: Pod[] = (await cluster.admin.get('pods', SYSTEM)).items;
+      return pods.every(({ spec }) => spec.containers[0]?.image !== HOLDFAST.name);
+    });
+
+    // A pod with the new sidecar shows that the new controller has planned this fleet.
+    await patchSpec('gRPC', { replicas: 2 });
+    const pods = await waitForOffers(developer, fleetOf('gRPC'), [V2, V2]);
+    const sidecars = pods.map(({ spec }) => spec.initContainers!.find(({ name }) => name === SDK_CONTAINER)!.image);
+    expect(sidecars.sort()).toEqual([HOLDFAST.name, 'devstack/holdfast:2']);
+    expect(pods.map(revisionOf)).toEqual([revisionOf(free!), revisionOf(free!)]);
+    expect(await listContainerIds()).toEqual(expect.arrayContaining(before));
+    await expectMatchesToGoOn();
+    await patchSpec('gRPC', { replicas: 1 });
+  });
+
+  test.each(PROTOCOLS)('over %s, Shutdown deletes its pod, without a Warning', async (protocol) => {
+    const game = games[protocol];
+    const megabytes = await readPrivateMemory(cluster.admin, await getPod(game.pod));
+    printFigure(`${protocol}: the sidecar has ${megabytes.toFixed(1)} MB of private memory after all its matches`);
+    await game.call('shutdown');
+    await waitForRemoval(developer, game.pod);
+    expect(await readFailedMatches()).not.toContain(game.pod);
+  });
+
+  test('a game that stops its pings loses its pod, with a Warning', async () => {
+    await waitForOffers(developer, fleetOf('gRPC'), [V2]);
+    await forBoth(async (protocol) => {
+      const game = await startMatch(protocol, 'frozen');
+      await game.call('stopPings');
+      await waitForRemoval(developer, game.pod);
+      await expect.poll(readFailedMatches).toMatch(new RegExp(`Warning .*${game.pod}.*health pings`));
+    });
+  });
+
+  test('with claimsPerPod, a game lists its matches and ends one', async () => {
+    await forBoth(async (protocol) => {
+      await patchSpec(protocol, { fleet: { claimsPerPod: 3 } });
+      await eventually('the free pod takes three claims', async () => {
+        const [free] = await waitForOffers(developer, fleetOf(protocol), [V2]);
+        return free!.metadata.labels!['holdfast.dev/open'] === '3';
+      });
+      const game = await startMatch(protocol, 'east');
+      games[protocol] = game;
+      expect((await allocate(protocol, 'west')).pod).toBe(game.pod);
+      await game.waitForMatch('west');
+      expect(await game.call('getList', 'rooms')).toEqual([`${protocol}-east`, `${protocol}-west`]);
+      await game.call('removeListValue', 'rooms', `${protocol}-east`);
+      expect(await game.call('getList', 'rooms')).toEqual([`${protocol}-west`]);
+      await expect.poll(() => listClaimIds(game.pod)).toEqual([`${protocol}-west`]);
+    });
+  });
+
+  test('a drain waits until one game has ended its last match, and the other has called Shutdown', async () => {
+    await forBoth((protocol) => waitForOffers(developer, fleetOf(protocol), [V2]));
+    const onExit = vi.fn();
+    const drain = cluster.admin.kubectl('drain', 'real-1', `--pod-selector=app in (${PROTOCOLS.map(fleetOf)})`);
+    drain.then(onExit, onExit);
+    await forBoth(async (protocol) => {
+      const { pod, call } = games[protocol];
+      const countEvictions = () =>
+        readFileSync(cluster.stack.auditLogPath, 'utf8').split(`/${pod}/eviction`).length - 1;
+      await expect.poll(countEvictions).toBeGreaterThan(1);
+      expect(await call('get')).toMatchObject({ state: 'Allocated' });
+      expect(isClaimed(await getPod(pod))).toBe(true);
+    });
+    expect(onExit).not.toHaveBeenCalled();
+
+    await games.gRPC.call('removeListValue', 'rooms', 'gRPC-west');
+    await games.HTTP.call('shutdown');
+    expect(await drain).toContain('node/real-1 drained');
+    await forBoth(async (protocol) => {
+      await waitForRemoval(developer, games[protocol].pod);
+      expect(await readFailedMatches()).not.toContain(games[protocol].pod);
+    });
+  });
+});
