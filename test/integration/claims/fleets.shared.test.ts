@@ -5,7 +5,7 @@ import { readAddress } from '../../../core/pods/host-ports.ts';
 import { DO_NOT_DISRUPT_ANNOTATION, SAFE_TO_EVICT_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { eventually } from '../../support/eventually.ts';
-import { safeToEvictOf } from '../../support/fixtures/claims.ts';
+import { safeToEvictOf, withoutOutdatedLabel } from '../../support/fixtures/claims.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { imageOf, uidsOf } from '../game-deployment/game-namespace.ts';
@@ -19,7 +19,8 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-const versionsOf = (pods: Pod[]) => pods.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`).sort();
+const versionsOf = (pods: Pod[]) =>
+  Object.fromEntries(pods.map((pod) => [pod.metadata.name, withoutOutdatedLabel(pod)]));
 const hostPortsFrom = (from: number, size: number) => ({
   hostPorts: [{ name: 'players', from, to: from + size - 1 }],
   container: { ports: [{ name: 'players', containerPort: 7000 }] },

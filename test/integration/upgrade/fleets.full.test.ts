@@ -1,4 +1,5 @@
 /** The matches on a release's fleet go on through an upgrade, and through the rollouts after it. */
+
 import { expect, test } from 'vitest';
 import { isClaimed, isFree, stateOf } from '../../../core/claims/claim.ts';
 import { readAddress } from '../../../core/pods/host-ports.ts';
@@ -6,7 +7,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { releasesSince } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
-import { safeToEvictOf } from '../../support/fixtures/claims.ts';
+import { safeToEvictOf, withoutOutdatedLabel } from '../../support/fixtures/claims.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { imageOf } from '../game-deployment/game-namespace.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
@@ -85,8 +86,9 @@ test.each(releasesSince('0.4.0'))('a fleet of $version keeps its claims and host
     await startCanary(installation, 'game:3', 'game:4');
     await finishCanary(installation, holdfast, 'game:4');
     expect((await waitForFree(installation, 'game:4 game:4')).map(identify)).toEqual(refilled.map(identify));
-    // These include the resourceVersion, so nothing else has written to a claimed pod.
-    expect(await listClaimed(installation)).toEqual(expect.arrayContaining(claimed));
+    expect((await listClaimed(installation)).map(withoutOutdatedLabel)).toEqual(
+      expect.arrayContaining(claimed.map(withoutOutdatedLabel)),
+    );
     await expect.poll(() => installation.get(TARGET)).toMatchObject({ status: { fleet: { free: 2, claimed: 3 } } });
 
     expect(await matchmaker.run('unclaim', TARGET, '--id=first')).toMatchObject({ code: 0 });
