@@ -2,11 +2,13 @@
  * What a game has asked for, what is known of its pod, and the patches that bring the two together. A call takes effect here
  * at once, so that the game never waits for the API server. This reads no clock and sends nothing.
  */
+import { formatClaimKey as keyOf } from '../core/claims/agones-view.ts';
 import {
   buildClaimPatch,
   buildUnclaimPatch,
   isClaimed,
   isClaimedForPlayers,
+  isOffered,
   isRetired,
   isShared,
   type RetiredBy,
@@ -27,26 +29,26 @@ interface OwnClaim {
   untilMs?: number;
 }
 
-/** A game that gives up as it starts usually exits next. It then counts as a failed start, which has a backoff and keeps its log. */
+/**
+ * A game that gives up before its first offer usually exits next. It then counts as a failed start, which has a backoff and
+ * keeps its log. One that does not exit is at least not replaced in a tight loop.
+ */
 const FAILED_START_MS = 30_000;
-
-const keyOf = ({ id, atMs }: HeldClaim): string => `${id} ${atMs}`;
 
 export class Game {
   #pod: Pod;
-  #isReady: boolean;
+  #isReady = false;
   #own: OwnClaim | undefined;
   /** The matches that the game has ended, and the pod still has. The time tells a later claim with the same ID apart. */
   readonly #ended = new Set<string>();
   #stop: { cause: RetiredBy; atMs: number } | undefined;
+  /** Whether the pod is known to have been offered or claimed. */
+  #hasServed = false;
+  #hasCalled = false;
 
-  /** If the sidecar has restarted, the pod tells what the game had asked for. */
   constructor(pod: Pod) {
     this.#pod = pod;
-    this.#isReady = stateOf(pod) !== undefined || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
-    this.#own = this.#findOwnClaim();
-    const cause = retiredBy(pod);
-    this.#stop = cause && { cause, atMs: 0 };
+    this.observe(pod);
   }
 
   get pod(): Pod {
@@ -55,14 +57,24 @@ export class Game {
 
   /** `pod` must not be older than the last one. Returns the matches that are new in it, oldest first. */
   observe(pod: Pod): HeldClaim[] {
-    const before = new Set(this.listMatches().map(({ id }) => id));
+    const before = new Set(this.listMatches().map(keyOf));
     this.#pod = pod;
+    this.#hasServed ||= isOffered(pod) || isClaimed(pod) || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
+    if (!this.#hasCalled) this.#restore();
     const held = new Set(listClaims(pod).map(keyOf));
     for (const key of this.#ended) if (!held.has(key)) this.#ended.delete(key);
     const matches = this.listMatches();
-    // A matchmaker's claim came first, and protects the pod as well.
-    if (matches.length > 0) this.#own = undefined;
-    return matches.filter(({ id }) => !before.has(id));
+    // A matchmaker's claim came first, and the reservation's end must not release it.
+    if (matches.length > 0 && this.#own?.kind === 'reserved') this.#own = undefined;
+    return matches.filter((claim) => !before.has(keyOf(claim)));
+  }
+
+  /** If the sidecar has restarted, only the pod tells what the game had asked for. */
+  #restore(): void {
+    const cause = retiredBy(this.#pod);
+    this.#isReady = this.#hasServed;
+    this.#own = this.#findOwnClaim();
+    this.#stop ??= cause && { cause, atMs: 0 };
   }
 
   /** The claims of matchmakers that the game has not ended. */
@@ -90,15 +102,17 @@ export class Game {
 
   /** A shared pod may have got another match since the game saw its last player leave, so there each must be ended by name. */
   ready(): void {
+    this.#hasCalled = true;
     this.#isReady = true;
     this.#own = undefined;
     if (!isShared(this.#pod)) for (const claim of this.listMatches()) this.#ended.add(keyOf(claim));
   }
 
-  /** A matchmaker's claim stays as it is. `untilMs` is when the claim ends by itself. */
+  /** A matchmaker's claim stays as it is, and an allocation takes its place when it ends. `untilMs` ends a reservation. */
   claim(kind: OwnClaim['kind'], untilMs?: number): void {
+    this.#hasCalled = true;
     this.#isReady = true;
-    if (this.listMatches().length === 0) this.#own = { kind, untilMs };
+    if (kind === 'allocated' || this.listMatches().length === 0) this.#own = { kind, untilMs };
   }
 
   /** Returns false if there is no such match. */
@@ -109,7 +123,7 @@ export class Game {
   }
 
   stop(cause: RetiredBy, nowMs: number): void {
-    this.#stop ??= { cause, atMs: this.#isReady ? nowMs : nowMs + FAILED_START_MS };
+    this.#stop ??= { cause, atMs: nowMs };
   }
 
   /** Ends a reservation whose time is up. */
@@ -120,7 +134,13 @@ export class Game {
   /** The merge patch that the pod needs, if any. It applies only to this version. */
   planPatch(nowMs: number): object | undefined {
     const pod = this.#pod;
-    if (this.#stop !== undefined && nowMs >= this.#stop.atMs && retiredBy(pod) === undefined && !isTerminating(pod)) {
+    const delayMs = this.#hasServed ? 0 : FAILED_START_MS;
+    if (
+      this.#stop !== undefined &&
+      nowMs >= this.#stop.atMs + delayMs &&
+      retiredBy(pod) === undefined &&
+      !isTerminating(pod)
+    ) {
       const labels = { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null };
       return {
         metadata: { ...preconditions(pod), labels, annotations: { [RETIRED_BY_ANNOTATION]: this.#stop.cause } },
@@ -128,7 +148,7 @@ export class Game {
     }
     if (isRetired(pod) || isTerminating(pod)) return undefined;
     const [wanted, held] = [this.#own, this.#findOwnClaim()];
-    if (wanted !== undefined) {
+    if (wanted !== undefined && this.listMatches().length === 0) {
       if (wanted.kind === held?.kind && wanted.untilMs === held.untilMs) return undefined;
       const until = wanted.untilMs === undefined ? undefined : new Date(wanted.untilMs).toISOString();
       // The leader adds the annotations for autoscalers.

@@ -11,10 +11,10 @@ test("the clock starts with the game's first call, and each ping sets it back", 
   const check = new HealthCheck(DEFAULTS, false);
   expect(secondsUntilUnhealthy(check)).toBeUndefined();
   check.recordPing();
-  expect(secondsUntilUnhealthy(check)).toBe(22);
+  expect(secondsUntilUnhealthy(check)).toBe(26);
   check.recordPing();
   check.recordCall();
-  expect(secondsUntilUnhealthy(check)).toBe(17);
+  expect(secondsUntilUnhealthy(check)).toBe(21);
 });
 
 test('after a restart of the sidecar, only a ping starts it', () => {
@@ -22,11 +22,19 @@ test('after a restart of the sidecar, only a ping starts it', () => {
   check.recordCall();
   expect(secondsUntilUnhealthy(check)).toBeUndefined();
   check.recordPing();
-  expect(secondsUntilUnhealthy(check)).toBe(22);
+  expect(secondsUntilUnhealthy(check)).toBe(26);
 });
 
 test('it can be disabled', () => {
   const check = new HealthCheck({ ...DEFAULTS, disabled: true }, false);
   check.recordPing();
   expect(secondsUntilUnhealthy(check)).toBeUndefined();
+});
+
+test('a game counts as working only after its first ping', () => {
+  const check = new HealthCheck(DEFAULTS, false);
+  check.recordCall();
+  expect(check.isProven).toBe(false);
+  check.recordPing();
+  expect(check.isProven).toBe(true);
 });

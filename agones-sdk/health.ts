@@ -6,20 +6,26 @@ export class HealthCheck {
   readonly #settings: SdkSettings['health'];
   /** Undefined until the game runs, because the kubelet may pull its image for minutes after the sidecar has started. */
   #silentMs: number | undefined;
-  #waitsForPing: boolean;
+  readonly #hasRestarted: boolean;
+  #hasPinged = false;
 
   /** A restart of the sidecar breaks the stream of pings, and not every SDK opens another. */
   constructor(settings: SdkSettings['health'], hasRestarted: boolean) {
     this.#settings = settings;
-    this.#waitsForPing = hasRestarted;
+    this.#hasRestarted = hasRestarted;
+  }
+
+  /** A version that never pings must not count as available, or it would be rolled out and then lose every match. */
+  get isProven(): boolean {
+    return this.#settings.disabled || this.#hasPinged || this.#hasRestarted;
   }
 
   recordCall(): void {
-    if (!this.#waitsForPing) this.#silentMs ??= -1000 * this.#settings.initialDelaySeconds;
+    if (this.#hasPinged || !this.#hasRestarted) this.#silentMs ??= -1000 * this.#settings.initialDelaySeconds;
   }
 
   recordPing(): void {
-    this.#waitsForPing = false;
+    this.#hasPinged = true;
     this.recordCall();
     this.#silentMs = Math.min(0, this.#silentMs ?? 0);
   }
@@ -29,7 +35,7 @@ export class HealthCheck {
     const { disabled, periodSeconds, failureThreshold } = this.#settings;
     if (disabled || this.#silentMs === undefined) return false;
     this.#silentMs += ms;
-    // A game whose threshold is 1 sends each ping just after a full period.
-    return this.#silentMs > 1000 * (periodSeconds * failureThreshold + 1);
+    // Agones checks once a period, so games are tuned to a limit of up to one period more.
+    return this.#silentMs > 1000 * periodSeconds * (failureThreshold + 1);
   }
 }

@@ -1,6 +1,7 @@
 /** The labels and annotations that a game has set, until its pod shows them. */
 import { invalid, quote, requireLabel } from '../allocator/refusals.ts';
-import type { Metadata } from '../core/claims/agones-view.ts';
+import { COPIED_CLAIMS_ANNOTATION, formatClaimKey, type Metadata, parseMetadata } from '../core/claims/agones-view.ts';
+import { type HeldClaim, listClaims } from '../core/claims/matches.ts';
 import { preconditions } from '../core/pods/in-place/patches.ts';
 import { isLabelKey } from '../core/util/label-syntax.ts';
 import { AGONES_SDK_PREFIX } from '../crds/api.ts';
@@ -32,6 +33,28 @@ export class PendingMetadata implements Metadata {
       throw invalid('value', `a game's ${field} may have at most ${MAX_METADATA_BYTES} bytes together`);
     // A patch with another value may be on its way.
     if (key in this[field] || pod.metadata[field]?.[key] !== value) this[field][key] = value;
+  }
+
+  /** Takes over the keys of a new match that the game can set too, so that the later write wins. */
+  copyFrom(pod: Pod, match: HeldClaim): void {
+    const record = this.annotations[COPIED_CLAIMS_ANNOTATION] ?? pod.metadata.annotations?.[COPIED_CLAIMS_ANNOTATION];
+    const copied = record?.split(' ') ?? [];
+    const metadata = parseMetadata(match);
+    const entries = FIELDS.flatMap((field) =>
+      Object.entries(metadata[field] ?? {}).map(([key, value]) => ({ field, key, value })),
+    ).filter(({ key }) => key.startsWith(AGONES_SDK_PREFIX));
+    if (entries.length === 0 || copied.includes(formatClaimKey(match))) return;
+    try {
+      for (const { field, key, value } of entries) this.set(pod, field, key.slice(AGONES_SDK_PREFIX.length), value);
+    } catch {
+      // A value that the pod cannot take stays in the claim.
+      return;
+    }
+    const held = listClaims(pod).map(formatClaimKey);
+    this.annotations[COPIED_CLAIMS_ANNOTATION] = [
+      ...copied.filter((key) => held.includes(key)),
+      formatClaimKey(match),
+    ].join(' ');
   }
 
   /** Forgets what the pod has. */

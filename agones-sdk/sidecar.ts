@@ -22,8 +22,10 @@ export interface SidecarPorts {
 }
 
 export const TICK_MS = 100;
+const READ_TICKS = 10;
+/** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. */
+const METADATA_TICKS = 5;
 const RETRY_MS = { first: 200, max: 5_000 };
-/** The longest time that a date can have is much longer. */
 const MAX_RESERVE_SECONDS = 2n ** 31n;
 
 const formatFields = ({ metadata: { labels = {}, annotations = {} } }: Pod): string =>
@@ -38,6 +40,8 @@ export class Sidecar {
   readonly #view: View;
   #needsRead = true;
   #hasRead = false;
+  #ticks = 0;
+  #metadataDueAtTick = 0;
   #isSyncing = false;
   #retry = { afterTicks: 0, delayMs: 0 };
   /** The time of the latest claim that the pod is known to have had. */
@@ -56,11 +60,12 @@ export class Sidecar {
   /** A game reads its address as it starts. One whose sidecar cannot write would never be released or retired. */
   get isStarted(): boolean {
     const { pod } = this.#game;
-    return this.#hasRead && (Object.keys(getHostPorts(pod)).length === 0 || readAddress(pod) !== undefined);
+    const hasHostPorts = Object.keys(getHostPorts(pod)).length > 0;
+    return this.#hasRead && (hasHostPorts ? readAddress(pod) : pod.status?.podIPs?.[0]) !== undefined;
   }
 
   get isServing(): boolean {
-    return this.#game.isServing;
+    return this.#game.isServing && this.#health.isProven;
   }
 
   ready(): void {
@@ -68,7 +73,10 @@ export class Sidecar {
   }
 
   allocate(): void {
-    this.#change(() => this.#game.claim('allocated'));
+    this.#change(() => {
+      if (this.#game.state !== 'Allocated') this.#view.recordAllocation(this.#ports.nowMs());
+      this.#game.claim('allocated');
+    });
   }
 
   /** 0 stands for no limit. */
@@ -123,6 +131,9 @@ export class Sidecar {
     this.#game.advance(nowMs);
     if (this.#game.state !== state) this.#publish();
     this.#retry.afterTicks -= 1;
+    this.#ticks += 1;
+    // The files do not show the pod's IP.
+    if (!this.isStarted && this.#ticks % READ_TICKS === 0) this.#needsRead = true;
     void this.#sync();
   }
 
@@ -142,12 +153,7 @@ export class Sidecar {
     const next = { ...pod, metadata: { ...pod.metadata, ...metadata, resourceVersion: undefined } };
     if (formatFields(next) === formatFields(pod)) return;
     this.#needsRead = true;
-    if (listClaims(next).some(({ atMs }) => atMs > this.#latestClaimMs)) this.#observe(next);
-  }
-
-  #observe(pod: Pod): void {
-    this.#metadata.observe(pod);
-    this.#publish(this.#game.observe(pod));
+    if (listClaims(next).some(({ atMs }) => atMs > this.#latestClaimMs)) this.#publish(this.#game.observe(next));
   }
 
   #publish(newMatches: readonly HeldClaim[] = []): void {
@@ -165,7 +171,7 @@ export class Sidecar {
       if (this.#needsRead) await this.#send({});
       // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up a release.
       try {
-        await this.#write(this.#metadata.planPatch(this.#game.pod));
+        await this.#writeMetadata();
       } finally {
         await this.#write(this.#game.planPatch(this.#ports.nowMs()));
       }
@@ -178,6 +184,14 @@ export class Sidecar {
     } finally {
       this.#isSyncing = false;
     }
+  }
+
+  async #writeMetadata(): Promise<void> {
+    const body = this.#metadata.planPatch(this.#game.pod);
+    if (body === undefined) return;
+    if (this.#ticks < this.#metadataDueAtTick && this.#game.planPatch(this.#ports.nowMs()) === undefined) return;
+    this.#metadataDueAtTick = this.#ticks + METADATA_TICKS;
+    await this.#write(body);
   }
 
   /** Without a version, as from the files, the patch would have no precondition. */
@@ -195,6 +209,7 @@ export class Sidecar {
       return;
     }
     this.#hasRead = true;
-    this.#observe(pod);
+    this.#metadata.observe(pod);
+    this.#publish(this.#game.observe(pod));
   }
 }

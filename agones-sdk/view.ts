@@ -1,16 +1,11 @@
 /** The GameServer that a game reads and watches. It is kept in memory, so no read waits for the API server. */
 import { create, equals } from '@bufbuild/protobuf';
-import {
-  FLEET_LABEL,
-  LAST_ALLOCATED_ANNOTATION,
-  type Metadata,
-  viewAddress,
-  viewMetadata,
-} from '../core/claims/agones-view.ts';
+import { FLEET_LABEL, LAST_ALLOCATED_ANNOTATION, viewAddress, viewMetadata } from '../core/claims/agones-view.ts';
 import { type HeldClaim, placesOf } from '../core/claims/matches.ts';
 import type { SdkSettings } from '../core/pods/agones-sdk.ts';
 import type { Game } from './game.ts';
 import { type GameServer, GameServerSchema } from './generated/sdk_pb.ts';
+import type { PendingMetadata } from './metadata.ts';
 
 export interface MatchList {
   name: string;
@@ -26,14 +21,14 @@ const toSeconds = (time: string | undefined): bigint => BigInt(Math.floor(Date.p
 export class View {
   readonly #settings: SdkSettings;
   readonly #game: Game;
-  readonly #pending: Metadata;
+  readonly #pending: PendingMetadata;
   readonly #watchers = new Set<(server: GameServer) => void>();
   #current = create(GameServerSchema);
   #capacity: number;
   /** Games take any change of this for a new match, so it outlasts a release. */
   #lastAllocatedMs: number | undefined;
 
-  constructor(settings: SdkSettings, game: Game, pending: Metadata) {
+  constructor(settings: SdkSettings, game: Game, pending: PendingMetadata) {
     this.#settings = settings;
     this.#game = game;
     this.#pending = pending;
@@ -53,10 +48,16 @@ export class View {
   publish(newMatches: readonly HeldClaim[]): void {
     this.#capacity = placesOf(this.#game.pod) ?? this.#capacity;
     for (const match of newMatches) {
-      this.#lastAllocatedMs = Math.max(match.atMs, (this.#lastAllocatedMs ?? 0) + 1);
+      this.recordAllocation(match.atMs);
+      this.#pending.copyFrom(this.#game.pod, match);
       this.#show(this.#build([match]));
     }
     if (newMatches.length === 0) this.#show(this.#build([]));
+  }
+
+  /** The game's own allocation counts as a match too. */
+  recordAllocation(atMs: number): void {
+    this.#lastAllocatedMs = Math.max(atMs, (this.#lastAllocatedMs ?? 0) + 1);
   }
 
   /** Yields the current view and then each change, until `signal` aborts. */

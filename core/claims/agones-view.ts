@@ -1,14 +1,21 @@
 /** The metadata and the address that an Agones client expects a server to have. A request's own metadata is the data of its claim. */
-import { CLAIM_DATA_ANNOTATION } from '../../crds/api.ts';
+import { AGONES_SDK_PREFIX, CLAIM_DATA_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { addressOf } from '../pods/host-ports.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { fieldsOf } from '../util/plain-json.ts';
-import { isSharedClaimKey, listClaims, type NewClaim } from './matches.ts';
+import { type HeldClaim, isSharedClaimKey, listClaims, type NewClaim } from './matches.ts';
 
 export const FLEET_LABEL = 'agones.dev/fleet';
 export const LAST_ALLOCATED_ANNOTATION = 'agones.dev/last-allocated';
+/**
+ * The claims whose keys with the SDK's prefix the sidecar has copied to the pod. The game may change those, as it does to
+ * say that it is ready for another match, so from then on the pod's values count.
+ */
+export const COPIED_CLAIMS_ANNOTATION = `${AGONES_SDK_PREFIX}holdfast.copied`;
+
+export const formatClaimKey = ({ id, atMs }: NewClaim & Partial<HeldClaim>): string => `${id}/${atMs}`;
 
 type Strings = Record<string, string>;
 
@@ -29,7 +36,7 @@ const stringsOf = (value: unknown): Strings =>
   );
 
 /** Other claimants may store any text. */
-function parseMetadata({ data = '{}' }: NewClaim): Partial<Metadata> {
+export function parseMetadata({ data = '{}' }: NewClaim): Partial<Metadata> {
   try {
     const { labels, annotations } = fieldsOf(JSON.parse(data));
     return { labels: stringsOf(labels), annotations: stringsOf(annotations) };
@@ -37,6 +44,9 @@ function parseMetadata({ data = '{}' }: NewClaim): Partial<Metadata> {
     return {};
   }
 }
+
+const withoutSdkKeys = (all: Strings = {}): Strings =>
+  Object.fromEntries(Object.entries(all).filter(([key]) => !key.startsWith(AGONES_SDK_PREFIX)));
 
 const withoutClaims = (all: Strings = {}): Strings =>
   Object.fromEntries(Object.entries(all).filter(([key]) => key !== CLAIM_DATA_ANNOTATION && !isSharedClaimKey(key)));
@@ -47,7 +57,14 @@ const merge = (...parts: (Strings | undefined)[]): Strings => Object.assign(Obje
 /** A later claim's value replaces an earlier one's. `latest` are claims that count as the last. */
 export function viewMetadata(pod: Pod, latest: readonly NewClaim[] = []): Metadata {
   const claims = listClaims(pod);
-  const parts = [...claims, ...latest].map(parseMetadata);
+  const copied = pod.metadata.annotations?.[COPIED_CLAIMS_ANNOTATION]?.split(' ') ?? [];
+  const parts = [...claims, ...latest].map((claim) => {
+    const { labels, annotations } = parseMetadata(claim);
+    const isCopied = copied.includes(formatClaimKey(claim));
+    return isCopied
+      ? { labels: withoutSdkKeys(labels), annotations: withoutSdkKeys(annotations) }
+      : { labels, annotations };
+  });
   const lastMs = claims.at(-1)?.atMs;
   return {
     labels: merge(withoutClaims(pod.metadata.labels), ...parts.map(({ labels }) => labels), {

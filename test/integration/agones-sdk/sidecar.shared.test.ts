@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { viewMetadata } from '../../../core/claims/agones-view.ts';
 import { buildChangePatch, listClaimIds, type NewClaim } from '../../../core/claims/matches.ts';
 import { CLAIM_LABEL, OPEN_LABEL, RETIRED_BY_ANNOTATION, STATE_LABEL } from '../../../crds/api.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
@@ -56,7 +57,6 @@ test('a game on the official SDK is allocated, plays through an outage, is reuse
   await expect.poll(() => seen.at(-1)).toMatchObject({ state: 'Allocated', map: 'harbor' });
   const { last } = seen.at(-1)!;
   await sdk.setLabel('mode', 'duel');
-  await sdk.allocate();
   await sdk.ready();
   expect((await sdk.getGameServer()).objectMeta.labelsMap).toContainEqual(['agones.dev/sdk-mode', 'duel']);
   expect(await labels()).toMatchObject({ [CLAIM_LABEL]: 'one' });
@@ -105,7 +105,7 @@ test('a game reserves and allocates itself over HTTP, and is retired when its pi
   expect((await http('GET', '/gameserver')).body).toMatchObject({
     object_meta: {
       name: pod.metadata.name,
-      annotations: { 'agones.dev/sdk-score': 'Zoë: 3' },
+      annotations: { 'agones.dev/sdk-score': 'Zoë: 3', [LAST]: expect.any(String) },
       labels: { 'agones.dev/fleet': 'arena' },
     },
     spec: { health: { disabled: false, period_seconds: 1 } },
@@ -195,5 +195,11 @@ test('a game learns of each match on a shared pod and ends one, and no bad reque
     values: ['b'],
   });
   await expect.poll(async () => listClaimIds(await game.read())).toEqual(['b']);
+  // A request marks the server as busy, and the game takes that back.
+  const data = JSON.stringify({ labels: { 'agones.dev/sdk-idle': 'false' } });
+  await game.patch(buildChangePatch(await game.read(), { claims: [{ id: 'd', data }], releases: [] }, Date.now()));
+  await expect.poll(game.labels).toMatchObject({ 'agones.dev/sdk-idle': 'false' });
+  await sdk.setLabel('idle', 'true');
+  await expect.poll(async () => viewMetadata(await game.read()).labels['agones.dev/sdk-idle']).toBe('true');
   expect(seen.filter(({ error }) => error)).toEqual([]);
 });
