@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { STATE_LABEL } from '../../crds/api.ts';
+import { PLAYERS_SINCE_ANNOTATION, RETIRED_BY_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aCountingRun, aGamePod, COUNT, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
-import { aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
+import { aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
+import { WAIT_NAME } from '../hooks/names.ts';
 import { HOST_PORTS_ANNOTATION } from '../pods/host-ports.ts';
 import type { PlayerState } from '../pods/player-state.ts';
 import { decideStop } from './decide.ts';
@@ -93,6 +95,38 @@ it('a pod that lacks a container of spec.players.containers depends on all that 
     outcomeOf({ players: { ...PLAYERS, containers: [name] } }, { restarts: ['backup'] }),
   );
   expect(outcomes).toEqual(['none', 'players']);
+});
+
+function aShutDownPod(state: PlayerState, ageMs = 30_000): Pod {
+  const annotations = { [RETIRED_BY_ANNOTATION]: 'shutdown', [PLAYERS_SINCE_ANNOTATION]: iso(NOW - ageMs) };
+  const metadata = { labels: { [STATE_LABEL]: 'retired' }, annotations };
+  return merge(aGamePod(0, state).build(), {
+    metadata,
+    status: { conditions: [{ type: 'Ready', status: 'False' }] },
+  }) as Pod;
+}
+
+const anOpenHook = (hookRun: HookRun) => ({ kind: 'hook', state: 'open', hookRun }) as const;
+const UNANSWERED = anOpenHook(aCountingRun(0, 'Running', { phase: 'Error' }));
+const OUTLASTED = aCountingRun(0, 'Running');
+OUTLASTED.status!.metricResults = [{ name: WAIT_NAME, phase: 'Running', failed: 1 }];
+
+it.each<[string, Partial<Stop>, string]>([
+  ['is silent, and so is its hook', { run: UNANSWERED }, 'notOccupied'],
+  ['has only just missed a query', { pod: aShutDownPod('silent', 2_000), run: UNANSWERED }, 'hook'],
+  ['had players when its hook failed', { run: anOpenHook(aCountingRun(0, 'Error', { value: '2' })) }, 'notOccupied'],
+  [
+    'is outdated, and has a slow hook that works',
+    { cause: 'recreate', pod: aShutDownPod('empty'), run: anOpenHook(aCountingRun(0, 'Running', {}, 60_000)) },
+    'hook',
+  ],
+  [
+    'has had players since its hook',
+    { count: 0, run: { kind: 'wait', state: 'open', afterHook: 'passed', hookRun: OUTLASTED } },
+    'hook',
+  ],
+])('a game that has called Shutdown and %s', (_, facts, expected) => {
+  expect(outcomeOf(HOOKS['pre-delete'], { cause: 'scaleIn', pod: aShutDownPod('silent'), ...facts })).toBe(expected);
 });
 
 const CRASHED = { waiting: { reason: 'CrashLoopBackOff' } };

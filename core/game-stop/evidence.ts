@@ -1,13 +1,16 @@
 /** What a pod shows about its game. A counted player outranks what only seems so, but not `isStopped`. */
+import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimedForMatch, retiredBy } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
+import { isTerminal } from '../hooks/phases.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.ts';
+import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { findNamedContainers } from '../pods/game-containers.ts';
 import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
-import { isMuteSinceUpdate, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
+import { isMuteSinceUpdate, isUnanswered, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';
 
@@ -31,7 +34,13 @@ export const hasExitedCleanly = (stop: Stop): boolean =>
   );
 
 /** Such a game may close its ports, and then wait for SIGTERM. */
-export const hasShutDown = ({ pod }: Stop): boolean => retiredBy(pod) === 'shutdown';
+export const hasShutDown = ({ pod }: Pick<Stop, 'pod'>): boolean => retiredBy(pod) === 'shutdown';
+
+/** When the silence of such a game means empty. The label alone does not tell, because in a rollout one missed query sets it. */
+export const getShutdownEmptyAtMs = (pod: Pod): number | undefined =>
+  hasShutDown({ pod }) && playerStateOf(pod) === 'silent' && mayHavePlayers(pod)
+    ? playersSinceMs(pod) + SILENT_AFTER_MS
+    : undefined;
 
 /** A match survives the crashes of a proxy, so in its pod any container may be the game. */
 export const hasMatch = (stop: Stop): boolean => isClaimedForMatch(stop.pod) && isActive(stop.pod) && !hasExited(stop);
@@ -73,10 +82,10 @@ export function seemsCrashed(stop: Stop): boolean {
   if (isAllRunning(stop)) return false;
   const { pod, workload, run: { hookRun } = {} } = stop;
   const { all, likely, isIdentified } = classifyContainers(pod, workload);
-  const isUnanswered =
+  const isConfirmed =
     playerStateOf(pod) === 'starting' ||
     (hookRun !== undefined && (hookRun.status?.phase === 'Error' || findUnansweredMetric(hookRun) !== undefined));
-  return cannotStart(pod, !hasMatch(stop) && (isIdentified || isUnanswered) ? likely : all);
+  return cannotStart(pod, !hasMatch(stop) && (isIdentified || isConfirmed) ? likely : all);
 }
 
 /** A cleanup would replace the pod with one that answers for a while, and the rollout would go on. */
@@ -85,8 +94,12 @@ export const seemsBrokenByUpdate = (stop: Stop): boolean =>
 
 /** Whether the server has reported a player, and has not been silent for long. */
 export function isOccupied(stop: Stop): boolean {
-  const { pod, workload, run, count } = stop;
-  const wasCounted = playerStateOf(pod) === 'occupied' || (run?.state === 'open' && Boolean(lastCountOf(run.hookRun)));
+  const { pod, workload, run, count, nowMs } = stop;
+  const state = playerStateOf(pod);
+  // A failed run keeps its last count, and a game that has called Shutdown may never give another.
+  const isStale = hasShutDown(stop) && isUnanswered(state) && isTerminal(run?.hookRun?.status?.phase);
+  const isLabeled = state === 'occupied' || nowMs < (getShutdownEmptyAtMs(pod) ?? 0);
+  const wasCounted = isLabeled || (run?.state === 'open' && !isStale && Boolean(lastCountOf(run.hookRun)));
   const hasPlayers = typeof count === 'number' ? count > 0 : wasCounted;
   return hasPlayers && workload.spec.players !== undefined && !isStopped(stop);
 }

@@ -78,7 +78,9 @@ function readProgress(stop: Stop): HookProgress {
     if (run.afterHook !== 'passed') return run.afterHook ?? 'due';
     // A last check that fails deletes the wait.
     if (run.state === 'missing' || run.state === 'retried') return 'due';
-    const isOver = run.state === 'passed' || stop.workload.spec.players === undefined;
+    // After Shutdown, the stop does not need the wait to pass.
+    const isOver =
+      run.state === 'passed' || stop.workload.spec.players === undefined || (hasShutDown(stop) && !isOccupied(stop));
     return isOver && isOutdated(stop, run) ? 'due' : 'passed';
   }
   if (run.state === 'retried' || (run.state === 'passed' && isOutdated(stop, run))) return 'due';
@@ -106,11 +108,14 @@ function hasOutlastedDeadline({ pod, workload, run, nowMs }: Stop): boolean {
 /** The hook of a game that cannot start, or that its update has silenced, must not hold up a revert or a fix. */
 function mayBypass(stop: Stop): boolean {
   const { pod, cause, run, nowMs } = stop;
-  if (hasCountedPlayers(stop) || (isReady(pod) && cause !== 'eviction')) return false;
+  // After Shutdown the label `silent` may last for good, so as in the check for players, only `occupied` counts.
+  const hasPlayers = hasShutDown(stop) ? isOccupied(stop) : hasCountedPlayers(stop);
+  if (hasPlayers || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   const lacksAnswers = hookRun !== undefined && getsNoAnswers(hookRun);
-  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop) || hasShutDown(stop);
-  if (!isCrashed && !seemsBrokenByUpdate(stop)) return lacksAnswers && isPendingAndUnanswered(stop);
+  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop);
+  if (!isCrashed && !seemsBrokenByUpdate(stop))
+    return lacksAnswers && (isPendingAndUnanswered(stop) || hasShutDown(stop));
   // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
   if (lacksAnswers || cause === 'scaleIn' || cause === 'eviction') return lacksAnswers;
   if (hookRun === undefined) return stop.isHookBlocked === true;

@@ -2,6 +2,7 @@
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
+import { getShutdownEmptyAtMs } from '../../game-stop/evidence.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
 import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
@@ -220,11 +221,12 @@ function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string | undefi
   return mayBeOccupied ? 'after a skip, the pod still waits for its players' : undefined;
 }
 
-/** When a hook that gets no answer may be bypassed. */
+/** When a hook or a wait that gets no answer may be bypassed. */
 export function getHookDeadlinesMs({ marked, hookRunsByPodUid, input }: PlanSnapshot): number[] {
   const { maxWaitSeconds = Number.POSITIVE_INFINITY } = input.workload.spec.players ?? {};
-  return marked
+  const bypasses = marked
     .filter(({ isBroken, unanswered }) => isBroken || unanswered)
     .flatMap(({ uid }) => hookRunsByPodUid.get(uid) ?? [])
     .flatMap((run) => [getBypassTimeMs(run), waitingSinceMsOf(run) + maxWaitSeconds * 1000]);
+  return [...bypasses, ...marked.flatMap(({ pod }) => getShutdownEmptyAtMs(pod) ?? [])];
 }
