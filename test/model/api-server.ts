@@ -24,6 +24,8 @@ export interface NodeModel {
   breakStart(started: Pod): Pod;
   /** Whether the kubelet cannot get the pod any further. */
   isDown(pod: Pod): boolean;
+  /** The readiness probe of a native sidecar. */
+  passesProbe(pod: Pod): boolean;
 }
 
 const toTimestamp = (ms: number): string => new Date(ms).toISOString();

@@ -47,7 +47,8 @@ function withStatuses(pod: Pod, changed: ContainerStatus[]): Pod {
 function syncReady(api: ModelApi, pod: Pod): Pod {
   const isOpen = !hasReadinessGate(pod) || conditionOf(pod, READINESS_GATE)?.status === 'True';
   const statuses = statusesOf(pod);
-  const ready = statuses.length > 0 && statuses.every((status) => status.ready) && isOpen;
+  const passesProbe = api.nodeModel?.passesProbe(pod) ?? true;
+  const ready = statuses.length > 0 && statuses.every((status) => status.ready) && isOpen && passesProbe;
   if (ready === isReady(pod) && conditionOf(pod, 'Ready') !== undefined) return pod;
   return withCondition(pod, conditionAt('Ready', ready ? 'True' : 'False', api.nowMs));
 }

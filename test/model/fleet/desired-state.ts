@@ -18,6 +18,7 @@ import { RandomHooks } from '../hook-results.ts';
 import { advancePod } from '../kubelet.ts';
 import { Random } from '../random.ts';
 import { applyPatch } from '../writes.ts';
+import { ModelGames } from './games.ts';
 import type { FleetChecker } from './invariants.ts';
 import { ModelLeader, sendPatch } from './leader.ts';
 import { ModelNodes } from './nodes.ts';
@@ -47,13 +48,15 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
   protected workload: GameDeployment;
   readonly #checker: FleetChecker;
   readonly #leader: ModelLeader;
+  readonly #games: ModelGames | undefined;
   /** The simulation fixes its own generator during a wave without faults. */
   readonly #random: Random;
   #updateRevision = STABLE_REVISION;
   #hasFaults = true;
   #isReached = false;
 
-  constructor(env: ModelEnvironment, checker: FleetChecker) {
+  /** With `gamesRandom`, the games use the Agones SDK. */
+  constructor(env: ModelEnvironment, checker: FleetChecker, gamesRandom?: Random) {
     super(env);
     const { api, random } = env;
     this.#checker = checker;
@@ -62,6 +65,8 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     api.nodeModel = this.nodes;
     this.#leader = new ModelLeader(api, checker);
     this.players = new ModelPlayers(api, checker, this.#random);
+    this.#games = gamesRandom && new ModelGames(api, checker, this.players, gamesRandom);
+    if (this.#games) this.nodes.passesProbe = this.#games.passesProbe;
     const hooks = this.installHooks(new RandomHooks(random, { hooked: 0.5, before: 0.8, after: 0.4 }));
     const spec = {
       ...hooks,
@@ -103,7 +108,12 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
         ...(expires && { claimSeconds: 8 }),
         claimsPerPod: random.pick([undefined, undefined, undefined, 1, 3, 8]),
       },
-      updateStrategy: { ...this.spec.updateStrategy, type, ...this.randomBudgets() },
+      // The SDK allows no update in place.
+      updateStrategy: {
+        ...this.spec.updateStrategy,
+        type: this.#games ? 'RollingUpdate' : type,
+        ...this.randomBudgets(),
+      },
       scaleStrategy: { podsToDelete: [...api.pods.keys()].filter(() => random.chance(0.15)) },
     });
   }
@@ -152,6 +162,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     }
     this.#lead(faults);
     if (faults) this.players.stepAtRandom();
+    this.#games?.step(this.#hasFaults);
     if (faults?.chance(0.02)) this.nodes.disturb(faults, this.spec.hostPorts![0]!);
     this.nodes.evictFromLostNodes();
     // A random command rarely finds the hook of a claimed pod.
@@ -171,6 +182,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
   /** Claims the pod just before the write arrives. Some pods must first start, or finish their update, and be offered. */
   override raceWith({ act, pod: name }: Move): void {
     const { api } = this.env;
+    if (this.#hasFaults) this.#games?.raceWith(act, api.pods.get(name));
     const target = api.pods.get(name);
     const isRare = !FREQUENT_MOVES.includes(act) || (target !== undefined && isOpen(target));
     if (!this.#hasFaults || !this.#random.chance(isRare ? 0.4 : 0.1)) return;
@@ -227,7 +239,9 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
   }
 
   newPod(name: string, revision: Revision): Pod {
-    return { ...newPod(this.workload, revision, name), status: { phase: 'Pending' } };
+    const pod = newPod(this.workload, revision, name);
+    const spec = this.#games ? { ...pod.spec, restartPolicy: 'Never' } : pod.spec;
+    return { ...pod, spec, status: { phase: 'Pending' } };
   }
 
   protected getLimits() {
@@ -242,7 +256,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
 
   override isConverged(): boolean {
     const pods = [...this.env.api.pods.values()];
-    return pods.every(isActive) && this.isComplete(pods);
+    return pods.every((pod) => isActive(pod) && this.#games?.agreesWith(pod) !== false) && this.isComplete(pods);
   }
 
   /**

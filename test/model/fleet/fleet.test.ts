@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { MoveAction } from '../../../core/workload/plan/types.ts';
 import { seeds } from '../../support/tier.ts';
 import { collectFailures } from '../run-seeds.ts';
+import { GAME_EVENTS } from './games.ts';
 import { runBusyRollout, runSharedRollout, runWithFaults } from './runs.ts';
 
 /** A new kind of move does not compile until it is listed here. A fleet cannot have `leaveServices`. */
@@ -16,6 +17,7 @@ const EXPECTED_EVENTS = [
   ...['a restart', 'podsToDelete', 'claimSeconds'].flatMap((by) => [`${by} ends a claim`, `${by} ends several claims`]),
   ...['outdated', 'leaving', 'marked', 'making room', 'listed', 'expired'].map((why) => `a shared pod is ${why}`),
   ...['the leader completes a release', 'the fleet is full'],
+  ...GAME_EVENTS,
 ];
 
 /** The rarest race needs this many runs, in any tier. In seed 51, a shared pod waits for its post-update hook. */

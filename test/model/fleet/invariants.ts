@@ -1,5 +1,5 @@
 /** The invariants of a fleet. They take the place of the budgets and the partition that an ordinary workload has. */
-import { isClaimed, isFree, isOffered, isOpen, isRetired, isShared } from '../../../core/claims/claim.ts';
+import { claimedAtMs, isClaimed, isFree, isOffered, isOpen, isRetired, isShared } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { getHostPorts, readAddress } from '../../../core/pods/host-ports.ts';
 import { RESIZE_TIMEOUT_MS, resizeRecordOf } from '../../../core/pods/in-place/resize.ts';
@@ -26,6 +26,8 @@ interface Claim {
   removal?: 'podsToDelete' | 'claimSeconds';
   /** Also during an earlier claim that has shared the pod. */
   hasRestarted?: true;
+  /** Only a game's own claim can find its pod marked. */
+  wasMarked?: boolean;
 }
 
 export const isMarked = (pod: Pod): boolean => getMoveMark(pod) !== undefined || awaitsPostUpdateHook(pod);
@@ -74,6 +76,14 @@ export class FleetChecker extends InvariantChecker {
     this.#matches.set(id, { atMs: this.api.nowMs });
   }
 
+  /** A game may claim its pod in any state, and from then on has the protection of a match. */
+  recordOwnClaim(pod: Pod): void {
+    // A late patch has the time at which it was sent.
+    const atMs = claimedAtMs(pod);
+    this.#claims.set(pod.metadata.uid, { atMs, wasMarked: isMarked(pod) });
+    this.#matches.set(listClaimIds(pod)[0]!, { atMs });
+  }
+
   checkLeaderPatch(before: Pod, after: Pod): void {
     const { name, uid } = before.metadata;
     const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
@@ -111,8 +121,9 @@ export class FleetChecker extends InvariantChecker {
   override checkMove(move: Move, before: Pod, after: Pod | undefined): void {
     const what = `${move.act} of ${move.pod} (${move.reason})`;
     if (after !== undefined) this.#checkOffer(after);
+    if (after !== undefined && isRetired(before) && !isRetired(after)) this.report(`${what} ends a retirement`);
     if (isClaimed(before) && isActive(before) && !this.api.nodeModel?.isDown(before))
-      this.#checkClaimedPod(what, before, after);
+      this.#checkClaimedPod(move, what, before, after);
     // A pod that changes its owner is not part of the buffer.
     const isTaken = isFree(before) && !(after && isFree(after)) && move.act !== 'adopt' && move.act !== 'release';
     const shortfall = isTaken ? this.#budget.findShortfall(move) : undefined;
@@ -120,8 +131,8 @@ export class FleetChecker extends InvariantChecker {
   }
 
   /** The base class checks that the hook has passed before a delete. */
-  #checkClaimedPod(what: string, before: Pod, after: Pod | undefined): void {
-    const { removal } = this.#claims.get(before.metadata.uid)!;
+  #checkClaimedPod({ act }: Move, what: string, before: Pod, after: Pod | undefined): void {
+    const { removal, wasMarked } = this.#claims.get(before.metadata.uid)!;
     if (after === undefined) {
       if (removal === undefined) this.report(`${what} ends a match`);
       else this.seen.add(`${removal} ends ${listClaimIds(before).length > 1 ? 'several claims' : 'a claim'}`);
@@ -130,7 +141,9 @@ export class FleetChecker extends InvariantChecker {
     const stateOf = (pod: Pod) =>
       JSON.stringify([isClaimed(pod), pod.spec, revisionOf(pod), getReadinessGateState(pod), resizeRecordOf(pod)]);
     if (stateOf(before) !== stateOf(after)) this.report(`${what} changes a claimed pod`);
-    if (isMarked(after) && removal === undefined) this.report(`${what} marks a claimed pod`);
+    // The post-update hook must undo what the hook before the claim has done.
+    const isReturning = wasMarked && (act !== 'mark' || getMoveMark(after) === undefined);
+    if (isMarked(after) && removal === undefined && !isReturning) this.report(`${what} marks a claimed pod`);
   }
 
   override checkCreate(name: string): void {

@@ -45,6 +45,7 @@ export class ModelNodes implements NodeModel {
     this.#api = api;
   }
 
+  passesProbe = (_pod: Pod): boolean => true;
   faultOf = (name = ''): NodeFault | undefined => this.#faults.get(name)?.fault;
   isLeaving = (name?: string): boolean => isAmong(LEAVING, this.faultOf(name));
   isLost = (name?: string): boolean => isAmong(LOST, this.faultOf(name));

@@ -96,6 +96,10 @@ export class ModelPlayers {
   #restart(pod: Pod, count: number, endedMs: number): void {
     const statuses = pod.status?.containerStatuses?.slice(0, count);
     if (statuses === undefined) return;
+    if (count > 1 && pod.spec.restartPolicy === 'Never') {
+      this.#exit(pod);
+      return;
+    }
     const lastState = {
       terminated: { exitCode: count === 1 ? 1 : 0, finishedAt: new Date(endedMs - (endedMs % 1000)).toISOString() },
     };

@@ -10,20 +10,20 @@ import { FleetChecker } from './invariants.ts';
 
 const STEPS_WITH_FAULTS = 80;
 
-export function createFleet(seed: number, scale = 1) {
+export function createFleet(seed: number, scale = 1, hasSdk = false) {
   let checker!: FleetChecker;
   let fleet!: ModelFleet;
   const simulation = new Simulation(seed, {
     createChecker: (api) => (checker = new FleetChecker(api)),
-    createWorkload: (env) => (fleet = new ModelFleet(env, checker)),
+    createWorkload: (env) => (fleet = new ModelFleet(env, checker, hasSdk ? new Random(-seed) : undefined)),
     scale,
   });
   return { simulation, checker, fleet };
 }
 
-/** Runs with faults, and then until the fleet has converged. */
+/** Runs with faults, and then until the fleet has converged. In every fifth seed, the games use the Agones SDK. */
 export function runWithFaults(seed: number): { violations: string[]; seen: ReadonlySet<string> } {
-  const { simulation, checker } = createFleet(seed);
+  const { simulation, checker } = createFleet(seed, 1, seed % 5 === 0);
   return { violations: simulation.run(STEPS_WITH_FAULTS), seen: checker.seen };
 }
 

@@ -5,7 +5,12 @@ import { Random } from '../random.ts';
 const HOOKS = ['none', 'timed', 'kick', 'deadline'] as const;
 
 /** These have a generator of their own, so that adding one leaves the runs of the other kinds as they are. */
-const FLEET_FEATURES = { claimsPerPod: [undefined, 3], claimSeconds: [undefined, 10] } as const;
+const FLEET_FEATURES = {
+  claimsPerPod: [undefined, 3],
+  claimSeconds: [undefined, 10],
+  /** Games with the Agones SDK claim their own pods, and their sidecars retire pods for this cause. */
+  sdk: ['none', 'unhealthy', 'shutdown'],
+} as const;
 
 const FEATURES = {
   kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],

@@ -5,6 +5,7 @@ import { measurePlayers } from '../../../activities/hooks/providers/players.ts';
 import { type ProviderContext, ProviderError } from '../../../activities/hooks/providers/types.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
+import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
@@ -14,7 +15,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import { isUp, type World } from './world.ts';
+import type { World } from './world.ts';
 
 export const hookKeyOf = (run: HookRun) =>
   `${isRemovalRun(run) ? run.metadata.name : 'workload'}/${getLifecycleHookType(run)}`;
@@ -32,7 +33,7 @@ async function countPlayers(context: ProviderContext) {
 }
 
 function act(world: World, pod: Pod, { name }: Metric) {
-  if (!isUp(pod, 'game') || world.serverOf(pod).isFrozen) return { phase: 'Error' } as const;
+  if (!world.listens(pod)) return { phase: 'Error' } as const;
   if (world.has('hookFailure', pod)) return { phase: 'Failed' } as const;
   if (name === 'kick') world.serverOf(pod).players = [];
   return { phase: 'Successful' } as const;
@@ -64,6 +65,7 @@ export async function advanceRun(
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
     if (!metric.provider.players) server.isHookUnanswered = result.phase === 'Error';
+    if (!isWaitRun(run)) server.hasHookErred = result.phase === 'Error';
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.

@@ -17,6 +17,8 @@ export function listDoubtfulServers(world: World, wanted: string): string[] {
     // Nobody can know of a crash before the kubelet reports it.
     const reported = { ...pod, unreported: undefined };
     const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name) && !isUp(reported, name));
+    // Silence after Shutdown says nothing about a version either.
+    if (world.serverOf(pod).hasShutDown) return false;
     // A fleet with matches always has pods that are starting.
     if (hasMatches && pod.metadata.generation === 1 && world.serverOf(pod).isUnheard) return false;
     // The update may not have restarted a game that was silent before.

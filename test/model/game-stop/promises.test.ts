@@ -6,6 +6,11 @@ import { Run } from './run.ts';
 
 const SEEDS = 2_000;
 
+function expectNoViolation(seed: number, { violations, world: { draw, trace } }: Run): void {
+  if (violations.length > 0)
+    expect.fail([`seed ${seed}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
+}
+
 // Every run checks all promises. A scope only makes sure that each pair occurs where its promise applies.
 it.each<[string, Scope]>([
   ['a player is not cut off', { players: ['all', 'named'] }],
@@ -19,10 +24,22 @@ it.each<[string, Scope]>([
     if (!required.has(seed) && (missing.size === 0 || !addsPair())) continue;
     const run = new Run(seed, scope);
     const occurred = await run.play();
-    const { draw, trace } = run.world;
-    if (run.violations.length > 0)
-      expect.fail([`seed ${seed}: ${run.violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
+    expectNoViolation(seed, run);
     for (const pair of occurred ? listPairs(occurred) : []) missing.delete(pair);
   }
   expect([...missing]).toEqual([]);
+});
+
+// The pairs above have few runs in which the SDK is valid.
+it('games with the Agones SDK claim and retire their pods, and a pod goes after Shutdown', async () => {
+  const seen = new Set<string>();
+  for (const seed of seeds(600, { atLeast: 24 })) {
+    const run = new Run(seed, { kind: ['fleet'], strategy: ['RollingUpdate'], sdk: ['unhealthy', 'shutdown'] });
+    await run.play();
+    expectNoViolation(seed, run);
+    for (const event of run.world.seen) seen.add(event);
+  }
+  const retired = ['unhealthy, running', 'shutdown, running', 'shutdown, silent'];
+  const events = retired.flatMap((how) => [`${how}, with players`, `${how}, without players`]);
+  expect(seen).toEqual(new Set([...events, 'Allocate on a marked pod', 'Allocate on an unmarked pod']));
 });

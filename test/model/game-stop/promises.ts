@@ -25,6 +25,14 @@ function isOverdue(world: World, pod: Pod): boolean {
   return world.draw.maxWait && wantedSinceMs + MAX_WAIT_SECONDS * 1000 <= world.api.nowMs;
 }
 
+/** By the manual, the silence of a game that has called Shutdown means empty 30 seconds after it last reported a player. */
+function isSilentAfterShutdown(world: World, { pod, cause }: Stop): boolean {
+  const { hasShutDown = false, players, countedAtMs = 0 } = world.serverOf(pod);
+  const isUnattended = cause === 'eviction' && world.has('controllerOutage');
+  const isCounted = players.some((player) => player.isCounted);
+  return hasShutDown && (!isCounted || isUnattended || countedAtMs + 30_000 <= world.api.nowMs);
+}
+
 function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
   const { players, lastCheck, isWaived, isUnproven } = world.serverOf(pod);
@@ -35,6 +43,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   // Nothing tells this from a node that has died.
   const isCleanup = stop.cause === 'scaleIn' && world.draw.kind === 'fleet';
   if (world.has('kubeletOutage') && (stop.cause === 'eviction' || isCleanup)) return undefined;
+  if (isSilentAfterShutdown(world, stop)) return undefined;
   if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
   // Only these explain a silence. They excuse whoever has joined since the last answer.
   const isExplained = isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod) || isUnproven;
@@ -64,12 +73,14 @@ function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | und
 function checkHook(world: World, stop: Stop): string | undefined {
   const { pod, cause } = stop;
   const { draw, api } = world;
-  const { hooks, isWaived, isUnproven, lastCheck, isHookUnanswered } = world.serverOf(pod);
+  const { hooks, isWaived, isUnproven, lastCheck, isHookUnanswered, hasShutDown, hasHookErred } = world.serverOf(pod);
   // After an outage of the controller, the label can lag behind a game that has begun to answer.
   const isStarting = isUnproven && playerStateOf(pod) === 'starting';
   const seemsDown = (lastCheck !== 0 || isHookUnanswered || isStarting) && isUnanswered(playerStateOf(pod));
   // Its hook is tried, but cannot be expected to work.
   if ((isUnproven || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
+  // After Shutdown, a hook that gets no answer is bypassed.
+  if (hasShutDown && hasHookErred) return undefined;
   const hook = findDueHook(world, stop);
   if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
   // The hook has preceded the first patch of this update.

@@ -19,6 +19,7 @@ import { hookKeyOf } from './hooks.ts';
 import { beginsUpdate, breaksBudget, listDoubtfulServers } from './progress.ts';
 import { findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
+import { allocate, hasSdk, retire } from './sdk.ts';
 import { actualStatusOf, isUp, World } from './world.ts';
 
 const BUSY_STEPS = 70;
@@ -40,7 +41,7 @@ export class Run {
 
   constructor(seed: number, scope: Scope) {
     const random = new Random(seed);
-    this.world = new World(drawFor(seed, random, scope), random);
+    this.world = new World(drawFor(seed, random, scope), random, seed);
     this.#holdfast = new Holdfast(this.world);
     this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
     this.#holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
@@ -79,9 +80,12 @@ export class Run {
       for (const pod of api.pods) if (findExitedContainers(pod).length > 0) api.objects.delete(pod.metadata.name);
       this.#clearFrozenServers();
       await this.#step();
-      if (this.#holdfast.plan?.reached && !api.pods.some(({ metadata }) => this.#draining.has(metadata.uid))) return;
+      const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
+      if (this.#holdfast.plan?.reached && !api.pods.some(mustGo)) return;
     }
-    this.violations.push(`the rollout or a drain does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`);
+    this.violations.push(
+      `the rollout, a drain or a Shutdown does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`,
+    );
   }
 
   /** A frozen server is a fault that lasts. The progress deadline aborts for it, and a person deletes it only where the manual says so. */
@@ -89,6 +93,7 @@ export class Run {
     const { world } = this;
     const holdfast = this.#holdfast;
     for (const pod of world.api.pods.filter((each) => world.serverOf(each).isFrozen)) {
+      if (world.serverOf(pod).hasShutDown) continue;
       const isWanted = revisionOf(pod) === holdfast.wanted;
       if (isWanted && holdfast.wanted !== world.stable) holdfast.isAborted = true;
       else if ((isWanted && !isPatchPending(pod, world.api.nowMs)) || !this.#goesByItself(pod))
@@ -112,6 +117,7 @@ export class Run {
       this.#makeMatch(pod);
       if (this.#draining.has(pod.metadata.uid) && random.chance(0.5)) await this.#holdfast.evict(pod);
     }
+    if (this.world.isOpen && hasSdk(this.world)) for (const pod of api.pods) this.#callSdk(pod);
   }
 
   #disturb(mustEdit: boolean): void {
@@ -150,7 +156,7 @@ export class Run {
     if (isOpen && runs.some(isWaiting) && random.chance(0.02)) send('abortedAtMs');
     const failed = runs.filter(hasFailed);
     const isUnanswered = failed.every(({ status }) => status?.phase === 'Error');
-    const needsNobody = !isOpen && server.isFrozen && isUnanswered && this.#goesByItself(pod);
+    const needsNobody = !isOpen && isUnanswered && (server.hasShutDown || (server.isFrozen && this.#goesByItself(pod)));
     if (failed.length === 0 || needsNobody || !random.chance(0.3)) return;
     if (random.chance(0.3)) send('retriedAtMs');
     else {
@@ -168,11 +174,28 @@ export class Run {
 
   #claim(pod: Pod): void {
     const { api } = this.world;
-    const server = this.world.serverOf(pod);
     const id = `match-${this.#restartsAtClaim.size}`;
     api.update(pod, buildChangePatch(pod, { claims: [{ id }], releases: [] }, api.nowMs));
+    this.#recordMatch(pod, id);
+  }
+
+  #callSdk(pod: Pod): void {
+    const { sdkRandom } = this.world;
+    if (sdkRandom.chance(0.02)) retire(this.world, pod);
+    else if (sdkRandom.chance(getMoveMark(pod) ? 0.1 : 0.02)) this.#allocate(pod);
+  }
+
+  #allocate(pod: Pod): void {
+    const claimed = allocate(this.world, pod);
+    if (claimed === undefined) return;
+    this.world.seen.add(`Allocate on ${getMoveMark(pod) ? 'a marked' : 'an unmarked'} pod`);
+    this.#recordMatch(pod, listClaimIds(claimed)[0]!);
+  }
+
+  #recordMatch(pod: Pod, id: string): void {
+    const server = this.world.serverOf(pod);
     this.#restartsAtClaim.set(id, countRestarts(pod));
-    server.matches.set(id, api.nowMs);
+    server.matches.set(id, this.world.api.nowMs);
     server.hadMatch = true;
     this.world.log(`${id} claims ${pod.metadata.name}`);
   }

@@ -27,6 +27,7 @@ const PLAIN: Draw = {
   query: 'same',
   claimsPerPod: undefined,
   claimSeconds: undefined,
+  sdk: 'none',
   faults: [],
 };
 

@@ -1,5 +1,6 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
 import type { QueryPlayers } from '../../../activities/players/types.ts';
+import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
@@ -8,7 +9,7 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
-import type { Random } from '../random.ts';
+import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
 import { pathOf } from './manifests.ts';
@@ -23,6 +24,8 @@ export interface Server {
   hadMatch?: boolean;
   /** The last attempt of a user's hook got no answer. */
   isHookUnanswered?: boolean;
+  /** The same for any of its metrics, also one that counts players. */
+  hasHookErred?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
@@ -30,6 +33,11 @@ export interface Server {
   wantedSinceMs?: number;
   /** The game's process will never answer again. */
   isFrozen?: boolean;
+  hasShutDown?: boolean;
+  /** After Shutdown, the game answers neither a query nor a hook. */
+  awaitsSigterm?: boolean;
+  /** When a query last reported a player. */
+  countedAtMs?: number;
   /** It has not answered since its pod was created, or an update restarted its game. */
   isUnheard: boolean;
   /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
@@ -63,9 +71,13 @@ export class World {
   readonly api = new MemoryApi();
   readonly draw: Draw;
   readonly random: Random;
+  /** Its own, so that runs without the Agones SDK stay as they are. */
+  readonly sdkRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
+  /** What games with the Agones SDK have done. */
+  readonly seen = new Set<string>();
   readonly trace: string[] = [];
   /** Players come and go at random. */
   isOpen = false;
@@ -76,9 +88,10 @@ export class World {
   exitCode = 137;
   readonly #servers = new Map<string | undefined, Server>();
 
-  constructor(draw: Draw, random: Random) {
+  constructor(draw: Draw, random: Random, seed = 0) {
     this.draw = draw;
     this.random = random;
+    this.sdkRandom = new Random(seed + 1_000_000);
     this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
   }
 
@@ -118,6 +131,7 @@ export class World {
     server.isUnheard = false;
     const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
     if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
+    if (server.lastCheck > 0) server.countedAtMs = this.api.nowMs;
     for (const player of server.players) player.isCounted = true;
     this.#admit(pod, 0.02);
     return { players: server.lastCheck };
@@ -144,8 +158,12 @@ export class World {
     if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
+  listens(pod: Pod): boolean {
+    return isUp(pod, 'game') && !this.serverOf(pod).isFrozen && !this.serverOf(pod).awaitsSigterm;
+  }
+
   answers(pod: Pod): boolean {
-    return isUp(pod, 'game') && !this.serverOf(pod).isFrozen && !this.has('silence', pod);
+    return this.listens(pod) && !this.has('silence', pod);
   }
 
   tick(): void {
@@ -183,8 +201,11 @@ export class World {
       spec: { ...pod.spec, nodeName: 'node-1' },
       status: { ...pod.status, phase, podIP, observedGeneration, containerStatuses },
     };
+    // The sidecar of the Agones SDK fails its probe once it has retired the pod.
     const isReady =
-      containerStatuses.every(({ ready }) => ready) && conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
+      containerStatuses.every(({ ready }) => ready) &&
+      retiredBy(pod) === undefined &&
+      conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
     const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
     if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], matches: new Map() });
