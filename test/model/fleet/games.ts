@@ -25,7 +25,7 @@ interface Server {
   passesProbe: boolean;
   late: object[];
   retryAtMs?: number;
-  /** The game's own claim, until the game ends it, its time is up, or the game is shown a match. */
+  /** The game's own claim, until the game ends it. A reservation also ends on time, or when the game is shown a match. */
   wish?: { state: 'Allocated' | 'Reserved'; untilMs?: number };
   /** The matches that the game has been shown, and has ended. */
   ended: Set<string>;
@@ -119,7 +119,7 @@ export class ModelGames {
   #observe(server: Server, pod: Pod): void {
     if (Number(pod.metadata.resourceVersion) < Number(server.game.pod.metadata.resourceVersion)) return;
     server.game.observe(pod);
-    if (hasMatch(server)) server.wish = undefined;
+    if (hasMatch(server) && server.wish?.state === 'Reserved') server.wish = undefined;
   }
 
   #call(server: Server, call: Call): void {
@@ -136,7 +136,8 @@ export class ModelGames {
       const untilMs = isTimed ? nowMs + 1000 * this.#random.pick([1, 1, 1, 5])! : undefined;
       if (call === 'Allocate' && server.wish?.untilMs) this.#checker.seen.add('Allocate cancels a timer');
       game.claim(call === 'Allocate' ? 'allocated' : 'reserved', untilMs);
-      if (!hasMatch(server)) server.wish = { state: call === 'Allocate' ? 'Allocated' : 'Reserved', untilMs };
+      if (call === 'Allocate' || !hasMatch(server))
+        server.wish = { state: call === 'Allocate' ? 'Allocated' : 'Reserved', untilMs };
     } else if (call === 'RemoveListValue') {
       const id = this.#random.pick(listMatchIds(game.pod)) ?? '';
       game.endMatch(id);

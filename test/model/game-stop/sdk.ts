@@ -21,8 +21,8 @@ export function retire(world: World, pod: Pod): void {
   const { api, draw, sdkRandom } = world;
   if (draw.sdk === 'none' || retiredBy(pod) !== undefined || !isUp(pod, 'game')) return;
   const game = new Game(pod);
-  game.ready();
-  game.stop(draw.sdk, api.nowMs);
+  // So long ago that even a pod that was never offered is retired now.
+  game.stop(draw.sdk, 0);
   api.update(pod, game.planPatch(api.nowMs));
   const server = world.serverOf(pod);
   server.matches.clear();
