@@ -3,6 +3,7 @@ import { buildClaimPatch, buildUnclaimPatch, isClaimed, isFree } from '../../../
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
 import { createClaimant } from '../../support/claimant.ts';
 import type { GameFixture } from '../game-deployment/fixture.ts';
 import { imageOf } from '../game-deployment/game-namespace.ts';
@@ -35,7 +36,12 @@ export async function openFleet(fixture: GameFixture, overrides: ManifestOverrid
         const pod = (await listFree()).find(isWanted);
         return pod !== undefined && (await patch(pod, buildClaimPatch(pod, `match-${claims++}`, Date.now())));
       }) as Promise<Pod>,
-    unclaim: (pod: Pod) => patch(pod, buildUnclaimPatch(pod)),
+    /** The leader may label the pod as outdated at any time. */
+    unclaim: ({ metadata }: Pod) =>
+      retryOnConflict(async () => {
+        const pod = await client.get(podType, metadata);
+        return await patch(pod, buildUnclaimPatch(pod));
+      }),
     exit: (pod: Pod) =>
       ns.kubectl('patch', 'pod', nameOf(pod), '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}'),
     untilGone: (pod: Pod) =>
