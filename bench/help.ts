@@ -28,7 +28,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        replicas   how two controller replicas share a bulk edit             8 minutes
                        release    a Release of many members, against no Release            17 minutes
                        fleet      writes, latency and history of a claim                    3 minutes
-                       allocator  a burst of claims, against bare patches                   4 minutes
+                       allocator  a burst of claims, against bare patches                   3 minutes
                        traffic    time from an abort until the route has weight 0           2 minutes
                        dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
