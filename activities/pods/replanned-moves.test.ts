@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
@@ -85,8 +86,10 @@ describe('a batch whose plan goes stale while it runs', () => {
   const slowDownCreates = (fixture: PodActivityFixture, afterCreate: () => void = () => undefined) => {
     const create = fixture.ports.client.create.bind(fixture.ports.client);
     fixture.ports.client.create = async (type, object, options) => {
-      fixture.nowMs += 2_000;
       const created = await create(type, object, options);
+      // Time passes while a request is on its way, and not between the other moves' checks and their requests.
+      await delay(1);
+      fixture.nowMs += 2_000;
       afterCreate();
       return created;
     };

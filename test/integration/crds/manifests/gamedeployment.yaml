@@ -176,5 +176,27 @@ status:
   fleet:
     free: 2
     claimed: 1
+    halted: true
     revisions:
       - { name: match-abc, free: 2, claimed: 1 }
+---
+apiVersion: tkex.tencent.com/v1alpha1
+kind: GameDeployment
+metadata:
+  name: rooms
+spec:
+  replicas: 2
+  fleet:
+    maxPods: 10
+    claimsPerPod: 4
+    agonesSdk: true
+    agonesHealth: { disabled: false, periodSeconds: 5, failureThreshold: 3, initialDelaySeconds: 10 }
+  selector:
+    matchLabels: { app: rooms }
+  template:
+    metadata:
+      labels: { app: rooms }
+    spec:
+      restartPolicy: Never
+      containers:
+        - { name: game, image: "game:1" }
