@@ -18,7 +18,7 @@ export async function preparePod(): Promise<void> {
   if (!definition) throw new Error("The pod's VM definition is absent or malformed");
   for (const tool of TOOLS) copyFileSync(tool, join(TOOLS_DIRECTORY, basename(tool)));
   if (existsSync(STATE_PARENT_DIRECTORY)) prepareNodeDirectory(STATE_PARENT_DIRECTORY, POD_DIRECTORIES.state);
-  await setUpNetwork(definition.network);
+  await setUpNetwork(definition);
 }
 
 /** The kubelet creates hostPath directories for root, and does not apply fsGroup to them. */

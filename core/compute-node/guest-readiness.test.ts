@@ -29,7 +29,7 @@ function describeStatus({ passes, changed = 500, running = 600, exited }: Situat
   const state = exited === undefined ? { running: {} } : { terminated: { finishedAt: ago(exited) } };
   const pod = {
     metadata: { name: 'vm-db', annotations: { [DEFINITION_ANNOTATION]: JSON.stringify(definition('Bridge')) } },
-    spec: { nodeName: 'n', containers: [] },
+    spec: { nodeName: 'n', containers: [{ name: 'vm', readinessProbe: PROBE }] },
     status: {
       conditions: [{ type: 'Ready', status: isPodReady ? 'True' : 'False', lastTransitionTime: ago(changed) }],
       containerStatuses: [{ name: 'vm', ready: passes }],
@@ -63,10 +63,22 @@ test.each<[string, Situation, string]>([
   expect(describeStatus(situation)).toBe(expected);
 });
 
-test('the kubelet probes the guest in Bridge mode, and the agent in User mode', () => {
-  expect(qemuProbe(definition('Bridge'))).toEqual(PROBE);
-  expect(qemuProbe(definition('User')).httpGet?.port).toBe(AGENT_PORT);
-});
+test.each([
+  ['Bridge', 5, true, 'kubelet'],
+  ['Nat', 5, true, 'kubelet'],
+  ['Bridge', 6, true, 'agent'],
+  ['Nat', 3600, true, 'agent'],
+  ['Nat', 3600, undefined, 'kubelet'],
+  ['User', 5, undefined, 'agent'],
+])(
+  'in %s mode with a period of %d s and probesTapGuests %s, the %s probes',
+  (mode, periodSeconds, probesTapGuests, by) => {
+    const readinessProbe = { ...PROBE, periodSeconds };
+    const readyz = { httpGet: { port: AGENT_PORT }, periodSeconds: 1 };
+    const probe = qemuProbe({ ...definition(mode), readinessProbe }, { probesTapGuests });
+    expect(probe).toMatchObject(by === 'agent' ? readyz : readinessProbe);
+  },
+);
 
 test("the agent's ports cannot be probed", () => {
   const { first, last } = RESERVED_PORTS;

@@ -5,15 +5,14 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { AGENT_CONTAINER, DEFINITION_ANNOTATION, VM_CONTAINER } from './names.ts';
 import { type Cause, readAnnotation } from './observation.ts';
-import { qemuProbe } from './pod/probes.ts';
 import type { PowerStatus, VmDefinition } from './protocol.ts';
 
 export const GUEST_NOT_READY = 'GuestNotReady';
 
 /** The kubelet's probe, if its result depends on the guest. The spec may already have another for the next pod. */
 export function findGuestProbe(pod: Pod): GuestProbe | undefined {
-  const { network, readinessProbe } = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION) ?? {};
-  return network && readinessProbe ? qemuProbe({ network, readinessProbe }) : undefined;
+  if (readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION)?.readinessProbe === undefined) return undefined;
+  return pod.spec.containers.find(({ name }) => name === VM_CONTAINER)?.readinessProbe as GuestProbe | undefined;
 }
 
 /** `agent` must report a running guest. */

@@ -189,6 +189,8 @@ export interface NodeReport {
   hasRestic?: boolean;
   /** Absent for the agent images before 0.5, which know neither a workload identity nor a session token. */
   knowsTemporaryKeys?: boolean;
+  /** Absent for the agent images before 0.7, which probe a guest only in User mode. */
+  probesTapGuests?: boolean;
   /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
   isShortOfSpace?: boolean;
   /** Whether disks that grow take space from the kubelet. Only `holdfast doctor` reads it. Absent before 0.5. */

@@ -5,7 +5,7 @@
 import { AGENT_PORT } from '../../core/compute-node/pod-network.ts';
 import { PRIVATE_NETWORK } from './addresses.ts';
 import { OUTER } from './nat-rules.ts';
-import { AGENT_PORTS, TABLE } from './nftables.ts';
+import { AGENT_PORTS, rawMacAddresses, TABLE } from './nftables.ts';
 import type { PodInterface } from './pod-interface.ts';
 import { runProgram } from './run-program.ts';
 import { NAT_GATEWAY_MAC, TAP_DEVICE } from './tap.ts';
@@ -91,7 +91,6 @@ const takeoverRules = ({ addresses: { address } }: PodInterface): string => `
 /** A segment for the guest is addressed to the peer at first, and turns around on the loopback device. */
 function handshakeRules({ addresses: { address } }: PodInterface, guestMac: string): string {
   const { peer, guest } = HANDSHAKE_SOURCES;
-  const asNumber = (mac: string): string => `0x${mac.replaceAll(':', '')}`;
   return `
   add table ip holdfast
   delete table ip holdfast
@@ -104,6 +103,6 @@ function handshakeRules({ addresses: { address } }: PodInterface, guestMac: stri
     }
   }
   add rule ${TABLE} loopback ip daddr ${guest.syn} ip daddr set ${GUEST} \
-    @ll,0,48 set ${asNumber(guestMac)} @ll,48,48 set ${asNumber(NAT_GATEWAY_MAC)} fwd to ${TAP_DEVICE}
+    ${rawMacAddresses(guestMac, NAT_GATEWAY_MAC)} fwd to ${TAP_DEVICE}
 `;
 }

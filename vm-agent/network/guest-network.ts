@@ -26,11 +26,13 @@ export interface GuestNetwork extends GuestInterface {
   readonly qemuArguments: string[];
   /** Only in Nat mode. In User mode they end with qemu, and in Attached mode they survive a migration. */
   readonly connections?: GuestConnections;
+  /** Only in Bridge and Nat mode. */
+  readonly podAddress?: string;
   /** Stops serving DHCP. A running guest keeps its address and its connections. */
   close(): Promise<void>;
 }
 
-interface Backend extends Pick<GuestNetwork, 'mtu' | 'addresses' | 'connections' | 'close'> {
+interface Backend extends Pick<GuestNetwork, 'mtu' | 'addresses' | 'connections' | 'podAddress' | 'close'> {
   /** The type and the options of qemu's `-netdev`. */
   netdev(): string[];
 }
@@ -47,7 +49,7 @@ export async function openGuestNetwork(
   if (conflict) throw new Error(conflict);
   const { mode, mac, addressing } = network;
   const probePort = (readinessProbe?.httpGet ?? readinessProbe?.tcpSocket)?.port;
-  const { netdev, mtu, addresses, connections, close } = await (mode === 'User'
+  const { netdev, mtu, addresses, connections, podAddress, close } = await (mode === 'User'
     ? openUserNetwork(network, probePort)
     : openTap(mode, runDirectory));
   return {
@@ -56,6 +58,7 @@ export async function openGuestNetwork(
     mtu,
     addresses,
     connections,
+    podAddress,
     close,
     get qemuArguments() {
       return networkArguments(netdev(), mac, mtu);
@@ -97,7 +100,7 @@ async function openTap(mode: Network['mode'], runDirectory: string): Promise<Bac
   const stopDhcpServer = await startDhcpServer(addresses);
   const connections = mode === 'Nat' ? await GuestConnections.open(runDirectory) : undefined;
   const close = async (): Promise<void> => void (await Promise.all([stopDhcpServer(), connections?.close()]));
-  return { netdev, mtu, addresses, connections, close };
+  return { netdev, mtu, addresses, connections, podAddress: pod.addresses.address, close };
 }
 
 /** qemu itself serves DHCP, and relays DNS queries to the pod's first server. */

@@ -27,6 +27,10 @@ export const DHCP_RULE: string = [
   `ip saddr set ${DHCP_PEER_ADDRESS} ip daddr set ${DHCP_SERVER_ADDRESS} meta pkttype set host accept`,
 ].join(' ');
 
+/** For a frame on the loopback device, which `ether` does not match. */
+export const rawMacAddresses = (destination: string, source: string): string =>
+  `@ll,0,48 set 0x${destination.replaceAll(':', '')} @ll,48,48 set 0x${source.replaceAll(':', '')}`;
+
 /** Rewrites the guest's ARP request for `neighbor` into the reply. */
 export const arpReplyRule = (neighbor: Neighbor, guest: Neighbor): string =>
   [

@@ -1,19 +1,23 @@
 /** The privileged part of the modes with a TAP device. It runs in an init container, as root with NET_ADMIN. */
 import { VM_USER } from '../../core/compute-node/pod/layout.ts';
+import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import type { NetworkMode } from '../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
 import { messageOf } from '../failure.ts';
 import { log } from '../log.ts';
+import { PRIVATE_NETWORK } from './addresses.ts';
 import { attachedRules, readAttachedMtu, releaseAttachedInterface } from './attached.ts';
 import { bridgeRules } from './bridge-rules.ts';
 import { setUpConnectionRules } from './connection-rules.ts';
 import { natRules } from './nat-rules.ts';
 import { readPodInterface } from './pod-interface.ts';
+import { setUpProbeRules } from './probe-rules.ts';
 import { runProgram } from './run-program.ts';
 import { DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, TAP_DEVICE } from './tap.ts';
 
 /** Creates the TAP device and connects it to the pod's interface. It may run again, even while the guest runs. */
-export async function setUpNetwork({ mode, mac }: VmDefinition['network']): Promise<void> {
+export async function setUpNetwork(definition: Pick<VmDefinition, 'network' | 'readinessProbe'>): Promise<void> {
+  const { mode, mac } = definition.network;
   if (mode === 'User') return;
   if (!/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/.test(mac)) throw new Error('spec.network.mac: not a MAC address');
   const { mtu, rules } = await prepareInterface(mode, mac);
@@ -22,11 +26,14 @@ export async function setUpNetwork({ mode, mac }: VmDefinition['network']): Prom
   } catch (error) {
     throw new Error(`spec.network.mode: ${mode} does not work on this node: ${messageOf(error)}`, { cause: error });
   }
-  if (mode !== 'Nat') return;
   // The node check does not cover these rules, and a guest runs without them.
-  await setUpConnectionRules(await readPodInterface(mode), mac).catch((error) =>
-    log('a migration from this pod will not reset connections', { error: messageOf(error) }),
-  );
+  if (mode === 'Nat')
+    await setUpConnectionRules(await readPodInterface(mode), mac).catch((error) =>
+      log('a migration from this pod will not reset connections', { error: messageOf(error) }),
+    );
+  if (probeOfAgent(definition) === undefined) return;
+  const address = mode === 'Nat' ? PRIVATE_NETWORK.guest : (await readPodInterface(mode)).addresses.address;
+  await setUpProbeRules({ address, mac });
 }
 
 async function prepareInterface(mode: NetworkMode, mac: string): Promise<{ mtu: number; rules: string }> {

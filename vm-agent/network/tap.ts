@@ -9,5 +9,10 @@ export const DHCP_PEER_ADDRESS = '169.254.67.2';
 export const DHCP_SERVER_PORT = 67;
 export const DHCP_CLIENT_PORT = 68;
 
+/** The address that a guest sees the agent's probes come from. */
+export const PROBE_SOURCE = '169.254.67.4';
+/** Stands for the guest, whose own address can be the pod's. */
+export const PROBE_DESTINATION = '169.254.67.5';
+
 /** The same in every pod, because a guest in Nat mode keeps its ARP cache through a live migration. */
 export const NAT_GATEWAY_MAC = '02:00:c0:00:02:02';

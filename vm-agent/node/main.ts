@@ -39,6 +39,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       bridgeError,
       hasRestic: true,
       knowsTemporaryKeys: true,
+      probesTapGuests: true,
       isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
       sharesKubeletFileSystem,
     }),

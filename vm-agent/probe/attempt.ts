@@ -1,32 +1,43 @@
-/** One probe of a guest in User mode, through a port that qemu forwards. */
+/** One probe of a guest: through a port that qemu forwards in User mode, and otherwise through network/probe-rules.ts. */
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentProbe } from '../../core/compute-node/pod/probes.ts';
 import { PROBE_ADDRESS } from '../network/addresses.ts';
+import { PROBE_DESTINATION, PROBE_SOURCE } from '../network/tap.ts';
 import type { QmpClient } from '../qemu/qmp.ts';
 
 type Monitor = Pick<QmpClient, 'execute'>;
 
 const CONNECTION_POLL_MS = 50;
+/** A pod without the rules lacks the local address, so no probe leaves it. */
+const THROUGH_TAP = { host: PROBE_DESTINATION, localAddress: PROBE_SOURCE };
 
-/** Never throws. */
-export async function attemptProbe(probe: AgentProbe, qmp: Monitor): Promise<boolean> {
+/** Never throws. `podAddress` is set if the guest is on a TAP device. */
+export async function attemptProbe(probe: AgentProbe, qmp: Monitor, podAddress?: string): Promise<boolean> {
   const { httpGet, tcpSocket, timeoutSeconds } = probe;
   try {
     const signal = AbortSignal.timeout(timeoutSeconds * 1000);
-    if (httpGet) return await answersRequest(httpGet, signal);
-    return tcpSocket !== undefined && (await acceptsConnection(tcpSocket.port, qmp, signal));
+    if (httpGet) return await answersRequest(httpGet, podAddress, signal);
+    if (tcpSocket === undefined) return false;
+    return await (podAddress ? acceptsOnTap(tcpSocket.port, signal) : acceptsConnection(tcpSocket.port, qmp, signal));
   } catch {
     return false;
   }
 }
 
-async function answersRequest(httpGet: NonNullable<AgentProbe['httpGet']>, signal: AbortSignal): Promise<boolean> {
+async function answersRequest(
+  httpGet: NonNullable<AgentProbe['httpGet']>,
+  podAddress: string | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { port, path, scheme } = httpGet;
   // An import would evaluate the module's lazy exports, which cost several MiB.
   const { get } = scheme === 'HTTPS' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
-  const options = { host: PROBE_ADDRESS, port, path, signal, agent: false, rejectUnauthorized: false };
+  // A server that checks the host gets the one that the kubelet would send.
+  const route = podAddress ? { ...THROUGH_TAP, headers: { host: `${podAddress}:${port}` } } : { host: PROBE_ADDRESS };
+  const options = { ...route, port, path, signal, agent: false, rejectUnauthorized: false };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     get(options, resolve).on('error', reject);
   });
@@ -34,6 +45,16 @@ async function answersRequest(httpGet: NonNullable<AgentProbe['httpGet']>, signa
   response.on('error', () => {}).resume();
   const { statusCode = 0 } = response;
   return statusCode >= 200 && statusCode < 400;
+}
+
+async function acceptsOnTap(port: number, signal: AbortSignal): Promise<boolean> {
+  const socket = connect({ ...THROUGH_TAP, port });
+  try {
+    await once(socket, 'connect', { signal });
+    return true;
+  } finally {
+    socket.destroy();
+  }
 }
 
 /**

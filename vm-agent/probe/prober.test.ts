@@ -23,8 +23,17 @@ test('one success makes the guest ready, and only consecutive failures end that'
   const results = [false, true, false, true, false, false, true];
   const prober = new Prober(createDirectory(), async () => results.shift()!);
   const readiness = [];
-  for (const seconds of [0, 4, 5, 10, 15, 20, 25, 30]) readiness.push(await readinessAt(prober, 1, seconds));
+  for (const seconds of [0, 0.5, 5, 10, 15, 20, 25, 30]) readiness.push(await readinessAt(prober, 1, seconds));
   expect(readiness).toEqual([false, false, true, true, true, true, false, true]);
+});
+
+test('a guest is probed every second until it passes, and from then on once in a period', async () => {
+  const probedAt: number[] = [];
+  let now = 0;
+  const prober = new Prober(createDirectory(), async () => probedAt.push(now) === 3);
+  for (; now < 20; now++) await readinessAt(prober, 1, now);
+  for (; now < 22; now++) await readinessAt(prober, 2, now);
+  expect(probedAt).toEqual([0, 1, 2, 7, 12, 17, 20, 21]);
 });
 
 test('a new agent keeps the result of the same boot only', async () => {

@@ -60,7 +60,7 @@ export class Machine {
     this.#accelerator = accelerator;
     this.qmp = new QmpClient(qmpSocket(directories.run));
     this.growth = new RootGrowth(this.qmp);
-    this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.qmp));
+    this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.qmp, this.#network?.podAddress));
   }
 
   /** Why a guest that qemu runs has not started its operating system, if that is known. */

@@ -106,6 +106,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   disks: z.array(localDiskSchema).optional(),
   hasRestic: z.boolean().optional(),
   knowsTemporaryKeys: z.boolean().optional(),
+  probesTapGuests: z.boolean().optional(),
   isShortOfSpace: z.boolean().optional(),
 });
 

@@ -1,7 +1,7 @@
-/** The readiness probe of a VM's pod. */
+/** The readiness probe of a VM's pod. See docs/adr/0062-who-probes-a-guest.md. */
 import type { GuestProbe } from '../../../crds/compute/readiness-probe.ts';
-import { AGENT_PORT } from '../pod-network.ts';
-import type { VmDefinition } from '../protocol.ts';
+import { AGENT_PORT, usesTap } from '../pod-network.ts';
+import type { NodeReport, VmDefinition } from '../protocol.ts';
 
 type ProbedVm = Pick<VmDefinition, 'network' | 'readinessProbe'>;
 
@@ -15,13 +15,22 @@ const READYZ_PROBE: GuestProbe = {
   failureThreshold: 3,
 };
 
+/** The kubelet can take a whole period to find a guest that has arrived, and its Services have no endpoint meanwhile. */
+const MAX_KUBELET_PERIOD_SECONDS = 5;
+/** Outlasts a slow restart of the agent, as the kubelet's own probe of the guest does. */
+const TAP_FAILURE_THRESHOLD = 10;
+
 /**
  * The probe that the agent runs, and includes in /readyz. In User mode qemu itself would accept the kubelet's
- * connections, and only on `network.ports`. The agent cannot reach a guest on a TAP device.
+ * connections, and only on `network.ports`.
  */
 export const probeOfAgent = ({ network, readinessProbe }: ProbedVm): AgentProbe | undefined =>
-  network.mode === 'User' ? readinessProbe : undefined;
+  !usesTap(network) || (readinessProbe?.periodSeconds ?? 0) > MAX_KUBELET_PERIOD_SECONDS ? readinessProbe : undefined;
 
 /** A probe on the agent's container would start as failed after each agent restart. One on qemu's keeps its result. */
-export const qemuProbe = (vm: ProbedVm): GuestProbe =>
-  vm.readinessProbe === undefined || probeOfAgent(vm) !== undefined ? READYZ_PROBE : vm.readinessProbe;
+export function qemuProbe(vm: ProbedVm, { probesTapGuests }: Pick<NodeReport, 'probesTapGuests'>): GuestProbe {
+  if (vm.readinessProbe === undefined || !usesTap(vm.network)) return READYZ_PROBE;
+  return probesTapGuests && probeOfAgent(vm) !== undefined
+    ? { ...READYZ_PROBE, failureThreshold: TAP_FAILURE_THRESHOLD }
+    : vm.readinessProbe;
+}

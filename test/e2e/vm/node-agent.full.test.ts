@@ -71,6 +71,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       disks: [],
       hasRestic: true,
       knowsTemporaryKeys: true,
+      probesTapGuests: true,
       isShortOfSpace: expect.any(Boolean),
       sharesKubeletFileSystem: expect.any(Boolean),
       cpuSupport: expect.objectContaining({ models: expect.objectContaining({ qemu64: '0' }) }),

@@ -23,6 +23,7 @@ const REPORT: NodeReport = {
   disks: [],
   hasRestic: true,
   knowsTemporaryKeys: true,
+  probesTapGuests: true,
   isShortOfSpace: false,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },

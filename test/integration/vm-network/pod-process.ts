@@ -1,4 +1,4 @@
-/** Runs the network code in a test pod. Usage: pod-process.ts ROLE NETWORK_JSON RUN_DIRECTORY */
+/** Runs the network code in a test pod. Usage: pod-process.ts ROLE NETWORK_JSON RUN_DIRECTORY [PROBE_JSON] */
 import { createServer } from 'node:http';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import { openGuestNetwork } from '../../../vm-agent/network/guest-network.ts';
@@ -6,16 +6,23 @@ import { natRules } from '../../../vm-agent/network/nat-rules.ts';
 import { readPodInterface } from '../../../vm-agent/network/pod-interface.ts';
 import { connectTap, setUpNetwork } from '../../../vm-agent/network/setup.ts';
 import { writeCheck } from '../../../vm-agent/node/check/prepare.ts';
+import { attemptProbe } from '../../../vm-agent/probe/attempt.ts';
+import { QmpClient } from '../../../vm-agent/qemu/qmp.ts';
 
-const [role, json = '', runDirectory = ''] = process.argv.slice(2);
+const [role, json = '', runDirectory = '', probeJson] = process.argv.slice(2);
 const network = JSON.parse(json);
+const readinessProbe = probeJson && JSON.parse(probeJson);
 
 try {
   if (role === 'init') {
-    await setUpNetwork(network);
+    await setUpNetwork({ network, readinessProbe });
   } else if (role === 'init-0.3') {
     const pod = await readPodInterface('Nat');
     await connectTap(pod.addresses.mtu, natRules(pod, network.mac));
+  } else if (role === 'probe') {
+    const { addresses } = await readPodInterface(network.mode);
+    process.setuid!(1000);
+    console.log(await attemptProbe(readinessProbe, new QmpClient(''), addresses.address));
   } else if (role === 'prepare-check') {
     await writeCheck(runDirectory, 'tcg');
   } else {

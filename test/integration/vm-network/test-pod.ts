@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import { NETWORK_INIT_CAPABILITIES, podSysctls } from '../../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
+import type { GuestProbe } from '../../../crds/compute/readiness-probe.ts';
 import { onPath, type Prerequisite } from '../../../devstack/prerequisites.ts';
 import { Namespaces } from '../../../devstack/real-nodes/namespaces.ts';
 import { run } from '../../../devstack/run.ts';
@@ -106,9 +107,14 @@ export class TestPod {
     );
   }
 
-  async runInitContainer(role: 'init' | 'prepare-check' = 'init'): Promise<void> {
+  async runInitContainer(role: 'init' | 'prepare-check' = 'init', probe?: GuestProbe): Promise<void> {
     const capabilities = ['-all', ...NETWORK_INIT_CAPABILITIES.map((name) => `+${name.toLowerCase()}`)].join(',');
-    await run(this.sandbox.enter, ['setpriv', `--bounding-set=${capabilities}`, ...this.#command(role)]);
+    await run(this.sandbox.enter, ['setpriv', `--bounding-set=${capabilities}`, ...this.#command(role, probe)]);
+  }
+
+  /** Resolves to whether the guest passes one probe of the agent. */
+  async probe(probe: GuestProbe): Promise<boolean> {
+    return JSON.parse(await run(this.sandbox.enter, this.#command('probe', probe)));
   }
 
   async startAgent(): Promise<Omit<GuestNetwork, 'close'>> {
@@ -157,9 +163,10 @@ export class TestPod {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  #command(role: 'init' | 'prepare-check' | 'agent'): string[] {
+  #command(role: 'init' | 'prepare-check' | 'agent' | 'probe', probe?: GuestProbe): string[] {
     const script = join(import.meta.dirname, 'pod-process.ts');
-    return [process.execPath, script, role, JSON.stringify(this.#network), this.directory];
+    const probeJson = probe ? [JSON.stringify(probe)] : [];
+    return [process.execPath, script, role, JSON.stringify(this.#network), this.directory, ...probeJson];
   }
 }
 
