@@ -55,6 +55,9 @@ export const vncArguments = (runDirectory: string): string[] => ['-vnc', `unix:$
 /** The machine has a PS/2 keyboard and mouse. The tablet keeps the guest's pointer under a VNC viewer's. */
 export const TABLET = 'virtio-tablet-pci,addr=6';
 
+/** Every guest has the chipset's watchdog, but `MACHINE_TYPE` ignores its expiry without this global property. */
+export const WATCHDOG = 'ICH9-LPC.noreboot=false';
+
 export const configDrivePath = (runDirectory: string): string => join(runDirectory, 'config-drive.img');
 
 /** Devices have fixed PCI slots, which leaves slot 2 to the network card. Guests name their interface after it. */

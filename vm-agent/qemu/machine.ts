@@ -19,6 +19,7 @@ import {
   qmpSocket,
   TABLET,
   vncArguments,
+  WATCHDOG,
 } from './arguments.ts';
 import { BootLoaderWatch } from './boot-loader-watch.ts';
 import { dataDiskArguments, dataDiskOfNode } from './data-disks.ts';
@@ -157,7 +158,8 @@ export class Machine {
         networkArguments: network.qemuArguments,
       });
       const vnc = this.launcher.hasVnc() ? [...vncArguments(run), '-device', TABLET] : [];
-      this.launcher.queue(bootId, [...machine, ...dataDisks, ...vnc, ...controlArguments(run)], cpus);
+      const devices = [...machine, ...dataDisks, ...vnc, '-global', WATCHDOG];
+      this.launcher.queue(bootId, [...devices, ...controlArguments(run)], cpus);
     } catch (error) {
       this.#startFailure = causeOf(error, 'StartFailed');
     }

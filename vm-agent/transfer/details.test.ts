@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { networkArguments } from '../network/guest-network.ts';
-import { machineArguments, TABLET } from '../qemu/arguments.ts';
+import { machineArguments, TABLET, WATCHDOG } from '../qemu/arguments.ts';
 import { findLiveBlocker } from '../qemu/live-blocker.ts';
 import { parseEndpoint, parseOffer } from './details.ts';
 import { differingFeatures, readHardware, withGuestCard } from './hardware.ts';
@@ -20,7 +20,7 @@ const current = [
     configDrive: 'config',
     networkArguments: CARD,
   }),
-  ...['-device', TABLET],
+  ...['-device', TABLET, '-global', WATCHDOG],
 ];
 
 const ofRelease02 = (accelerator: string, cpu: string): string[] => [
@@ -29,7 +29,7 @@ const ofRelease02 = (accelerator: string, cpu: string): string[] => [
 ];
 
 test('the hardware is read from the arguments of this agent and of 0.2', () => {
-  const plain = { ...COMMON, isUefi: false, copiesScreenToSerial: false, hasTablet: false };
+  const plain = { ...COMMON, isUefi: false, copiesScreenToSerial: false, hasTablet: false, hasWatchdog: false };
   expect(readHardware(ofRelease02('kvm', 'host'))).toEqual({ ...plain, accelerator: 'kvm' });
   expect(readHardware(current)).toEqual({
     ...plain,
@@ -37,6 +37,7 @@ test('the hardware is read from the arguments of this agent and of 0.2', () => {
     cpuModel: 'EPYC-Rome,-xsaves,+amd-ssbd',
     copiesScreenToSerial: true,
     hasTablet: true,
+    hasWatchdog: true,
   });
 });
 

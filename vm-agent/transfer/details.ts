@@ -111,6 +111,7 @@ const OFFER = object({
         isUefi: flag,
         copiesScreenToSerial: flag,
         hasTablet: flag,
+        hasWatchdog: optional(flag),
         mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
         mtu: port,
         isQueueResetOff: optional(flag),

@@ -1,7 +1,7 @@
 /** The virtual hardware of a running guest, which the target of a live migration must repeat exactly. */
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { NO_QUEUE_RESET } from '../network/guest-network.ts';
-import { firmwareOf, TABLET } from '../qemu/arguments.ts';
+import { firmwareOf, TABLET, WATCHDOG } from '../qemu/arguments.ts';
 import { valuesOf } from '../qemu/live-blocker.ts';
 import type { QmpClient } from '../qemu/qmp.ts';
 
@@ -14,6 +14,8 @@ export interface Hardware {
   isUefi: boolean;
   copiesScreenToSerial: boolean;
   hasTablet: boolean;
+  /** The agents before 0.7 neither set this nor arm the watchdog. */
+  hasWatchdog?: boolean;
   mac: string;
   mtu: number;
   /** Of the network card. The agents of 0.3 neither set this nor turn the feature off. */
@@ -38,6 +40,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     isUefi: firmwareOf(qemuArguments) === 'UEFI',
     copiesScreenToSerial: valuesOf(qemuArguments, '-machine').includes('graphics=off'),
     hasTablet: devices.includes(TABLET),
+    hasWatchdog: valuesOf(qemuArguments, '-global').includes(WATCHDOG),
     mac: /,mac=([^,]+)/.exec(card)?.[1] ?? '',
     mtu: Number(/,host_mtu=(\d+)/.exec(card)?.[1]),
     isQueueResetOff: card.split(',').includes(NO_QUEUE_RESET),

@@ -5,7 +5,14 @@ import { type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
 import { VmError } from '../../failure.ts';
 import { runProgram } from '../../network/run-program.ts';
 import { INITIAL_STATE } from '../../power/types.ts';
-import { configDrivePath, controlArguments, machineArguments, TABLET, vncArguments } from '../../qemu/arguments.ts';
+import {
+  configDrivePath,
+  controlArguments,
+  machineArguments,
+  TABLET,
+  vncArguments,
+  WATCHDOG,
+} from '../../qemu/arguments.ts';
 import { uefiFirmware, VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { hostCpus } from '../../qemu/numa.ts';
 import { type Offer, parseOffer } from '../details.ts';
@@ -79,6 +86,7 @@ async function guestArguments(hardware: Hardware, disk: RootDisk, context: Conte
     devices,
     machine.launcher.hasVnc() ? vncArguments(directories.run) : [],
     hardware.hasTablet ? ['-device', TABLET] : [],
+    hardware.hasWatchdog ? ['-global', WATCHDOG] : [],
     controlArguments(directories.run),
     ['-incoming', 'defer'],
   ].flat();
