@@ -15,7 +15,6 @@ import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
 
 const PACKAGES = [
-  'linux-image-cloud-amd64',
   'busybox-static',
   'ethtool',
   'syslinux',
@@ -24,12 +23,22 @@ const PACKAGES = [
   'e2fsprogs',
 ];
 
-/** In the order in which they are loaded. */
 const MODULES = [
-  ...['button', 'evdev', 'pvpanic', 'pvpanic-mmio', 'pvpanic-pci'],
-  ...['virtio_ring', 'virtio', 'virtio_pci_legacy_dev', 'virtio_pci_modern_dev', 'virtio_pci', 'virtio_blk'],
-  ...['failover', 'net_failover', 'virtio_net', 'fat', 'vfat', 'nls_cp437', 'nls_ascii'],
+  ...['button', 'evdev', 'pvpanic-mmio', 'pvpanic-pci', 'virtio_pci', 'virtio_blk', 'virtio_net'],
+  ...['vfat', 'nls_cp437', 'nls_ascii'],
 ];
+
+/** The guest loads `modules` in this order, each after those that it depends on. Use the names of their files. */
+const KERNELS = {
+  cloud: { package: 'linux-image-cloud-amd64', modules: MODULES },
+  /** Has the drivers of emulated hardware, which the cloud kernel lacks. Its package is three times as large. */
+  generic: {
+    package: 'linux-image-amd64',
+    modules: [...MODULES, 'crc32c_generic', 'ext4', 'lpc_ich', 'iTCO_wdt'],
+  },
+};
+
+export type GuestKernel = keyof typeof KERNELS;
 
 /** Paths in the initramfs, and in the unpacked packages. The libraries are for ethtool. */
 const PROGRAMS = {
@@ -56,18 +65,19 @@ const SECTOR = 512;
 const BOOT = { offset: MIB, size: 31 * MIB, status: 0x80, type: 0xef };
 const DATA = { offset: 32 * MIB, size: 480 * MIB, status: 0, type: 0x83 };
 
-export function writeGuestDisk(output: string, signal?: AbortSignal): Promise<void> {
+export function writeGuestDisk(output: string, kernel: GuestKernel, signal?: AbortSignal): Promise<void> {
   return withScratch(async (scratch) => {
     const debian = join(scratch, 'debian');
     for (const folder of ['bin', 'sbin', 'lib']) {
       mkdirSync(join(debian, 'usr', folder), { recursive: true });
       symlinkSync(join('usr', folder), join(debian, folder));
     }
-    await unpackDebianPackages(PACKAGES, debian, signal);
+    await unpackDebianPackages([KERNELS[kernel].package, ...PACKAGES], debian, signal);
     const disk = join(scratch, 'disk.raw');
     writeFileSync(disk, masterBootRecord(readFileSync(join(debian, 'lib/syslinux/mbr/mbr.bin'))));
     truncateSync(disk, DATA.offset + DATA.size);
-    await writeBootPartition(disk, debian, await writeInitramfs(debian, join(scratch, 'initramfs')));
+    const modules = await findModules(debian, KERNELS[kernel].modules);
+    await writeBootPartition(disk, debian, await writeInitramfs(debian, modules, join(scratch, 'initramfs')));
     const options = ['-t', 'ext4', '-b', '4096', '-L', 'data', '-E', `offset=${DATA.offset},lazy_itable_init=0`];
     await run(join(debian, 'sbin/mke2fs'), ['-F', ...options, disk, `${DATA.size / MIB}M`], {
       env: { LD_LIBRARY_PATH: join(debian, 'lib/x86_64-linux-gnu'), MKE2FS_CONFIG: join(debian, 'etc/mke2fs.conf') },
@@ -90,15 +100,27 @@ function masterBootRecord(bootCode: Buffer): Buffer {
   return sector;
 }
 
+/** Returns the paths of the modules and their dependencies. A module without a file is built into the kernel. */
+async function findModules(debian: string, names: readonly string[]): Promise<string[]> {
+  const paths: string[] = [];
+  for (const name of names) {
+    const [file] = globSync(`usr/lib/modules/*/kernel/**/${name}.ko*`, { cwd: debian });
+    if (file === undefined) continue;
+    const path = join(debian, file);
+    const script = `"$0" ${file.endsWith('.xz') ? 'xzcat' : 'cat'} "$1" | "$0" strings | sed -n 's/^depends=//p'`;
+    const dependencies = await run('sh', ['-c', script, join(debian, 'bin/busybox'), path]);
+    paths.push(...(await findModules(debian, dependencies.match(/[\w-]+/g) ?? [])), path);
+  }
+  return [...new Set(paths)];
+}
+
 /** Returns the path of the archive. It is not compressed, because reading is faster than decompressing under TCG. */
-async function writeInitramfs(debian: string, root: string): Promise<string> {
+async function writeInitramfs(debian: string, modules: readonly string[], root: string): Promise<string> {
   cpSync(join(import.meta.dirname, 'guest'), root, { recursive: true });
   for (const [target, source] of Object.entries(PROGRAMS))
     cpSync(realpathSync(join(debian, source)), join(root, target));
-  // A module without a file is built into the kernel.
-  const modules = MODULES.flatMap((name) => globSync(`usr/lib/modules/*/kernel/**/${name}.ko*`, { cwd: debian }));
   for (const [index, path] of modules.entries())
-    cpSync(join(debian, path), join(root, 'modules', `${String(index).padStart(2, '0')}-${basename(path)}`));
+    cpSync(path, join(root, 'modules', `${String(index).padStart(2, '0')}-${basename(path)}`));
   const archive = `${root}.cpio`;
   await run('sh', ['-c', 'find . | bin/busybox cpio -o -H newc -R 0:0 >"$1"', 'sh', archive], { cwd: root });
   return archive;

@@ -16,7 +16,7 @@ import type { ImageDefinition } from '../images/build.ts';
 import { debianOnX86, onPath, type Prerequisite } from '../prerequisites.ts';
 import { run } from '../run.ts';
 import { cachedBuild, fingerprintSources } from './cached-build.ts';
-import { writeGuestDisk } from './guest-disk.ts';
+import { type GuestKernel, writeGuestDisk } from './guest-disk.ts';
 
 export const GUEST_READY = 'guest is ready';
 export const GUEST_MEMORY_MIB = 128;
@@ -32,9 +32,14 @@ export const GUEST_PREREQUISITES: readonly Prerequisite[] = [
 ];
 
 /** Returns the path of the cached qcow2 file. Boot a copy of it, or use `snapshot=on`. */
-export function buildGuestDisk(signal?: AbortSignal): Promise<string> {
+export const buildGuestDisk = (signal?: AbortSignal): Promise<string> => buildDisk('cloud', signal);
+
+/** The same guest with Debian's generic kernel, for the full tier. It has `/dev/watchdog`, and needs 256 MiB. */
+export const buildGenericGuestDisk = (signal?: AbortSignal): Promise<string> => buildDisk('generic', signal);
+
+function buildDisk(kernel: GuestKernel, signal?: AbortSignal): Promise<string> {
   const key = fingerprintSources('devstack/vm/guest-disk.ts', 'devstack/vm/guest/**');
-  return cachedBuild(`guest-${key}.qcow2`, (output) => writeGuestDisk(output, signal), signal);
+  return cachedBuild(`guest-${kernel}-${key}.qcow2`, (output) => writeGuestDisk(output, kernel, signal), signal);
 }
 
 /** The guest as a containerDisk. The image contains no program. */
