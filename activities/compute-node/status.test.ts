@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { POWER_LOST } from '../../core/compute-node/interruption-causes.ts';
+import { POWER_LOST, WATCHDOG_EXPIRED } from '../../core/compute-node/interruption-causes.ts';
 import { planVm } from '../../core/compute-node/plan.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../test/support/fixtures/vm-scenario.ts';
@@ -62,4 +62,13 @@ test('a crash is a Warning', async () => {
   expect(await warningsOf([{ agent: { state: 'starting', reason: 'Crashed', message: 'qemu ended' } }])).toEqual([
     'Crashed: qemu ended',
   ]);
+});
+
+test('an expired watchdog gets one Warning, whether or not the controller sees the VM between its boots', async () => {
+  const lastInterruption = { time: NOW, ...WATCHDOG_EXPIRED };
+  const between = { agent: { state: 'starting', ...WATCHDOG_EXPIRED, lastInterruption } };
+  const after = { agent: { bootCount: 2, lastInterruption } };
+  const warning = expect.stringMatching(/^WatchdogExpired: .*watchdog/);
+  expect(await warningsOf([{}, between, after])).toEqual([warning]);
+  expect(await warningsOf([{}, after])).toEqual([warning]);
 });

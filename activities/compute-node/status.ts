@@ -1,6 +1,6 @@
 /** Writes a ComputeNode's status and its events. */
 import { hasOwnEvent } from '../../core/compute-node/attention.ts';
-import { FAIL_ACTION, isNewFailure } from '../../core/compute-node/event-actions.ts';
+import { FAIL_ACTION, isCrash, isNewFailure } from '../../core/compute-node/event-actions.ts';
 import { deservesInterruptionEvent } from '../../core/compute-node/interruption.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
@@ -26,10 +26,18 @@ export async function writeStatus<S extends ComputeNodeStatus>(
   const written = await ports.client.replaceStatus(computeNodes, { ...vm, status });
   recordChanges(ports, vm, status);
   // An outdated CRD drops the field, and `status` would then repeat the event with each write.
-  const interruption = written.status?.lastInterruption;
-  if (interruption && deservesInterruptionEvent(vm, interruption)) recordVmEvent(ports, vm, 'Warning', interruption);
+  recordInterruption(ports, vm, written.status ?? {});
   ports.onStatusWritten(vm.status, status);
   return { ...written, status };
+}
+
+function recordInterruption(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatus): void {
+  const { lastInterruption: interruption, reason } = status;
+  if (interruption === undefined || !deservesInterruptionEvent(vm, interruption)) return;
+  // The change of the phase has had this Warning.
+  if (reason === interruption.reason && isNewFailure(vm.status ?? {}, status)) return;
+  const action = isCrash(interruption.reason) ? FAIL_ACTION : undefined;
+  recordVmEvent(ports, vm, 'Warning', { ...interruption, action });
 }
 
 function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatus): void {

@@ -2,6 +2,7 @@
  * The `action` of the events that Notifiers send. A reason does not identify them, because the reasons of a phase are an
  * open set, and step errors use them too.
  */
+import { GUEST_PANICKED, WATCHDOG_EXPIRED } from './interruption-causes.ts';
 
 export const FAIL_ACTION = 'Fail';
 export const COMPLETE_ACTION = 'Complete';
@@ -12,7 +13,7 @@ interface Phase {
 }
 
 const WARNING_PHASES: ReadonlySet<string> = new Set(['Failed', 'Lost', 'Unknown']);
-const CRASH_REASONS: ReadonlySet<string> = new Set(['Crashed', 'GuestPanicked']);
+const CRASH_REASONS: ReadonlySet<string> = new Set(['Crashed', GUEST_PANICKED.reason, WATCHDOG_EXPIRED.reason]);
 
 export const isCrash = (reason = ''): boolean => CRASH_REASONS.has(reason);
 

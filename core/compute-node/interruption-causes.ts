@@ -1,4 +1,4 @@
-/** The ways in which a node ends a guest without a shutdown. Both the agent and the controller report them. */
+/** The ways in which a boot ends although nobody asked for it. Both the agent and the controller report them. */
 
 export const POWER_LOST = {
   reason: 'PowerLost',
@@ -15,4 +15,11 @@ export const GRACE_PERIOD_EXCEEDED = {
 export const OUT_OF_MEMORY = {
   reason: 'OutOfMemory',
   message: 'qemu was killed, because its pod, its node or its NUMA node ran out of memory.',
+};
+
+export const GUEST_PANICKED = { reason: 'GuestPanicked', message: 'The guest kernel panicked.' };
+
+export const WATCHDOG_EXPIRED = {
+  reason: 'WatchdogExpired',
+  message: "The guest's watchdog expired, because the guest stopped resetting it.",
 };

@@ -1,4 +1,4 @@
-/** Keeps `status.lastInterruption`, so that each power loss and out-of-memory kill gets one Warning. */
+/** Keeps `status.lastInterruption`, so that each one gets a Warning, however soon the next boot follows. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Interruption } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

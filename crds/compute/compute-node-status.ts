@@ -65,7 +65,7 @@ export const stepErrorSchema = z.object({
 
 const interruptionSchema = z.object({
   time: timestamp.describe('When it was noticed, which can be after the node has returned.'),
-  reason: name.describe('`PowerLost` or `OutOfMemory`.'),
+  reason: name.describe('`PowerLost`, `OutOfMemory`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`.'),
   message: message.describe('Human-readable cause.'),
 });
 
@@ -108,7 +108,7 @@ export const computeNodeStatusSchema = z
     crashCount: count.optional().describe('Number of consecutive crashes.'),
     lastInterruption: interruptionSchema
       .optional()
-      .describe('The latest time that a node ended the guest without a shutdown.'),
+      .describe('The latest time that the guest lost its power, panicked or was found hung.'),
     rootSizeGiB: count.optional().describe('Size of the root disk, rounded up. Known once the VM has booted.'),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe('The firmware of the latest boot.'),
     configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),

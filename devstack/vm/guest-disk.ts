@@ -14,14 +14,7 @@ import { unpackDebianPackages } from '../images/debian.ts';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
 
-const PACKAGES = [
-  'busybox-static',
-  'ethtool',
-  'syslinux',
-  'syslinux-common',
-  'systemd-boot-efi',
-  'e2fsprogs',
-];
+const PACKAGES = ['busybox-static', 'ethtool', 'syslinux', 'syslinux-common', 'systemd-boot-efi', 'e2fsprogs'];
 
 const MODULES = [
   ...['button', 'evdev', 'pvpanic-mmio', 'pvpanic-pci', 'virtio_pci', 'virtio_blk', 'virtio_net'],

@@ -1,4 +1,5 @@
 /** Derives what the agent reports from the state machine. */
+import { isCrash } from '../../core/compute-node/event-actions.ts';
 import type { PowerRequest, PowerStatus } from '../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { pendingRestart } from './decide.ts';
@@ -38,8 +39,7 @@ function summarizeStart(state: PowerState, request: PowerRequest, { disk }: Powe
   if (disk.state === 'failed') return { state: 'failed', ...disk.cause };
   if (disk.state === 'importing') return { state: 'provisioning', reason: 'ImportingImage', message: disk.message };
   if (state.startFailures > 0 && lastExit?.reason !== 'ContainerStopped') return { state: 'failed', ...lastExit };
-  const hasCrashed = lastExit?.reason === 'Crashed' || lastExit?.reason === 'GuestPanicked';
-  if (!boot && hasCrashed && crashCount >= CRASH_LOOP_COUNT) {
+  if (!boot && lastExit && isCrash(lastExit.reason) && crashCount >= CRASH_LOOP_COUNT) {
     const message = `The VM crashed ${crashCount} times in a row, and restarts after a delay. ${lastExit.message}`;
     return { state: 'failed', reason: 'CrashLoop', message };
   }

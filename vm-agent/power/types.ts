@@ -49,7 +49,7 @@ export interface PowerState
 export const INITIAL_STATE: PowerState = { sequence: 0, bootCount: 0, crashCount: 0, lastBootId: 0, startFailures: 0 };
 
 export interface ExitCause extends Cause {
-  /** Set if the node ended qemu without a shutdown of the guest. */
+  /** Reported past the next boot, which can begin before the controller has seen the exit. */
   interruption?: Required<Cause>;
 }
 

@@ -4,7 +4,10 @@ import { exitCause } from './exit-cause.ts';
 const shutdown = (reason: string): string =>
   `{"return": {}}\r\n{"event": "SHUTDOWN", "data": {"guest": true, "reason": "${reason}"}}\r\nexit code 0\n`;
 
+const WATCHDOG = '{"event": "WATCHDOG", "data": {"action": "reset"}}\r\n';
+
 test.each([
+  ['WatchdogExpired', WATCHDOG + shutdown('guest-reset')],
   ['GuestShutdown', shutdown('guest-shutdown')],
   ['GuestReboot', shutdown('guest-reset')],
   ['GuestPanicked', shutdown('guest-panic')],
@@ -33,6 +36,8 @@ test.each([
   ['PowerLost', shutdown('host-signal')],
   ['PowerLost', `${shutdown('host-signal')}container stopped\n`],
   ['OutOfMemory', 'Killed\nexit code 137\nout of memory\n'],
+  ['WatchdogExpired', WATCHDOG + shutdown('guest-reset')],
+  ['GuestPanicked', shutdown('guest-panic')],
   [undefined, 'Killed\nexit code 137\n'],
   [undefined, `${shutdown('guest-shutdown')}container stopped\n`],
 ])('output %# has the interruption %s', (reason, output) => {

@@ -1,5 +1,10 @@
 /** Finds out why qemu exited, from the QMP events and error messages that the launcher kept. */
-import { OUT_OF_MEMORY, POWER_LOST } from '../../core/compute-node/interruption-causes.ts';
+import {
+  GUEST_PANICKED,
+  OUT_OF_MEMORY,
+  POWER_LOST,
+  WATCHDOG_EXPIRED,
+} from '../../core/compute-node/interruption-causes.ts';
 import { diskField } from '../disk/data-disks.ts';
 import type { Cause } from '../failure.ts';
 import type { ExitCause } from '../power/types.ts';
@@ -13,10 +18,10 @@ export const CONTAINER_KILLED: Cause = {
   message: 'qemu ended: its container was killed, which usually means that it ran out of memory',
 };
 
-const SHUTDOWN_CAUSES: ReadonlyMap<string, Cause> = new Map([
+const SHUTDOWN_CAUSES: ReadonlyMap<string, ExitCause> = new Map([
   ['guest-shutdown', { reason: 'GuestShutdown' }],
   ['guest-reset', { reason: 'GuestReboot' }],
-  ['guest-panic', { reason: 'GuestPanicked', message: 'The guest kernel panicked.' }],
+  ['guest-panic', { ...GUEST_PANICKED, interruption: GUEST_PANICKED }],
 ]);
 
 export function exitCause(output: string): ExitCause {
@@ -29,6 +34,8 @@ export function exitCause(output: string): ExitCause {
   if (lines.includes('its container was killed')) return CONTAINER_KILLED;
   if (lines.includes('out of memory'))
     return { reason: 'Crashed', message: OUT_OF_MEMORY.message, interruption: OUT_OF_MEMORY };
+  // The reset that follows looks like a reboot.
+  if (lines.some((line) => line.includes('"WATCHDOG"'))) return { ...WATCHDOG_EXPIRED, interruption: WATCHDOG_EXPIRED };
   const cause = SHUTDOWN_CAUSES.get(shutdownReason);
   if (cause) return cause;
   const errors = lines.filter((line) => line !== '' && !line.startsWith('{'));

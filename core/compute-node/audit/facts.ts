@@ -1,6 +1,6 @@
 /** What the notes of a VM are made from. Facts are stored in histories, so they hold no user data and no guest's message. */
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Power, Restart, VmPhase } from '../../../crds/compute/compute-node-status.ts';
+import type { Interruption, Power, Restart, VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { findEditors } from '../../audit/editors.ts';
 import { conditionOf, isTerminal, isTerminating } from '../../pods/predicates.ts';
@@ -65,6 +65,7 @@ export interface VmFacts {
   restart?: Pick<Restart, 'sequence' | 'mode' | 'result'>;
   boots: number;
   crashes: number;
+  interruption?: Pick<Interruption, 'time' | 'reason'>;
   /** These two are absent until a pod is scheduled. */
   node?: string;
   size?: Size;
@@ -126,6 +127,10 @@ export function toVmFacts(vm: Vm, observation: VmObservation, step: Step | undef
     restart: restart && { sequence: restart.sequence, mode: restart.mode, result: restart.result },
     boots: status.bootCount,
     crashes: status.crashCount ?? 0,
+    interruption: status.lastInterruption && {
+      time: status.lastInterruption.time,
+      reason: status.lastInterruption.reason,
+    },
     node,
     size: machine && { vcpus: machine.vcpus, memoryMiB: machine.memoryMiB },
     rootGiB: status.rootSizeGiB,

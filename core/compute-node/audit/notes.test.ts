@@ -114,6 +114,25 @@ test.each<[string, Change[], string[]]>([
     ['Restarted by Holdfast, after a crash (boots 2 to 3 on node `n`)'],
   ],
   [
+    'an expired watchdog, and then another crash',
+    [
+      { boots: 2, crashes: 1, interruption: { time: NOW, reason: 'WatchdogExpired' } },
+      { boots: 3, crashes: 2 },
+    ],
+    [
+      "Restarted by Holdfast, after the guest's watchdog expired (boot 2 on node `n`)",
+      'Restarted by Holdfast, after a crash (boot 3 on node `n`)',
+    ],
+  ],
+  [
+    'a failed liveness probe',
+    [
+      { phase: 'Restarting', interruption: { time: NOW, reason: 'LivenessProbeFailed' } },
+      { phase: 'Running', boots: 2, crashes: 1 },
+    ],
+    ['Restarted by Holdfast, after the guest failed its liveness probe (boot 2 on node `n`)'],
+  ],
+  [
     'an eviction',
     [
       { phase: 'Stopping', pod: { disruption: 'EvictionByEvictionAPI' } },

@@ -200,6 +200,8 @@ function findBootCause({ facts: before, bootCause, isOn }: Noted, after: VmFacts
   if (isMigrating(before, after) && after.migration?.mode === 'Restart') return 'Migration';
   if (bootCause !== undefined || !isOn) return bootCause;
   if (hasLostPod(before, after)) return 'PodLost';
+  const interruption = after.interruption?.time === before.interruption?.time ? undefined : after.interruption?.reason;
+  if (interruption === 'WatchdogExpired' || interruption === 'LivenessProbeFailed') return interruption;
   if (after.crashes > before.crashes) return 'Crash';
   const { reason } = after;
   return reason === 'GuestReboot' || reason === 'GuestShutdown' || reason === 'ContainerStopped' ? reason : undefined;

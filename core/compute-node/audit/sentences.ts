@@ -78,6 +78,8 @@ const BOOT_CAUSES = {
   DeadNode: ' after the recovery',
   PodLost: ' by Holdfast, in a new pod',
   Crash: ' by Holdfast, after a crash',
+  WatchdogExpired: " by Holdfast, after the guest's watchdog expired",
+  LivenessProbeFailed: ' by Holdfast, after the guest failed its liveness probe',
   GuestReboot: ' by the guest',
   GuestShutdown: ' by Holdfast, after the guest shut itself down',
   ContainerStopped: ' by Holdfast, after its container stopped',

@@ -6102,7 +6102,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 lastInterruption:
-                  description: The latest time that a node ended the guest without a shutdown.
+                  description: The latest time that the guest lost its power, panicked or was found hung.
                   type: object
                   required:
                     - time
@@ -6117,7 +6117,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 253
-                      description: "`PowerLost` or `OutOfMemory`."
+                      description: "`PowerLost`, `OutOfMemory`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`."
                     message:
                       type: string
                       maxLength: 4096
