@@ -36,7 +36,9 @@ export function readDefinition(podInfo: string): VmDefinition | undefined {
 
 /** The name becomes part of a path and of qemu's options. */
 const isDataDisk = (disk: DataDisk | null): boolean =>
-  typeof disk?.name === 'string' && /^[a-z0-9-]{1,20}$/.test(disk.name) && isCount(disk.sizeMiB ?? 0);
+  typeof disk?.name === 'string' &&
+  /^[a-z0-9-]{1,20}$/.test(disk.name) &&
+  [disk.sizeMiB ?? 0, disk.growToMiB ?? 0].every(isCount);
 
 /** Undefined if absent or malformed, so that a damaged annotation never changes the power. */
 export function readRequest(podInfo: string): PowerRequest | undefined {

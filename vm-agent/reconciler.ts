@@ -130,7 +130,8 @@ export class Reconciler {
     const observation = await this.#observe(previous, definition);
     const { state, action } = decide(previous, observation);
     this.#power = state;
-    const summary = summarize(state, observation);
+    const reported = summarize(state, observation);
+    const summary = (reported.state === 'running' && this.#transfer.resumeFailure) || reported;
     const bootFailure = summary.state === 'running' && this.#machine.findBootFailure(definition);
     const status = this.#updateStatus(bootFailure ? { state: 'failed', ...bootFailure } : summary);
     // qemu can pause the guest for a live migration at any moment, and then waits for this loop.
@@ -146,9 +147,9 @@ export class Reconciler {
     const request = this.#request;
     const isActive = this.#transfer.isActive || this.#snapshots?.isActive;
     const usesLauncher = this.#transfer.usesLauncher || this.#snapshots?.usesLauncher;
-    // A mirror and a snapshot need disks of equal size.
-    const growToGiB = isActive ? undefined : definition.growToGiB;
-    const qemu = boot && (await this.#machine.observe(boot.id, { ...definition, growToGiB }));
+    // A mirror, a snapshot and the target of a migration need disks of equal size.
+    const withoutGrowth = isActive && { growToGiB: undefined, dataDisks: undefined };
+    const qemu = boot && (await this.#machine.observe(boot.id, { ...definition, ...withoutGrowth }));
     // The agent knows of the first boot before the controller does.
     const requireDisk = definition.requireDisk || bootCount > 0;
     const isDiskOpen = qemu !== undefined && qemu.state !== 'exited';
@@ -180,6 +181,7 @@ export class Reconciler {
       configDriveSha256: this.#machine.configDriveSha256 ?? previous?.configDriveSha256,
       rootSizeGiB: rootSizeGiB ?? previous?.rootSizeGiB,
       growthError: growthError?.slice(0, MAX_MESSAGE_LENGTH),
+      dataDiskGrowthError: this.#machine.dataDiskGrowth.error?.slice(0, MAX_MESSAGE_LENGTH),
       firmware: this.#machine.firmware ?? previous?.firmware,
       canTransfer: true,
       liveBlocker: this.#machine.liveBlocker,

@@ -18,6 +18,7 @@ const OBSTACLES: readonly string[] = [
   'Unschedulable',
   'NodeAgentNotReady',
   'NetworkNotReady',
+  'WaitingForVolumes',
   'PodFailed',
   'GuestNotReady',
   'DeletionBlocked',

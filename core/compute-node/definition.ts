@@ -1,6 +1,7 @@
 /** Translates a ComputeNode into the descriptions that its agent reads. */
 import type { Machine, Placement } from '../../crds/compute/allocation.ts';
 import { listAliases } from './disks/aliases.ts';
+import { withGrowth } from './disks/data-disk-size.ts';
 import { usesExistingDisk } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
@@ -33,7 +34,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     requireDisk,
     adoptedBy: usesExistingDisk(vm) ? (placement.adoptedBy ?? instanceId) : undefined,
     diskAliases: listAliases(vm, placement),
-    dataDisks,
+    dataDisks: dataDisks?.map((disk) => withGrowth(disk, instance.claims)),
     readinessProbe,
     network: { mode, addressing, ports, mac: status.mac },
     numa: numaNode === undefined ? undefined : { node: numaNode, pinnedCPUs },

@@ -10,6 +10,8 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
+import { explainUnschedulable } from './disks/claim-problems.ts';
+import { withSharing } from './disks/sharing.ts';
 import { ALLOCATION_ANNOTATION, DEFINITION_ANNOTATION } from './names.ts';
 import { type Instance, type PlacedVm, readAnnotation, type StoredVm } from './observation.ts';
 import { guestMemoryOfRelease02 } from './overhead.ts';
@@ -62,8 +64,11 @@ export function hashMachines(vm: ComputeNode): { template: string; stable: strin
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>
   listChangedFields(vm, allocation).length === 0;
 
-export const allocationAnnotation = ({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine }: Allocation): string =>
-  canonicalJson({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine });
+/** It leaves out `isShared`, which can be recorded after the pod was created. */
+export function allocationAnnotation({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine }: Allocation): string {
+  const dataDisks = machine?.dataDisks?.map((disk) => ({ ...disk, isShared: undefined }));
+  return canonicalJson({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine: machine && { ...machine, dataDisks } });
+}
 
 const annotationOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.[ALLOCATION_ANNOTATION];
 
@@ -95,14 +100,14 @@ export function recordChange(vm: PlacedVm, instance: Instance, nowMs: number): C
   const { pod, change } = instance;
   const { nextPlacement: next, refusedChange, power } = vm.status;
   const isApplied = next !== undefined && pod?.spec.nodeName !== undefined && !isPodOutdated(vm, pod);
-  const placement = isApplied ? upcomingPlacement(vm) : withMachine(vm, pod);
+  const placement = withSharing(isApplied ? upcomingPlacement(vm) : withMachine(vm, pod), instance.claims);
   const settled = { placement, nextPlacement: undefined, refusedChange: undefined };
   if (isApplied || matchesSpec(vm, placement)) return settled;
   const attempt = { generation: vm.metadata.generation ?? 0, sequence: power.sequence };
   if (refusedChange?.generation === attempt.generation && refusedChange.sequence === attempt.sequence)
     return { ...settled, refusedChange };
   if (next === undefined || !matchesSpec(vm, next) || (change !== undefined && 'reason' in change)) return settled;
-  const message = findRefusal(vm, pod, nowMs);
+  const message = findRefusal(vm, instance, nowMs);
   return message === undefined
     ? { ...settled, nextPlacement: next }
     : { ...settled, refusedChange: { ...attempt, message } };
@@ -120,14 +125,15 @@ function withMachine({ spec, status: { placement } }: PlacedVm, pod: Pod | undef
 }
 
 /** Placement knows neither quotas nor admission policies, and kube-scheduler does not know its reservations. */
-function findRefusal(vm: PlacedVm, pod: Pod | undefined, nowMs: number): string | undefined {
+function findRefusal(vm: PlacedVm, instance: Instance, nowMs: number): string | undefined {
+  const { pod } = instance;
   const hasLasted = (since?: string | null): boolean => nowMs - Date.parse(since ?? '') > REFUSAL_GRACE_MS;
   const { stepError } = vm.status;
   if (pod === undefined)
     return stepError?.step === 'createVmPod' && hasLasted(stepError.since) ? stepError.message : undefined;
   const scheduled = conditionOf(pod, 'PodScheduled');
   const isRefused = !isPodOutdated(vm, pod) && scheduled?.status === 'False' && hasLasted(scheduled.lastTransitionTime);
-  return isRefused ? (scheduled.message ?? 'The pod cannot be scheduled').slice(0, 1024) : undefined;
+  return isRefused ? explainUnschedulable(vm, instance, scheduled.message).slice(0, 1024) : undefined;
 }
 
 /** True if the change fits, and its allocation is not reserved yet. */

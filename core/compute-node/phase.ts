@@ -6,7 +6,8 @@ import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
-import { explainMissingClass, pointsAtAnotherVmsDisk } from './disks/disk.ts';
+import { explainUnschedulable, findMountProblem } from './disks/claim-problems.ts';
+import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { isWarningPhase } from './event-actions.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
@@ -111,22 +112,15 @@ function summarizeInstance(vm: Vm, instance: Instance, nowMs: number): Summary {
     return {
       phase: 'Provisioning',
       reason: 'Unschedulable',
-      message: findMissingClass(vm, instance) ?? scheduled.message,
+      message: explainUnschedulable(vm, instance, scheduled.message),
     };
-  const noNetwork = findAttachmentProblem(vm, pod, nowMs);
-  if (noNetwork !== undefined) return { phase: 'Provisioning', ...noNetwork };
+  const { placement } = vm.status;
+  const noSandbox = findAttachmentProblem(vm, pod, nowMs) ?? (placement && findMountProblem(vm, placement, pod, nowMs));
+  if (noSandbox !== undefined) return { phase: 'Provisioning', ...noSandbox };
   const problem = findContainerProblem(pod, vm.spec.image?.containerDisk);
   // A failing agent does not stop the guest.
   if (problem !== undefined && agent?.state !== 'running') return failed(problem);
   return agent === undefined ? summarizeUnreported(pod, nowMs) : summarizeAgent(vm, pod, agent, nowMs);
-}
-
-/** The scheduler names neither the claim nor its class. */
-function findMissingClass({ spec }: Vm, { claims }: Instance): string | undefined {
-  const { name, isManaged, missingClass } = claims?.find((claim) => claim.missingClass !== undefined) ?? {};
-  if (missingClass === undefined) return undefined;
-  const field = isManaged && missingClass === spec.root.storageClassName ? 'spec.root.storageClassName: ' : '';
-  return field + explainMissingClass(missingClass, name);
 }
 
 function summarizeUnreported({ metadata, status }: Pod, nowMs: number): Summary {

@@ -13,7 +13,7 @@ import type { TransferReport, TransferRequest } from './transfer.ts';
 export type PowerMode = 'Soft' | 'Hard';
 export type Firmware = 'BIOS' | 'UEFI';
 
-/** Controller to agent. The policies and `growToGiB` apply immediately, and the rest at the next boot. */
+/** Controller to agent. The policies and the growth of disks apply immediately, and the rest at the next boot. */
 export interface VmDefinition {
   name: string;
   uuid: string;
@@ -45,7 +45,10 @@ export interface VmDefinition {
 }
 
 /** It is mounted at `dataDiskPath(name)`. */
-export type DataDisk = AttachedDisk;
+export interface DataDisk extends AttachedDisk {
+  /** Like `growToGiB`. For a block device, it is the capacity of the claim. Agents before 0.7 ignore it. */
+  growToMiB?: number;
+}
 
 /** Controller to agent. A new pod has no request, and must not boot until it gets one. */
 export interface PowerRequest {
@@ -103,6 +106,8 @@ export interface PowerStatus {
   rootSizeGiB?: number;
   /** Why the disk is smaller than `growToGiB`. */
   growthError?: string;
+  /** Why a data disk is smaller than its `growToMiB`. */
+  dataDiskGrowthError?: string;
   firmware?: Firmware;
   /** Absent for the agents of 0.2, which ignore `PowerRequest.transfer`. */
   canTransfer?: boolean;
@@ -191,6 +196,8 @@ export interface NodeReport {
   knowsTemporaryKeys?: boolean;
   /** Absent for the agent images before 0.7, which probe a guest only in User mode. */
   probesTapGuests?: boolean;
+  /** Absent for the agent images before 0.7, which cannot receive a running guest with data disks. */
+  sharesDataDisks?: boolean;
   /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
   isShortOfSpace?: boolean;
   /** Whether disks that grow take space from the kubelet. Only `holdfast doctor` reads it. Absent before 0.5. */

@@ -26,6 +26,11 @@ export interface TransferRequest {
    */
   order?: 'Abort' | 'TakeBack';
   /**
+   * With `TakeBack`: the guest may have run on the target and written to its data disks. A source that has yielded boots
+   * it again, because a guest that resumed with its old caches would corrupt them.
+   */
+  isMemoryStale?: boolean;
+  /**
    * Only for the pod of a backup in a claim. As the target, it reads the disk back and reports its checksum. As the source,
    * it checks the disk before it offers it. Agents before 0.5 ignore this.
    */
@@ -71,3 +76,6 @@ export interface TransferReport {
 
 /** The reason of a source whose disk has failed `check`. */
 export const DISK_DAMAGED = 'Damaged';
+
+/** The reason of a target that cannot tell whether it had accepted. */
+export const TARGET_DISK_LOST = 'TargetDiskLost';

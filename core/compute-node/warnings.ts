@@ -3,6 +3,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
+import { explainDataDiskSize } from './disks/data-disk-size.ts';
 import { diskName, isNodeLocal, rootDiskOf } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
@@ -27,7 +28,7 @@ const MAX_MESSAGE_LENGTH = 1024;
 
 const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | undefined> = {
   ChangeBlocked: explainBlockedChange,
-  DiskResizePending: explainSize,
+  DiskResizePending: (vm, instance) => explainSize(vm, instance) ?? explainDataDiskSize(vm, instance),
   DiskAtRisk: explainRisk,
   DrainBlocked: explainBlockedDrain,
   PartlyRestored: explainPartialRestore,

@@ -11,7 +11,10 @@ const attachedDiskSchema = z.object({
   name: name.describe('The serial number of the disk.'),
   claimName: name.describe('Name of its PersistentVolumeClaim.'),
   volumeMode: z.enum(['Filesystem', 'Block']).describe('The volume mode of the claim.'),
-  sizeMiB: count.optional().describe('The size of the disk file, if the claim has none yet.'),
+  sizeMiB: count
+    .optional()
+    .describe('The room for a disk file when the claim was attached. A new file gets this size.'),
+  isShared: z.boolean().optional().describe('True if the claim is ReadWriteMany, which allows a live migration.'),
 });
 
 const machineSchema = resourcesSchema.extend({

@@ -1191,11 +1191,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -1407,11 +1410,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -1622,11 +1628,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -1949,11 +1958,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -2168,11 +2180,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -2686,11 +2701,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -2971,11 +2989,14 @@ spec:
                                           - Block
                                         description: The volume mode of the claim.
                                       sizeMiB:
-                                        description: The size of the disk file, if the claim has none yet.
+                                        description: The room for a disk file when the claim was attached. A new file gets this size.
                                         type: integer
                                         minimum: 0
                                         maximum: 2147483647
                                         format: int32
+                                      isShared:
+                                        description: True if the claim is ReadWriteMany, which allows a live migration.
+                                        type: boolean
                                 readinessProbe:
                                   description: The readiness probe of the guest.
                                   type: object

@@ -22,12 +22,20 @@ const USABLE_FRACTION = 0.98;
 export const diskField = (dataDisk: string | undefined): string =>
   dataDisk === undefined ? 'spec.root' : `spec.dataDisks[${dataDisk}]`;
 
+/** Only qemu's container has the device, so the agent cannot check it. */
+export const preparedDevice = (name: string, parent: string): PreparedDisk => ({
+  name,
+  path: dataDiskPath(name, parent),
+  format: 'raw',
+  isDevice: true,
+  useDirectIo: true,
+});
+
 /** @throws VmError that names the disk. */
 export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted: boolean): Promise<PreparedDisk> {
   const { name, volumeMode, sizeMiB } = disk;
+  if (volumeMode === 'Block') return preparedDevice(name, parent);
   const path = dataDiskPath(name, parent);
-  // Only qemu's container has the device, so the agent cannot check it.
-  if (volumeMode === 'Block') return { name, path, format: 'raw', isDevice: true, useDirectIo: true };
   const field = diskField(name);
   try {
     if (!existsSync(path)) throw new Error('the pod has no volume for this disk. Stop the VM, then start it');

@@ -40,6 +40,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       hasRestic: true,
       knowsTemporaryKeys: true,
       probesTapGuests: true,
+      sharesDataDisks: true,
       isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
       sharesKubeletFileSystem,
     }),

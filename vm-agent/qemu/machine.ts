@@ -22,6 +22,7 @@ import {
   WATCHDOG,
 } from './arguments.ts';
 import { BootLoaderWatch } from './boot-loader-watch.ts';
+import { DataDiskGrowth } from './data-disk-growth.ts';
 import { dataDiskArguments, dataDiskOfNode } from './data-disks.ts';
 import { prepareFirmware } from './firmware.ts';
 import { Launcher } from './launcher.ts';
@@ -40,6 +41,7 @@ export class Machine {
   readonly launcher: Launcher;
   readonly qmp: QmpClient;
   readonly growth: RootGrowth;
+  readonly dataDiskGrowth: DataDiskGrowth;
   readonly prober: Prober;
   /** Of the latest boot that this agent launched. */
   configDriveSha256?: string;
@@ -61,6 +63,7 @@ export class Machine {
     this.#accelerator = accelerator;
     this.qmp = new QmpClient(qmpSocket(directories.run));
     this.growth = new RootGrowth(this.qmp);
+    this.dataDiskGrowth = new DataDiskGrowth(this.qmp);
     this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.qmp, this.#network?.podAddress));
   }
 
@@ -85,6 +88,7 @@ export class Machine {
       this.launcher.removeCoreDumps();
       this.launcher.forgetLostVhost(bootId);
       this.growth.reset();
+      this.dataDiskGrowth.reset();
       this.liveBlocker = undefined;
       return { ...observed, cause: this.#startFailure ?? observed.cause };
     }
@@ -120,11 +124,14 @@ export class Machine {
     }
   }
 
-  async #queryGuest(bootId: number, { numa, growToGiB }: VmDefinition): Promise<QemuObservation> {
+  async #queryGuest(bootId: number, { numa, growToGiB, dataDisks = [] }: VmDefinition): Promise<QemuObservation> {
     const { status } = await this.qmp.execute<{ status: string }>('query-status');
     if (status === 'internal-error') return { state: 'broken' };
     // In `prelaunch`, this precedes `cont`, so the guest boots with the whole disk.
-    if (DISK_OPEN_STATUSES.includes(status)) await this.growth.ensure(growToGiB, Date.now());
+    if (DISK_OPEN_STATUSES.includes(status)) {
+      await this.growth.ensure(growToGiB, Date.now());
+      await this.dataDiskGrowth.ensure(dataDisks, Date.now());
+    }
     if (status === 'running') return { state: 'running' };
     if (status === 'prelaunch')
       return { state: numa?.pinnedCPUs && this.launcher.pinResult(bootId) !== 'pinned' ? 'unpinned' : 'prelaunch' };

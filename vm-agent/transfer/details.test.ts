@@ -41,11 +41,28 @@ test('the hardware is read from the arguments of this agent and of 0.2', () => {
   });
 });
 
-test('an emulated guest of 0.2 and a guest with data disks cannot move live', () => {
+/** As 0.3 to 0.6 have written it. */
+const dataDisk = (name: string, driver: string, filename: string, direct = true): string[] => [
+  '-blockdev',
+  `{"node-name":"data-${name}","driver":"raw","discard":"unmap","cache":{"direct":${direct},"no-flush":false},"file":{"driver":"${driver}","filename":"${filename}","locking":"on"}}`,
+];
+const withDataDisks = [
+  ...current,
+  ...dataDisk('z', 'file', '/vm/disks/z/disk.img'),
+  ...dataDisk('a', 'host_device', '/vm/disks/a'),
+];
+
+test("an offer has the data disks in the guest's order", () => {
+  const { dataDisks } = parseOffer(offerWith(readHardware(withDataDisks))).live!.hardware;
+  expect(dataDisks).toEqual([{ name: 'z', file: 'disk.img' }, { name: 'a' }]);
+});
+
+test('an emulated guest of 0.2 and a guest with a cached data disk cannot move live', () => {
   expect(findLiveBlocker(current)).toBeUndefined();
   expect(findLiveBlocker(ofRelease02('kvm', 'host'))).toBeUndefined();
   expect(findLiveBlocker(ofRelease02('tcg,tb-size=32', 'qemu64'))?.reason).toBe('RestartRequired');
-  expect(findLiveBlocker([...current, '-device', 'virtio-blk-pci,addr=0x8,drive=data-a'])?.reason).toBe('DataDisks');
+  expect(findLiveBlocker(withDataDisks)).toBeUndefined();
+  expect(findLiveBlocker([...current, ...dataDisk('a', 'file', 'disk.img', false)])?.reason).toBe('NoDirectIo');
 });
 
 test('CPUs differ if either has a feature that the other lacks', () => {
@@ -82,6 +99,7 @@ test.each([
   { uuid: 'x' },
   { vcpus: '2,x' },
   { mtu: 0 },
+  { dataDisks: [{ name: 7 }] },
 ])('an offer with %o is refused', (hardware) => {
   expect(() => parseOffer(offerWith(hardware))).toThrow(`offer.live.hardware.${Object.keys(hardware)[0]}`);
 });

@@ -67,6 +67,13 @@ const object =
     return Object.fromEntries(Object.entries(fields).map(([key, parse]) => [key, parse(value[key], `${path}.${key}`)]));
   };
 
+const listOf =
+  (parse: Parser): Parser =>
+  (value, path) => {
+    if (!Array.isArray(value)) throw invalid(path);
+    return value.map((item, index) => parse(item, `${path}[${index}]`));
+  };
+
 const isText = (value: unknown): value is string => typeof value === 'string';
 const matching = (pattern: RegExp): Parser => check((value) => isText(value) && pattern.test(value));
 const oneOf = (...values: unknown[]): Parser => check((value) => values.includes(value));
@@ -115,6 +122,7 @@ const OFFER = object({
         mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
         mtu: port,
         isQueueResetOff: optional(flag),
+        dataDisks: optional(listOf(object({ name: check(isText), file: optional(check(isText)) }))),
       }),
       cpuFeatures: check((value) => isObject(value) && Object.values(value).every(isCount)),
       cpuFlags: optional(texts),

@@ -2,6 +2,7 @@
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { NO_QUEUE_RESET } from '../network/guest-network.ts';
 import { firmwareOf, TABLET, WATCHDOG } from '../qemu/arguments.ts';
+import { type GuestDataDisk, readDataDisks } from '../qemu/data-disks.ts';
 import { valuesOf } from '../qemu/live-blocker.ts';
 import type { QmpClient } from '../qemu/qmp.ts';
 
@@ -20,6 +21,8 @@ export interface Hardware {
   mtu: number;
   /** Of the network card. The agents of 0.3 neither set this nor turn the feature off. */
   isQueueResetOff?: boolean;
+  /** They are not copied. Absent if there is none. */
+  dataDisks?: GuestDataDisk[];
 }
 
 /** By CPUID leaf and register. */
@@ -31,6 +34,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
   const devices = valuesOf(qemuArguments, '-device');
   const card = devices.find((device) => device.startsWith('virtio-net-pci,')) ?? '';
   const memory = first('-m');
+  const dataDisks = readDataDisks(valuesOf(qemuArguments, '-blockdev')).map(({ name, file }) => ({ name, file }));
   return {
     accelerator: first('-accel') === 'kvm' ? 'kvm' : 'tcg',
     cpuModel: /^(.+),enforce$/.exec(first('-cpu'))?.[1],
@@ -44,6 +48,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     mac: /,mac=([^,]+)/.exec(card)?.[1] ?? '',
     mtu: Number(/,host_mtu=(\d+)/.exec(card)?.[1]),
     isQueueResetOff: card.split(',').includes(NO_QUEUE_RESET),
+    dataDisks: dataDisks.length > 0 ? dataDisks : undefined,
   };
 }
 

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import type { TransferReport, TransferRequest } from '../../core/compute-node/transfer.ts';
+import { TARGET_DISK_LOST, type TransferReport, type TransferRequest } from '../../core/compute-node/transfer.ts';
 import { type Cause, causeOf, hasCode, messageOf } from '../failure.ts';
 import { readShared, writeAtomically } from '../files.ts';
 import { log } from '../log.ts';
@@ -224,6 +224,11 @@ function failureOf(error: unknown, { role }: AnyAttempt): Cause {
   return { reason, message: message.slice(0, 1000) };
 }
 
+const DISK_LOST: Cause = {
+  reason: TARGET_DISK_LOST,
+  message: "The target's storage has lost the disk that it received. Anything that the guest wrote to it there is gone",
+};
+
 interface BeginInput {
   request: TransferRequest;
   /** The last report that was stored with the disk. */
@@ -248,6 +253,9 @@ export function beginAttempt({ request, previous, record, privateKey, nowMs }: B
   const earlier = known?.reason === undefined ? undefined : { reason: known.reason, message: known.message };
   const failure = hasEnded || order ? earlier : interrupted;
   const base = { id, mode, privateKey };
+  // A source yields only to a target that has a record.
+  if (role === 'Target' && !known && record === 'none' && request.peer?.id === id && request.peer.state === 'yielded')
+    return { ...base, role, stage: 'refusing', failure: DISK_LOST };
   if (role === 'Target')
     return known || record !== 'none' ? { ...base, role, stage: 'refusing', failure } : { ...base, role, stage: 'new' };
   return { ...base, role, sinceMs: nowMs, ...(known ? { stage: 'rolledBack', failure } : { stage: 'new' }) };

@@ -35,6 +35,8 @@ export interface TransferResult {
   isActive?: boolean;
   /** The guest has arrived, but does not run yet. */
   isGuestPaused?: boolean;
+  /** Is reported in place of a running guest. */
+  resumeFailure?: Summary;
   /** The launcher runs one qemu at a time, so no guest can boot. */
   usesLauncher?: boolean;
 }

@@ -112,6 +112,7 @@ export class ClusterCache {
         cpuFingerprint: runtime.cpuFingerprint,
         cpuSupport: runtime.cpuSupport,
         hasOldAgents: runtime.disks === undefined,
+        sharesDataDisks: runtime.sharesDataDisks,
         bridgeError: runtime.bridgeError,
       };
     });

@@ -67,6 +67,7 @@ export class StorageCache implements ClusterStorage {
     return {
       name,
       volumeMode: spec?.volumeMode ?? 'Filesystem',
+      isShared: spec?.accessModes?.includes('ReadWriteMany') || undefined,
       isTerminating: isTerminating(claim),
       createdAt: metadata.creationTimestamp,
       isManaged: isManaged(claim),
@@ -190,6 +191,7 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): Persisten
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp, labels, annotations },
     spec: {
       volumeMode: spec?.volumeMode,
+      accessModes: spec?.accessModes,
       volumeName: spec?.volumeName,
       storageClassName: spec?.storageClassName,
       resources: spec?.resources,

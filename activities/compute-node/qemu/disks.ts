@@ -57,7 +57,8 @@ export class VmDisks {
       else await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
     }
     for (const disk of placement.machine?.dataDisks ?? [])
-      if (!(await this.#hasClaim(vm, disk.claimName))) throw goneError('spec.dataDisks', disk.claimName);
+      if (!(await this.#hasClaim(vm, disk.claimName)))
+        throw goneError(`spec.dataDisks[${disk.name}]`, disk.claimName, ', or remove the disk from the spec');
   }
 
   /** The spec may not describe the source's claim, which an earlier VM or a default StorageClass can have shaped. */
@@ -171,8 +172,8 @@ const cleanupPodRef = ({ instanceId }: Placement): ObjectRef => ({
   name: cleanupPodName(instanceId),
 });
 
-const goneError = (field: string, claimName: string): StepError =>
+const goneError = (field: string, claimName: string, alternative = ''): StepError =>
   new StepError({
     reason: DISK_MISSING,
-    message: `${field}: PersistentVolumeClaim ${claimName} is gone. Restore it under that name`,
+    message: `${field}: PersistentVolumeClaim ${claimName} is gone. Restore it under that name${alternative}`,
   });

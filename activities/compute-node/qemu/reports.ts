@@ -62,6 +62,7 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   configDriveSha256: z.hash('sha256').optional(),
   rootSizeGiB: count.optional(),
   growthError: z.string().optional(),
+  dataDiskGrowthError: shortText.optional(),
   firmware: z.enum(['BIOS', 'UEFI']).optional(),
   canTransfer: z.boolean().optional(),
   liveBlocker: z.object({ reason, message: shortText }).optional(),
@@ -107,6 +108,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   hasRestic: z.boolean().optional(),
   knowsTemporaryKeys: z.boolean().optional(),
   probesTapGuests: z.boolean().optional(),
+  sharesDataDisks: z.boolean().optional(),
   isShortOfSpace: z.boolean().optional(),
 });
 

@@ -28,6 +28,8 @@ export type Disk = {
 export interface VolumeClaim {
   name: string;
   volumeMode: 'Filesystem' | 'Block';
+  /** True if it is ReadWriteMany, and otherwise absent. */
+  isShared?: true;
   isTerminating: boolean;
   createdAt?: string;
   /** Holdfast created it for a root disk. */

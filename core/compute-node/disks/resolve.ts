@@ -6,12 +6,14 @@ import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { keepsVolumeClaim } from '../migration/record.ts';
 import { INSTANCE_LABEL } from '../names.ts';
+import { listInstanceIds } from '../observation.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
 import { volumeClaimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
 import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedVolumeClaim } from './aliases.ts';
+import { attachedSizeMiB } from './data-disk-size.ts';
 import {
   type DiskRef,
   type DiskRejection,
@@ -21,7 +23,6 @@ import {
   rootDiskOf,
   type VolumeClaim,
 } from './disk.ts';
-import { diskSizeFor } from './volume-claim-size.ts';
 
 /** A disk that limits the VM to some nodes. */
 interface Found {
@@ -62,9 +63,9 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
       rejectReplacedVolumeClaim(vm, context.cluster.storage, field, claimName) ??
       resolveClaim(context, field, claimName);
     if ('reason' in claim) return claim;
-    const { volumeMode, requestMiB } = claim;
-    const size = volumeMode === 'Filesystem' && { sizeMiB: diskSizeFor(requestMiB) };
-    resolved.dataDisks.push({ name, claimName, volumeMode, ...size });
+    const { volumeMode, isShared } = claim;
+    const size = volumeMode === 'Filesystem' && { sizeMiB: attachedSizeMiB(claim, placement?.machine?.dataDisks) };
+    resolved.dataDisks.push({ name, claimName, volumeMode, ...size, isShared });
     resolved.found.push(foundClaim(field, claim));
   }
   return resolved;
@@ -174,11 +175,11 @@ function findUser({ vm, cluster, findHolder }: Context, subject: string, disk: D
   const holder = findHolder(cluster.uid, disk);
   if (holder !== undefined)
     return { reason: 'DiskInUse', message: `${subject} is in use by ComputeNode ${holder.metadata.name}` };
-  const instanceId = vm.status?.placement?.instanceId;
+  const instanceIds = listInstanceIds(vm);
   const [pod] = cluster.storage
     .podsUsing(disk)
     .filter((each) => !isRestorePodOf(each, vm))
-    .filter(({ metadata }) => instanceId === undefined || metadata.labels?.[INSTANCE_LABEL] !== instanceId)
+    .filter(({ metadata }) => !instanceIds.includes(metadata.labels?.[INSTANCE_LABEL] ?? ''))
     .map(({ metadata }) => metadata.name)
     .sort();
   return pod === undefined ? undefined : { reason: 'DiskInUse', message: `${subject} is in use by pod ${pod}` };

@@ -1,6 +1,7 @@
 /** Why a migration that has a target is given up. */
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
+import { findMountProblem } from '../disks/claim-problems.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { mustLeave } from './cordon.ts';
@@ -93,7 +94,9 @@ export function findSlowStart(
     ? clock.nowMs - Date.parse(vm.status.placement.placedAt)
     : msInPhase(migration, clock.nowMs);
   if (waitedMs <= clock.schedulingTimeoutMs) return undefined;
-  const detail =
-    target?.pod && (conditionOf(target.pod, 'PodScheduled')?.message ?? findContainerProblem(target.pod)?.message);
+  const pod = target?.pod;
+  const problem =
+    pod && (findContainerProblem(pod) ?? findMountProblem(vm, migration.peer ?? vm.status.placement, pod, clock.nowMs));
+  const detail = pod && (conditionOf(pod, 'PodScheduled')?.message ?? problem?.message);
   return { reason: 'TargetNotReady', message: `${prefix} was not ready in time${detail ? `: ${detail}` : ''}` };
 }

@@ -10,7 +10,7 @@ import { usesExistingDisk } from '../disks/disk.ts';
 import { getsGracePeriod } from '../disks/expiry.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
-import type { TransferState } from '../transfer.ts';
+import { TARGET_DISK_LOST, type TransferState } from '../transfer.ts';
 import {
   AGENT_GAVE_UP,
   type Clock,
@@ -23,7 +23,15 @@ import {
 import { followCordon } from './cordon.ts';
 import { findLiveBlocker, findMigrationBlocker, findObstacle, type Obstacle } from './eligibility.ts';
 import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
-import { ABORTED, enterPhase, hasEnded, MIGRATION_IN_DOUBT, msInPhase, TRANSFER_PHASES } from './record.ts';
+import {
+  ABORTED,
+  enterPhase,
+  hasEnded,
+  hasStaleMemory,
+  MIGRATION_IN_DOUBT,
+  msInPhase,
+  TRANSFER_PHASES,
+} from './record.ts';
 
 const DOUBT_AFTER_MS = 15_000;
 const COMMAND_EXPIRY_MS = 3_600_000;
@@ -72,7 +80,9 @@ function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: 
 }
 
 function withBestCause(vm: PlacedVm, source: Instance, migration: Migration): Migration {
-  const cause = isSymptom(migration) ? findReportedFailure(vm, source) : undefined;
+  // This reason decides whether the guest may resume.
+  const isDiskLost = reportOf(vm, source.peer)?.reason === TARGET_DISK_LOST;
+  const cause = isSymptom(migration) || isDiskLost ? findReportedFailure(vm, source) : undefined;
   return cause === undefined || cause === AGENT_GAVE_UP ? migration : withCause(migration, cause);
 }
 
@@ -169,7 +179,11 @@ const explainDoubt = ({ targetNode }: Migration): Cause => ({
   message: `The source has handed the disk over, and stays off until node ${targetNode} answers. If that node is lost, power it off, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`,
 });
 
-function explainEndOfDoubt(vm: PlacedVm, source: Instance, { isForced, targetNode }: Migration): Cause {
-  const forced = { reason: ABORTED, message: `The disk was taken back from node ${targetNode} by force` };
+function explainEndOfDoubt(vm: PlacedVm, source: Instance, migration: Migration): Cause {
+  const { isForced, targetNode } = migration;
+  const reboot = hasStaleMemory(migration, vm.status.placement.machine?.dataDisks !== undefined)
+    ? '. The guest boots again, because it may have written to its data disks there'
+    : '';
+  const forced = { reason: ABORTED, message: `The disk was taken back from node ${targetNode} by force${reboot}` };
   return isForced ? forced : (findReportedFailure(vm, source) ?? AGENT_GAVE_UP);
 }

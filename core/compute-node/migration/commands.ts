@@ -6,6 +6,7 @@ import { findCondition } from '../../util/conditions.ts';
 import type { MigrationCommand } from '../commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced } from '../observation.ts';
+import { TARGET_DISK_LOST } from '../transfer.ts';
 import { fail, withCause } from './advance.ts';
 import {
   ABORTED,
@@ -59,7 +60,8 @@ function abort(
   // The reason also keeps a cordon from starting the next migration.
   const aborted = withCause(migration, { reason: ABORTED, message });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
-  if (phase === 'Refused') return aborted;
+  // `hasStaleMemory` reads that reason.
+  if (phase === 'Refused') return migration.reason === TARGET_DISK_LOST ? migration : aborted;
   // Without a copy there is no disk to take back.
   if (keepsVolumeClaim(vm)) return enterPhase(aborted, 'Aborting', nowMs);
   if (force && !instance?.peer?.isFenced)

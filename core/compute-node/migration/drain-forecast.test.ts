@@ -15,7 +15,8 @@ const PINNED = { placement: { nodeName: 'n' } };
 
 /** A VM that has the machine and the power state of its spec, on a cordoned node whose CPU no other has. */
 function settled(spec: object) {
-  const { resources, cpuModel, network, dataDisks, powerState } = computeNode('db', spec).spec;
+  const { resources, cpuModel, network, powerState, dataDisks: named } = computeNode('db', spec).spec;
+  const dataDisks = named?.map((disk) => ({ ...disk, isShared: disk.claimName === 'shared' }));
   const placement = { machine: { ...resources, cpuModel, networkMode: network.mode, dataDisks } };
   const result = scenario({ spec, placement, instance: { isCordoned: true, hasUniqueCpu: true } });
   const power = applySpec(result.vm, 0);
@@ -35,6 +36,7 @@ test.each([
   PORTABLE,
   { ...PORTABLE, root: { claimName: 'own' } },
   { ...PORTABLE, dataDisks: [{ name: 'data', claimName: 'data' }] },
+  { ...PORTABLE, dataDisks: [{ name: 'data', claimName: 'shared' }] },
   { ...PORTABLE, network: { mode: 'Nat', podAnnotations: { address: 'fixed' } } },
 ])('names a VM with %j exactly if the controller neither moves it nor allows its eviction', (machine) => {
   for (const onCordon of [undefined, 'Stay', 'Live', 'LiveOrRestart'])
@@ -44,8 +46,14 @@ test.each([
       const isEvictable = metadataPatch(vm, instance)?.metadata?.labels?.[PROTECTED_LABEL] === null;
       const blocks = !isEvictable && followCordon(vm, instance, 0) === undefined;
       expect(forecastDrain(vm, 0).length > 0, `${onCordon}, ${powerState}`).toBe(blocks);
-      expect(forecastDrain(computeNode('new', spec), 0)).toEqual(forecastDrain(vm, 0));
+      // Only the status says which claims are shared.
+      if (!('dataDisks' in spec)) expect(forecastDrain(computeNode('new', spec), 0)).toEqual(forecastDrain(vm, 0));
     }
+});
+
+test('for data disks that are not placed yet, the forecast names the condition', () => {
+  const vm = computeNode('new', { ...PORTABLE, ...LIVE, dataDisks: [{ name: 'data', claimName: 'shared' }] });
+  expect(textOf(vm, 0)).toMatch(/^would block a drain unless every claim .* is ReadWriteMany/);
 });
 
 test("the guide's first VM leaves by itself, and needs no reboot for another CPU", () => {
@@ -67,6 +75,7 @@ test.each<[object, RegExp]>([
 
 test.each([
   ['RestartRequired', /cannot migrate live.*from the agent/],
+  ['NoDirectIo', /cannot migrate live.*from the agent/],
   ['AgentOutdated', /Holdfast 0.2/],
   ['NetworkMode', /^$/],
 ])('of LiveMigratable with the reason %s, it takes only what the spec does not tell', (reason, pattern) => {

@@ -1,4 +1,5 @@
 /** Tells from a ComputeNode alone whether it would hold up a drain until a person acts. It knows no nodes or volumes. */
+import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
@@ -6,7 +7,7 @@ import { isPlaced, type Vm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
 import { applySpec } from '../power.ts';
-import { wantedNodeOf } from '../restore/overrides.ts';
+import { volumeClaimInUse, wantedNodeOf } from '../restore/overrides.ts';
 import { cordonPolicyOf, findMachineBlocker, findMigrationBlocker } from './eligibility.ts';
 import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 
@@ -18,6 +19,8 @@ export interface DrainBlocker {
 }
 
 const ALLOW_MOVE = 'Set spec.migration.onCordon: LiveOrRestart';
+
+const AGENT_REASONS: readonly string[] = ['RestartRequired', 'NoDirectIo', 'DataDisks'];
 
 const PINNED: DrainBlocker = {
   problem: 'would block a drain, because spec.placement allows no other node',
@@ -34,6 +37,11 @@ const HOST_CPU: DrainBlocker = {
   fix: `${ALLOW_MOVE}, which allows a reboot. Or set spec.cpuModel to a model that all nodes support, and restart the VM.`,
 };
 
+const UNKNOWN_CLAIMS: DrainBlocker = {
+  problem: 'would block a drain unless every claim of spec.dataDisks is ReadWriteMany',
+  fix: `${ALLOW_MOVE}, which allows a reboot. Or check the access modes of the claims.`,
+};
+
 /** With `isBooting`, the guest is about to get the machine of its spec. */
 export function forecastDrain(stored: ComputeNode, nowMs: number, isBooting = false): DrainBlocker[] {
   const vm = withPowerOfSpec(stored, nowMs);
@@ -43,8 +51,8 @@ export function forecastDrain(stored: ComputeNode, nowMs: number, isBooting = fa
   if (isEvictable || isTerminating(vm)) return [];
   const reported = findCondition(vm.status.conditions, 'LiveMigratable', 'False');
   const running = isBooting ? vm : withoutChange(vm);
-  // Only the agent knows this cause. The condition's others may be those of an earlier spec.
-  const ofAgent = !isBooting && reported?.reason === 'RestartRequired' ? reported.message : undefined;
+  // Only the agent knows these causes. The condition's others may be those of an earlier spec.
+  const ofAgent = !isBooting && AGENT_REASONS.includes(reported?.reason ?? '') ? reported?.message : undefined;
   const whyNotLive = explainMachine(running) ?? ofAgent;
   return [
     ...(policy === 'Stay' ? [stays(whyNotLive)] : []),
@@ -63,9 +71,17 @@ export function leavesDiskBehind(stored: ComputeNode, nowMs: number): boolean {
 const withPowerOfSpec = (stored: ComputeNode, nowMs: number): Vm =>
   ({ ...stored, status: { ...stored.status, power: applySpec(stored, nowMs) } }) as Vm;
 
+/** The data disks of the spec as the status has them. An entry is undefined until its claim has been placed. */
+function listAttachedDisks(vm: ComputeNode): (AttachedDisk | undefined)[] {
+  const attached = [vm.status?.placement, vm.status?.nextPlacement].flatMap((each) => each?.machine?.dataDisks ?? []);
+  return (vm.spec.dataDisks ?? []).map((disk) =>
+    attached.find(({ claimName }) => claimName === volumeClaimInUse(vm, disk.claimName)),
+  );
+}
+
 function explainMachine(vm: ComputeNode): string | undefined {
-  const { network, dataDisks = [] } = vm.spec;
-  return findMachineBlocker(vm, network.mode, dataDisks.length > 0)?.message;
+  const dataDisks = listAttachedDisks(vm).filter((disk) => disk !== undefined);
+  return findMachineBlocker(vm, vm.spec.network.mode, dataDisks)?.message;
 }
 
 const stays = (whyNotLive: string | undefined): DrainBlocker => ({
@@ -73,9 +89,13 @@ const stays = (whyNotLive: string | undefined): DrainBlocker => ({
   fix: `${ALLOW_MOVE}.${whyNotLive === undefined ? '' : ` A drain then reboots the VM, because it cannot migrate live: ${whyNotLive}.`}`,
 });
 
-function listLiveBlockers({ spec }: ComputeNode, whyNotLive: string | undefined): DrainBlocker[] {
-  // A node with the same CPU does not help if the whole pool is replaced.
-  if (whyNotLive === undefined) return usesHostCpu(spec.cpuModel) ? [HOST_CPU] : [];
+function listLiveBlockers(vm: ComputeNode, whyNotLive: string | undefined): DrainBlocker[] {
+  if (whyNotLive === undefined)
+    return [
+      // A node with the same CPU does not help if the whole pool is replaced.
+      ...(usesHostCpu(vm.spec.cpuModel) ? [HOST_CPU] : []),
+      ...(listAttachedDisks(vm).includes(undefined) ? [UNKNOWN_CLAIMS] : []),
+    ];
   const problem = 'would block a drain, because spec.migration.onCordon is Live and the guest cannot migrate live';
   return [{ problem, fix: `${ALLOW_MOVE}, which allows a reboot. Or remove the cause: ${whyNotLive}.` }];
 }

@@ -1,4 +1,5 @@
 /** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
+import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
@@ -10,6 +11,15 @@ import { restoreStateOf } from '../restore/state.ts';
 import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
+
+const DATA_DISKS = 'DataDisks';
+
+/** The agents before 0.7 give this reason for any data disk. */
+const AGENT_CANNOT_SHARE: Cause = {
+  reason: DATA_DISKS,
+  message:
+    "The VM's agent is too old to move spec.dataDisks live. Upgrade the VM images, and follow the condition RestartRequired if the VM has it",
+};
 
 export function cordonPolicyOf(
   vm: PlacedVm,
@@ -32,11 +42,14 @@ export function findMigrationBlocker(vm: Vm): Cause | undefined {
 export function findMachineBlocker(
   vm: ComputeNode,
   networkMode: ComputeNodeSpec['network']['mode'],
-  hasDataDisks: boolean,
+  dataDisks: readonly AttachedDisk[] = [],
 ): Cause | undefined {
   const { network } = vm.spec;
   if (keepsVolumeClaim(vm))
-    return { reason: 'ExistingClaim', message: 'Two pods cannot both have the claim of spec.root.claimName' };
+    return {
+      reason: 'ExistingClaim',
+      message: "Only one pod at a time can use spec.root.claimName, which also has the VM's state",
+    };
   if (networkMode === 'Bridge')
     return {
       reason: 'NetworkMode',
@@ -44,24 +57,26 @@ export function findMachineBlocker(
     };
   if (network.podAnnotations !== undefined)
     return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
-  if (hasDataDisks) return { reason: 'DataDisks', message: 'Two pods cannot both have the claims of spec.dataDisks' };
-  return undefined;
+  const exclusive = dataDisks.find(({ isShared }) => !isShared);
+  return (
+    exclusive && {
+      reason: DATA_DISKS,
+      message: `PersistentVolumeClaim ${exclusive.claimName} of spec.dataDisks is not ReadWriteMany, so two pods cannot both have it`,
+    }
+  );
 }
 
 export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
   const { machine, node } = vm.status.placement;
-  const blocker = findMachineBlocker(
-    vm,
-    machine?.networkMode ?? vm.spec.network.mode,
-    machine?.dataDisks !== undefined,
-  );
+  const blocker = findMachineBlocker(vm, machine?.networkMode ?? vm.spec.network.mode, machine?.dataDisks);
   if (blocker !== undefined) return blocker;
   if (instance.hasUniqueCpu && usesHostCpu(machine?.cpuModel))
     return {
       reason: 'HostCpu',
       message: `The guest uses the CPU of node ${node}, which no other node has. Set spec.cpuModel, and restart`,
     };
-  return instance.agent?.liveBlocker;
+  const ofAgent = instance.agent?.liveBlocker;
+  return ofAgent?.reason === DATA_DISKS ? AGENT_CANNOT_SHARE : ofAgent;
 }
 
 export interface Obstacle extends Cause {

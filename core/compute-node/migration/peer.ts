@@ -4,17 +4,18 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isActive } from '../../pods/predicates.ts';
 import { ownerOf } from '../disks/disk.ts';
+import { listSharedDisks } from '../disks/sharing.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
 import type { Cause, Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
 import { activeMigration } from './record.ts';
 
 /**
- * Only one pod can have a VM's data disks or its fixed address. The target of such a VM only receives the disk, and is
- * replaced by a full pod once the source pod is gone.
+ * Only one pod can have a VM's fixed address, and only a live migration hands data disks from one qemu to the other. Any
+ * other target of such a VM only receives the root disk, and is replaced by a full pod once the source pod is gone.
  */
-export const needsReceiver = ({ spec }: ComputeNode, { machine }: Allocation): boolean =>
-  machine?.dataDisks !== undefined || spec.network.podAnnotations !== undefined;
+export const needsReceiver = ({ spec, status }: ComputeNode, { machine }: Allocation): boolean =>
+  (machine?.dataDisks !== undefined && status?.migration?.mode !== 'Live') || spec.network.podAnnotations !== undefined;
 
 export const isReceiver = (pod: Pod | undefined): boolean =>
   pod?.metadata.annotations?.[RECEIVER_ANNOTATION] === 'true';
@@ -44,7 +45,9 @@ export function asPeer<T extends StoredVm>(vm: T): T | undefined {
   const peer = swapSides(vm);
   if (peer === undefined || !isTarget(peer) || !needsReceiver(peer, peer.status.placement)) return peer;
   const { spec, status } = peer;
-  const machine = status.placement.machine && { ...status.placement.machine, dataDisks: undefined };
+  // A receiver opens no data disk. It mounts those that it can, so that a node that cannot is found out before the commit.
+  const dataDisks = listSharedDisks(status.placement);
+  const machine = status.placement.machine && { ...status.placement.machine, dataDisks };
   return {
     ...peer,
     spec: { ...spec, network: { ...spec.network, podAnnotations: { [RECEIVER_ANNOTATION]: 'true' } } },

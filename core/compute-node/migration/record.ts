@@ -1,6 +1,7 @@
 /** Reads and writes `status.migration`. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
+import { TARGET_DISK_LOST } from '../transfer.ts';
 
 export const MIGRATION_IN_DOUBT = 'MigrationInDoubt';
 /** The reason of a migration that a user has aborted. */
@@ -14,6 +15,15 @@ export const hasEnded = ({ phase }: Migration): boolean => phase === 'Completed'
 /** True while either side may end up with the disk. */
 export const isUndecided = (migration: Migration | undefined): boolean =>
   migration !== undefined && (TRANSFER_PHASES.includes(migration.phase) || migration.phase === 'Aborting');
+
+/**
+ * For a migration that was refused: true if the guest may have written to its data disks on the target. A take-back
+ * returns the root disk and the memory to the moment of the handover, but not those disks.
+ */
+export const hasStaleMemory = (
+  { mode, isForced, reason }: Pick<Migration, 'mode' | 'isForced' | 'reason'>,
+  hasDataDisks: boolean,
+): boolean => hasDataDisks && mode === 'Live' && (isForced === true || reason === TARGET_DISK_LOST);
 
 export function activeMigration({ status }: ComputeNode): Migration | undefined {
   return status?.migration === undefined || hasEnded(status.migration) ? undefined : status.migration;

@@ -6,19 +6,21 @@ import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
 import { isReceiver, isTarget } from './peer.ts';
-import { isUndecided } from './record.ts';
+import { hasStaleMemory, isUndecided } from './record.ts';
 
 type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 
 export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
-  const { migration, power } = vm.status;
+  const { migration, power, placement } = vm.status;
   const copy = copyRequest(vm, instance);
   if (copy !== undefined) return { ...toPowerRequest(power), ...copy };
   const { targetInstanceId: id, mode, power: frozen } = migration ?? {};
   if (migration === undefined || id === undefined || mode === undefined || frozen === undefined)
     return toPowerRequest(power);
-  if (migration.phase === 'Refused')
-    return { ...toPowerRequest(power), transfer: { id, role: 'Source', mode, order: 'TakeBack' } };
+  if (migration.phase === 'Refused') {
+    const isMemoryStale = hasStaleMemory(migration, placement.machine?.dataDisks !== undefined) || undefined;
+    return { ...toPowerRequest(power), transfer: { id, role: 'Source', mode, order: 'TakeBack', isMemoryStale } };
+  }
   if (!isUndecided(migration)) return toPowerRequest(power);
   return {
     state: isReceiver(instance.pod) ? 'Stopped' : frozen.state,

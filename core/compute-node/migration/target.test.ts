@@ -36,6 +36,7 @@ function choose(
     memoryMiB: 128,
     networkMode: 'Nat',
     cpuModel: (changes.spec as { cpuModel?: string })?.cpuModel,
+    dataDisks: (changes.spec as { dataDisks?: object[] })?.dataDisks,
   };
   const spec = { network: { mode: 'Nat' }, ...changes.spec };
   const { vm, instance } = scenario({
@@ -51,6 +52,12 @@ function choose(
     isReachable: true,
     weight: 50,
     nodes: [node('n'), node('n2', target)],
+    storage: {
+      isKnown: true,
+      findVolumeClaim: (_: string, name: string) => ({ name }),
+      findDisks: () => [],
+      podsUsing: () => [],
+    },
   };
   const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' };
   const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n', failures });
@@ -68,6 +75,7 @@ const OTHER_CPU = { cpuFingerprint: 'b' };
 const NAMED_ON_INTEL = { spec: { cpuModel: 'Westmere' }, runtime: { cpuVendor: 'GenuineIntel' } };
 const SKYLAKE = { cpuSupport: { present: 'avx2', absent: 'avx512vnni', models: { Cascadelake: '1' } } };
 const CASCADE_LAKE = { cpuSupport: { present: 'avx2 avx512vnni', absent: '', models: { Cascadelake: '0' } } };
+const SHARED_DISK = { spec: { dataDisks: [{ name: 'data', claimName: 'data', isShared: true }] } };
 const resized = (memoryMiB: number) => ({ spec: { resources: { vcpus: 1, memoryMiB } } });
 
 test.for<[string, Parameters<typeof choose>, string | RegExp]>([
@@ -91,6 +99,8 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
   ['a node without the model', ['LiveOrRestart', SKYLAKE, { spec: { cpuModel: 'Cascadelake' } }], 'lacks avx512vnni'],
   ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
   ['a node with old agents', ['Restart', { hasOldAgents: true }], /images of Holdfast 0.2/],
+  ['a node, with a shared data disk', ['LiveOrRestart', { sharesDataDisks: true }, SHARED_DISK], 'Live to n2'],
+  ['a node of 0.6, with a shared data disk', ['Live', {}, SHARED_DISK], /Holdfast 0.6 .*spec.dataDisks/],
   ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],
   ['a busy node', ['LiveOrRestart', {}, { others: [moving('x', 'n2'), moving('n2', 'y')] }], 'TooManyMigrations'],
   ['a node, with a pending resize', ['Live', {}, resized(256)], 'Live to n2 with 128 MiB'],

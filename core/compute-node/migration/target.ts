@@ -42,7 +42,8 @@ function listAttempts(
     cpuVendor,
     ...(usesHostCpu(unchanged.spec.cpuModel) && { cpuFingerprint, cpuSupport }),
   };
-  const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints: { sourceNode, sameCpu } };
+  const sharesDataDisks = vm.status.placement.machine?.dataDisks !== undefined;
+  const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints: { sourceNode, sameCpu, sharesDataDisks } };
   return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
 }
 

@@ -55,6 +55,7 @@ function filterTarget(
   { migrations }: ClusterReservations,
 ): NodeRejection | undefined {
   if (node.hasOldAgents) return 'oldAgents';
+  if (migration.sharesDataDisks && !node.sharesDataDisks) return 'noDiskSharing';
   if (!hasSameCpu(migration.sameCpu ?? {}, node)) return 'otherCpu';
   const isBusy = [migration.sourceNode, node.name].some(
     (name) => (migrations.get(name) ?? 0) >= MAX_MIGRATIONS_PER_NODE,

@@ -29,6 +29,8 @@ export interface NodeInventory extends NodeCpu {
   numaNodes: NumaNode[];
   /** The node still has the agents of 0.2. */
   hasOldAgents?: boolean;
+  /** Its agents can receive a running guest with data disks. */
+  sharesDataDisks?: boolean;
   /** Why the TAP device failed the node agent's check. Every mode but User needs it. */
   bridgeError?: string;
 }
@@ -77,6 +79,8 @@ export interface MigrationConstraints {
   sourceNode: string;
   /** For a live migration: what the target must share with the source. */
   sameCpu?: NodeCpu;
+  /** For a live migration of a guest with data disks. */
+  sharesDataDisks?: boolean;
   /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
   /** The nodes whose own storage has a backup of the VM. Others are preferred. */

@@ -6359,11 +6359,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -6575,11 +6578,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -6790,11 +6796,14 @@ spec:
                                   - Block
                                 description: The volume mode of the claim.
                               sizeMiB:
-                                description: The size of the disk file, if the claim has none yet.
+                                description: The room for a disk file when the claim was attached. A new file gets this size.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                              isShared:
+                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                type: boolean
                         readinessProbe:
                           description: The readiness probe of the guest.
                           type: object
@@ -7117,11 +7126,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -7336,11 +7348,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -7854,11 +7869,14 @@ spec:
                                       - Block
                                     description: The volume mode of the claim.
                                   sizeMiB:
-                                    description: The size of the disk file, if the claim has none yet.
+                                    description: The room for a disk file when the claim was attached. A new file gets this size.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
+                                  isShared:
+                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    type: boolean
                             readinessProbe:
                               description: The readiness probe of the guest.
                               type: object
@@ -8139,11 +8157,14 @@ spec:
                                           - Block
                                         description: The volume mode of the claim.
                                       sizeMiB:
-                                        description: The size of the disk file, if the claim has none yet.
+                                        description: The room for a disk file when the claim was attached. A new file gets this size.
                                         type: integer
                                         minimum: 0
                                         maximum: 2147483647
                                         format: int32
+                                      isShared:
+                                        description: True if the claim is ReadWriteMany, which allows a live migration.
+                                        type: boolean
                                 readinessProbe:
                                   description: The readiness probe of the guest.
                                   type: object

@@ -72,6 +72,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       hasRestic: true,
       knowsTemporaryKeys: true,
       probesTapGuests: true,
+      sharesDataDisks: true,
       isShortOfSpace: expect.any(Boolean),
       sharesKubeletFileSystem: expect.any(Boolean),
       cpuSupport: expect.objectContaining({ models: expect.objectContaining({ qemu64: '0' }) }),

@@ -24,6 +24,7 @@ const REPORT: NodeReport = {
   hasRestic: true,
   knowsTemporaryKeys: true,
   probesTapGuests: true,
+  sharesDataDisks: true,
   isShortOfSpace: false,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },

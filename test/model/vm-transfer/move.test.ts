@@ -1,8 +1,10 @@
 /** Random moves in which any process can end at any point, and every message is late. */
 import { expect, test } from 'vitest';
+import { hasStaleMemory } from '../../../core/compute-node/migration/record.ts';
 import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
 import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import { Random } from '../random.ts';
+import { SharedDataDisk } from './data-disk.ts';
 import { SourcePod } from './source.ts';
 import { TargetPod } from './target.ts';
 
@@ -13,15 +15,26 @@ const CALM_STEPS = 600;
 class Move {
   readonly target = new TargetPod();
   readonly source: SourcePod;
+  /** Only in a live migration. In the other modes, no qemu of the target opens a data disk while the source's pod exists. */
+  readonly dataDisk?: SharedDataDisk;
+  /** The target's node is off for good, and an administrator has forced the abort. */
+  isForced = false;
+  readonly #mode: MigrationMode;
   readonly #random: Random;
   readonly #requests: Record<TransferRequest['role'], TransferRequest>;
   #order: TransferRequest['order'];
   #nowMs = 0;
   #acknowledged = 0;
   #wasGivenUp = false;
+  /** The controller has learned of the commit. */
+  #isAdopted = false;
+  /** Something has happened after which the source's guest may boot again. */
+  #mayReboot = false;
 
   constructor(mode: MigrationMode, random: Random) {
     this.source = new SourcePod(mode !== 'Stopped', this.target);
+    if (mode === 'Live' && random.chance(0.5)) this.dataDisk = new SharedDataDisk(this.source, this.target);
+    this.#mode = mode;
     this.#random = random;
     this.#requests = { Source: { id: 'id', role: 'Source', mode }, Target: { id: 'id', role: 'Target', mode } };
     this.target.isReachable = random.chance(0.5);
@@ -34,7 +47,7 @@ class Move {
     this.#nowMs += 10;
     random.pick([
       () => source.step(this.#requests.Source, this.#nowMs, isKilled),
-      () => target.step(this.#requests.Target, this.#nowMs, isKilled),
+      () => (this.isForced ? undefined : target.step(this.#requests.Target, this.#nowMs, isKilled)),
       () => source.advanceQemu(random),
       () => this.#write(),
       () => this.#relay(),
@@ -44,39 +57,77 @@ class Move {
 
   findViolation(): string | undefined {
     const { source, target } = this;
-    const isAccepted = target.record === 'accepted';
+    const isAccepted = target.record === 'accepted' && !this.isForced;
     this.#wasGivenUp ||= source.report?.state === 'rolledBack' || target.report?.state === 'refused';
     if (isAccepted && source.disk === 'present') return 'both sides have the disk';
     if (source.isGuestRunning && source.disk === 'yielded') return 'the source runs without its disk';
     if (target.qemu === 'running' && !isAccepted) return 'the target runs without the disk';
     if (isAccepted && this.#wasGivenUp) return 'a migration that was given up was accepted';
     if (target.hasLostMemory) return "the target has accepted without the guest's memory";
-    if (source.report?.state === 'accepted' && !isAccepted) return 'the source reports a commit that did not happen';
-    return (isAccepted ? target : source).writes === this.#acknowledged ? undefined : 'a write is lost';
+    if (source.report?.state === 'accepted' && target.record !== 'accepted')
+      return 'the source reports a commit that did not happen';
+    if (this.#mode === 'Live' && source.isGuestRunning && source.qemu?.id !== 1 && !this.#mayReboot)
+      return 'a failed migration has rebooted the guest';
+    if ((isAccepted ? target : source).writes !== this.#acknowledged) return 'a write is lost';
+    return this.dataDisk?.findViolation();
   }
 
   #write(): void {
     if (this.source.isGuestRunning) this.#acknowledged = ++this.source.writes;
     if (this.target.qemu === 'running') this.#acknowledged = ++this.target.writes;
+    this.dataDisk?.write();
   }
 
   /** As the controller does. Each pod gets its request at another time. */
   #relay(): void {
     const { source, target } = this;
-    if (source.report?.state === 'rolledBack' || target.report?.state === 'refused') this.#order = 'TakeBack';
+    const { isForced } = this;
+    if (isForced || source.report?.state === 'rolledBack' || target.report?.state === 'refused')
+      this.#order = 'TakeBack';
+    else this.#isAdopted ||= [source, target].some(({ report }) => report?.state === 'accepted');
+    const refusal = { mode: this.#mode, isForced, reason: target.report?.reason };
+    const isMemoryStale = hasStaleMemory(refusal, this.dataDisk !== undefined);
+    this.#mayReboot ||= isMemoryStale;
     const role = this.#random.chance(0.5) ? 'Source' : 'Target';
     const { report } = role === 'Source' ? target : source;
     const order = role === 'Target' && this.#order ? 'Abort' : this.#order;
-    this.#requests[role] = { ...this.#requests[role], order, peer: report && { ...report, address: '' } };
+    this.#requests[role] = {
+      ...this.#requests[role],
+      order,
+      isMemoryStale,
+      peer: report && { ...report, address: '' },
+    };
+  }
+
+  /** The writes to the target's root disk are given up with it. */
+  #giveUpTarget(how: 'fence' | 'loseStorage'): void {
+    const { source, target } = this;
+    if (this.#isAdopted || this.isForced) return;
+    // Only the source's yield tells a target without files that it had some.
+    if (how === 'loseStorage' && (target.isReachable || this.#requests.Target.peer?.state !== 'yielded')) return;
+    if (how === 'fence') {
+      target.losePod();
+      target.report = undefined;
+      this.isForced = true;
+      // A source that has heard of the commit ends its qemu.
+      this.#mayReboot ||= target.record === 'accepted' && target.isReachable;
+    } else target.loseStorage();
+    this.#acknowledged = source.writes;
+  }
+
+  #crashSource(crash: () => unknown): void {
+    this.#mayReboot = true;
+    crash();
   }
 
   #injectFault(): void {
     const { source, target } = this;
     this.#random.pick<() => unknown>([
-      () => (source.qemu = undefined),
+      () => this.#crashSource(() => (source.qemu = undefined)),
       () => (target.qemu = undefined),
-      () => source.losePod(),
+      () => this.#crashSource(() => source.losePod()),
       () => target.losePod(),
+      () => this.#giveUpTarget(this.#random.chance(0.5) ? 'fence' : 'loseStorage'),
       () => source.failMirror(),
       () => source.breakMigration(),
       () => (this.#order ??= 'Abort'),
@@ -93,7 +144,7 @@ function simulate(mode: MigrationMode, seed: number, faultRate: number): string 
     const violation = move.findViolation();
     if (violation) throw new Error(`seed ${seed}, step ${step}: ${violation}`);
   }
-  return `${move.source.report?.state} ${move.target.report?.state}`;
+  return `${move.source.report?.state} ${move.isForced ? 'fenced' : move.target.report?.state}`;
 }
 
 const outcomes = (mode: MigrationMode, seeds: number, faultRate: number): Set<string> =>
@@ -101,5 +152,7 @@ const outcomes = (mode: MigrationMode, seeds: number, faultRate: number): Set<st
 
 test.each(['Stopped', 'Restart', 'Live'] as const)('a %s move loses no write, and ends on one side', (mode) => {
   expect(outcomes(mode, 100, 0)).toEqual(new Set(['accepted accepted']));
-  expect(outcomes(mode, SEEDS, 0.02)).toEqual(new Set(['accepted accepted', 'rolledBack refused']));
+  expect(outcomes(mode, SEEDS, 0.02)).toEqual(
+    new Set(['accepted accepted', 'rolledBack refused', 'rolledBack fenced']),
+  );
 });

@@ -30,6 +30,12 @@ export class TargetPod {
     this.#wasCalled = false;
   }
 
+  /** As when the node comes back with an empty disk. */
+  loseStorage(): void {
+    this.losePod();
+    Object.assign(this, { record: 'none', report: undefined, writes: -1 });
+  }
+
   receiveWrites(writes: number): boolean {
     if (this.qemu === 'waiting') this.writes = writes;
     return this.qemu === 'waiting';
@@ -68,7 +74,8 @@ export class TargetPod {
     const result = action ? this.#perform(action, attempt) : attempt;
     if (!this.#survives(isKilled)) return;
     this.#attempt = result;
-    this.report = { id: request.id, state: targetState(result, this.record), details: result.details };
+    const { details, failure } = result;
+    this.report = { id: request.id, state: targetState(result, this.record), details, reason: failure?.reason };
     if (this.record === 'accepted' && result.isReleased) this.qemu = 'running';
   }
 

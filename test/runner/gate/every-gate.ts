@@ -12,6 +12,7 @@ const MAIN_PATHS = [
   'e2e/old-kubelets',
   'e2e/production',
   'e2e/upgrade',
+  'e2e/vm/migration/data-disks',
   'e2e/vm/migration/faults',
   'integration/argocd/claims',
   'integration/bcs-migration/migration',
@@ -47,6 +48,7 @@ const MAIN_PATHS = [
   'integration/upgrade/players',
   'integration/upgrade/vms',
   'integration/vm-agent/node-faults',
+  'integration/vm-agent/transfer-data-disks',
   'integration/workers/failover',
 ];
 

@@ -46,8 +46,9 @@ function answerOf({ answer, request }: SourceObservation): Answer | undefined {
 
 /** Neither time, nor an abort, nor the loss of the request ends this. The target may be running the guest. */
 function decideWhileYielded(attempt: SourceAttempt, observation: SourceObservation): SourceDecision {
-  const { nowMs, launcher } = observation;
+  const { nowMs, launcher, request } = observation;
   const answer = answerOf(observation);
+  if (answer === 'refused' && request?.isMemoryStale && !attempt.isReleased) return { attempt, action: 'endProcess' };
   if (answer === 'refused') return { attempt: rollBack(attempt, undefined, nowMs), action: 'takeBack' };
   if (answer === 'accepted' && attempt.stage !== 'accepted') {
     const pauseMs = attempt.pausedAtMs && Math.max(0, nowMs - attempt.pausedAtMs);

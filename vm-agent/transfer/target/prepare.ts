@@ -1,6 +1,7 @@
 /** Creates the target's files, and queues the qemu that receives into them. */
 import { rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { PreparedDisk } from '../../disk/data-disks.ts';
 import { type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
 import { VmError } from '../../failure.ts';
 import { runProgram } from '../../network/run-program.ts';
@@ -13,6 +14,7 @@ import {
   vncArguments,
   WATCHDOG,
 } from '../../qemu/arguments.ts';
+import { dataDiskArguments } from '../../qemu/data-disks.ts';
 import { uefiFirmware, VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { hostCpus } from '../../qemu/numa.ts';
 import { type Offer, parseOffer } from '../details.ts';
@@ -20,6 +22,7 @@ import type { DiskRecord } from '../disk-record.ts';
 import { type Hardware, withGuestCard } from '../hardware.ts';
 import { HELPER_ID, helperArguments } from '../helper.ts';
 import type { Context } from '../types.ts';
+import { findGuestDisks, requireGuestDisks } from './data-disks.ts';
 import type { TargetAttempt } from './decide.ts';
 import { findShortage, measureSpace } from './space.ts';
 
@@ -29,6 +32,10 @@ export async function prepare(attempt: TargetAttempt, record: DiskRecord, contex
   const { bytes, live } = offer;
   if ((attempt.mode === 'Live') !== (live !== undefined) || (attempt.mode === 'Copy') !== (offer.move === undefined))
     throw new VmError('InvalidPeer', `The source is not in mode ${attempt.mode}`);
+  const claims = offer.move?.power.dataDisks ?? [];
+  const targetDisks = { mounted: definition.dataDisks ?? [], claims, parent: directories.dataDisks };
+  if (attempt.mode === 'Restart') requireGuestDisks(targetDisks);
+  const dataDisks = await findGuestDisks(live?.hardware.dataDisks ?? [], targetDisks);
   await record.createIncoming(attempt.id);
   const shortage = findShortage(measureSpace(directories.state), offer.allocatedBytes);
   if (shortage) throw new VmError(shortage.reason, shortage.message!);
@@ -39,7 +46,7 @@ export async function prepare(attempt: TargetAttempt, record: DiskRecord, contex
   await replaceFile(configDrivePath(directories.run), bytes.config);
   const processId = live ? power.lastBootId + 1 : HELPER_ID;
   const qemuArguments = live
-    ? await guestArguments(live.hardware, disk, context)
+    ? await guestArguments(live.hardware, disk, dataDisks, context)
     : helperArguments({ runDirectory: directories.run, disk, variables, isReadOnly: false });
   machine.launcher.queue(processId, qemuArguments, live ? hostCpus(definition) : []);
   await inheritPower(offer, processId, context);
@@ -63,7 +70,12 @@ async function inheritPower({ move, live }: Offer, id: number, { power, savePowe
 }
 
 /** The guest's devices are the source's. The NUMA binding and the network's backend are this pod's. */
-async function guestArguments(hardware: Hardware, disk: RootDisk, context: Context): Promise<string[]> {
+async function guestArguments(
+  hardware: Hardware,
+  disk: RootDisk,
+  dataDisks: PreparedDisk[],
+  context: Context,
+): Promise<string[]> {
   const { directories, definition, accelerator, machine } = context;
   const { vcpus, memoryMiB, mtu, copiesScreenToSerial } = hardware;
   if (hardware.accelerator !== accelerator)
@@ -84,6 +96,8 @@ async function guestArguments(hardware: Hardware, disk: RootDisk, context: Conte
   });
   return [
     devices,
+    // With `-incoming`, qemu neither locks nor writes them yet.
+    dataDiskArguments(dataDisks),
     machine.launcher.hasVnc() ? vncArguments(directories.run) : [],
     hardware.hasTablet ? ['-device', TABLET] : [],
     hardware.hasWatchdog ? ['-global', WATCHDOG] : [],

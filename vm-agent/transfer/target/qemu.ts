@@ -16,6 +16,12 @@ const TLS_ID = 'incoming-tls';
 /** The guest's node of the config drive is read-only, so the export needs another one for the same file. */
 const CONFIG_NODE = 'incoming-config';
 
+/**
+ * Without `late-block-activate`, qemu takes the data disks as soon as the memory has arrived. That precedes the commit, so
+ * it would lock out a source that has to resume. With it, only `cont` takes them.
+ */
+const MIGRATION_CAPABILITIES: readonly string[] = ['events', 'late-block-activate'];
+
 interface Migration {
   status?: string;
   'socket-address'?: { port: string }[];
@@ -76,7 +82,8 @@ async function pin(bootId: number, { machine, definition, power }: Context): Pro
 async function listenForMigration(qmp: QmpClient, host: string): Promise<number> {
   const [address] = (await qmp.execute<Migration>('query-migrate'))['socket-address'] ?? [];
   if (address) return Number(address.port);
-  await qmp.execute('migrate-set-capabilities', { capabilities: [{ capability: 'events', state: true }] });
+  const capabilities = MIGRATION_CAPABILITIES.map((capability) => ({ capability, state: true }));
+  await qmp.execute('migrate-set-capabilities', { capabilities });
   await qmp.execute('migrate-set-parameters', { 'tls-creds': TLS_ID });
   return onFreePort((port) => qmp.execute('migrate-incoming', { uri: tcpUri(host, port) }));
 }

@@ -9,6 +9,12 @@ import { prepare } from './prepare.ts';
 import { hasGuestArrived, listen, resumeGuest } from './qemu.ts';
 import { findShortage, measureSpace } from './space.ts';
 
+const cannotResume = ({ message }: Cause): Summary => ({
+  state: 'paused',
+  reason: 'ResumeFailed',
+  message: `The guest has moved, but stays paused until qemu can open its disks for writing: ${message}`,
+});
+
 /** One for each attempt. */
 export class Target {
   /** Whether the source has said directly that it has yielded. */
@@ -67,9 +73,10 @@ export class Target {
 
   /** The caller has read the record again, because a failed action may have renamed the disk. */
   fail(attempt: TargetAttempt, failure: Cause): TargetAttempt {
-    const isDecided =
-      attempt.stage === 'refusing' || ['accepted', 'refused'].includes(this.#record.targetState(attempt.id));
-    return isDecided ? attempt : refusing(attempt, failure);
+    const record = this.#record.targetState(attempt.id);
+    // It is too late to refuse, so the activation is tried until it succeeds.
+    if (record === 'accepted') return { ...attempt, failure };
+    return attempt.stage === 'refusing' || record === 'refused' ? attempt : refusing(attempt, failure);
   }
 
   describe(attempt: TargetAttempt): TransferResult {
@@ -79,8 +86,9 @@ export class Target {
       return { report: { id, state, ...failure }, hold: { state: 'failed', reason: 'TransferRefused', ...failure } };
     const report = { id, state, details };
     // An accepted guest can be stopped even if its qemu hangs.
-    if (state === 'accepted' && (isReleased || processId !== HELPER_ID))
-      return { report, isActive: !isReleased, isGuestPaused: !isReleased };
+    if (state === 'accepted' && isReleased) return { report };
+    if (state === 'accepted' && processId !== HELPER_ID)
+      return { report, isActive: true, isGuestPaused: true, resumeFailure: failure && cannotResume(failure) };
     const hold: Summary = { state: 'provisioning', reason: 'ReceivingDisk' };
     return { report, hold, isActive: true };
   }
