@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { indexHolders, listDisksOf, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
 import { GRACE_PERIOD_MS } from '../../../core/compute-node/disks/expiry.ts';
+import { replacementAccessModes } from '../../../core/compute-node/disks/sharing.ts';
 import { DISK_OWNER_ANNOTATION, instanceName } from '../../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
 import {
@@ -70,8 +71,8 @@ export async function findRefusedClaim(
   for (const { volume } of listDisksIn(vm, backup)) {
     const claim = await findObject(client, persistentVolumeClaims, { namespace, name: volume });
     if (claim === undefined) continue;
-    const { storageClassName, volumeMode, resources } = claim.spec ?? {};
-    const spec = { accessModes: ['ReadWriteOnce'], storageClassName, volumeMode, resources };
+    const { accessModes, storageClassName, volumeMode, resources } = claim.spec ?? {};
+    const spec = { accessModes: replacementAccessModes(accessModes), storageClassName, volumeMode, resources };
     try {
       const metadata = { namespace, name: instanceName(vm.metadata.name, randomUUID()) };
       await client.create(persistentVolumeClaims, { metadata, spec }, { dryRun: true });

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames, replacementMarks } from '../../../core/compute-node/disks/protection.ts';
+import { replacementAccessModes } from '../../../core/compute-node/disks/sharing.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import { instanceName, USED_BY_LABEL, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
@@ -159,7 +160,7 @@ async function createVolumeClaim(
       annotations: { ...annotations, [RESTORE_OF_ANNOTATION]: restore.snapshot },
     },
     spec: {
-      accessModes: ['ReadWriteOnce'],
+      accessModes: replacementAccessModes((lost?.spec ?? recorded)?.accessModes),
       storageClassName: (lost?.spec ?? recorded ?? (disk.dataDisk === undefined ? vm.spec.root : undefined))
         ?.storageClassName,
       volumeMode,

@@ -49,12 +49,14 @@ export async function addBackup({ client }: ControlPlane, ...args: Parameters<ty
 }
 
 interface VolumeOptions {
+  accessModes?: string[];
   node?: string;
   volumeMode?: string;
   annotations?: Record<string, string>;
 }
 
-export function createVolume(plane: ControlPlane, storageClassName: string, { node, volumeMode }: VolumeOptions = {}) {
+export function createVolume(plane: ControlPlane, storageClassName: string, options: VolumeOptions = {}) {
+  const { node, volumeMode, accessModes = ['ReadWriteOnce'] } = options;
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
   const nodeAffinity = node && { required: { nodeSelectorTerms: [{ matchExpressions }] } };
   const spec = {
@@ -62,7 +64,7 @@ export function createVolume(plane: ControlPlane, storageClassName: string, { no
     volumeMode,
     nodeAffinity,
     capacity: { storage: '2Gi' },
-    accessModes: ['ReadWriteOnce'],
+    accessModes,
     hostPath: { path: '/unused' },
   };
   return plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: randomUUID() }, spec });
@@ -70,12 +72,12 @@ export function createVolume(plane: ControlPlane, storageClassName: string, { no
 
 /** With a volume, and a StorageClass of the same name. */
 export async function createClaim(plane: ControlPlane, name: string, options: VolumeOptions = {}) {
-  const { volumeMode, annotations } = options;
+  const { volumeMode, annotations, accessModes = ['ReadWriteOnce'] } = options;
   await createVolume(plane, name, options);
   const spec = {
     storageClassName: name,
     volumeMode,
-    accessModes: ['ReadWriteOnce'],
+    accessModes,
     resources: { requests: { storage: '2Gi' } },
   };
   await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, annotations }, spec });

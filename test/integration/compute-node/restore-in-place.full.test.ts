@@ -20,6 +20,8 @@ import {
 
 const RUNNING = { phase: 'Running' };
 const AGENT = { namespace: SYSTEM_NAMESPACE, name: 'agent-node-1' };
+/** The class `data` has only such volumes, so a replacement of that claim is bound only if it keeps the mode. */
+const SHARED = { accessModes: ['ReadWriteMany'] };
 const disks = new NodeDisks();
 let plane: ControlPlane;
 let userFlags: string[];
@@ -46,7 +48,7 @@ async function reportDisks() {
 
 /** Returns once the restic pod has its task. */
 async function beginRestore(backup: string, name = 'db') {
-  await createVolume(plane, 'data');
+  await createVolume(plane, 'data', SHARED);
   const result = vm(`restore ${backup} --in-place`);
   await Promise.race([
     plane.whenStatus(name, { recovery: { phase: 'Placed', backup }, restore: { backup } }),
@@ -63,7 +65,7 @@ beforeAll(async () => {
   plane = await startControlPlane({ nodes: 2, agents: { runCleanup: (pod) => disks.run(pod) === undefined } });
   userFlags = await createUser(plane);
   await plane.kubectl('create', 'secret', 'generic', 'setup', '--from-literal=userdata=hello');
-  await Promise.all([createRepository(plane), createClaim(plane, 'data'), createClaim(plane, 'logs')]);
+  await Promise.all([createRepository(plane), createClaim(plane, 'data', SHARED), createClaim(plane, 'logs')]);
   await plane.createVm('db', {
     placement: { nodeName: 'node-1' },
     dataDisks: ['data', 'logs'].map((name) => ({ name, claimName: name })),
