@@ -69,6 +69,8 @@ export class HostPod {
   sandbox?: { pid: string; address: string };
   /** The entrypoint of the vm container. */
   launcher = ['busybox', 'sh', join(SCRIPTS, 'launcher.sh')];
+  /** The script of the agent container. That of a release's checkout runs the release's agent. */
+  agentScript = join(import.meta.dirname, 'agent-process.ts');
   readonly #containers = new Map<ContainerName, ChildProcess>();
   #port = 0;
   #log = '';
@@ -142,7 +144,7 @@ export class HostPod {
     if (this.#containers.has('agent')) return;
     this.#port ||= this.sandbox ? AGENT_PORT : (await findPorts(['agent'])).agent;
     const options = JSON.stringify({ directories: this.directories, host: this.address, port: this.#port });
-    const agent = this.#spawn('agent', process.execPath, [join(import.meta.dirname, 'agent-process.ts'), options]);
+    const agent = this.#spawn('agent', process.execPath, [this.agentScript, options]);
     const lines = createInterface({ input: agent.stdout! });
     lines.on('line', (line) => this.statuses.push(JSON.parse(line)));
     await once(lines, 'line');

@@ -7,7 +7,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { DataDisk } from '../../../core/compute-node/protocol.ts';
 import { run } from '../../../devstack/run.ts';
+import { releaseOf } from '../../replay/releases.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { checkOut } from '../upgrade/release.ts';
 import { acknowledged, waitForWrites } from './console-writer.ts';
 import { runCommand, typeCommand, waitForShell } from './guest-shell.ts';
 import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
@@ -20,6 +22,11 @@ const DISK_MIB = 64;
 
 /** The path of each claim's directory or device, by the name of the claim and its disk. */
 type Claims = Record<string, string>;
+
+interface PodOptions {
+  dataDisks?: DataDisk[];
+  agentScript?: string;
+}
 
 function createDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-claim-'));
@@ -47,15 +54,19 @@ const toDisks = (claims: Claims): DataDisk[] =>
       : { name, claimName: name, volumeMode: 'Block' },
   );
 
-async function startPod(claims: Claims, dataDisks: DataDisk[] = toDisks(claims)): Promise<HostPod> {
+async function startPod(
+  claims: Claims,
+  { dataDisks = toDisks(claims), agentScript }: PodOptions = {},
+): Promise<HostPod> {
   const pod = new HostPod({ dataDisks, requireDisk: true });
+  pod.agentScript = agentScript ?? pod.agentScript;
   for (const [name, path] of Object.entries(claims)) pod.mountDataDisk(name, path);
   await pod.start();
   return pod;
 }
 
-async function boot(claims: Claims): Promise<HostPod> {
-  const pod = await startPod(claims);
+async function boot(claims: Claims, options?: PodOptions): Promise<HostPod> {
+  const pod = await startPod(claims, options);
   await pod.receiveGuestImage();
   pod.define({ requireDisk: false });
   pod.request('Running');
@@ -64,8 +75,8 @@ async function boot(claims: Claims): Promise<HostPod> {
 }
 
 /** The guest writes record N to block N of each data disk, and then acknowledges it on its console. */
-async function bootWriter(claims: Claims): Promise<HostPod> {
-  const pod = await boot(claims);
+async function bootWriter(claims: Claims, options?: PodOptions): Promise<HostPod> {
+  const pod = await boot(claims, options);
   const write = `printf '%4095s\\n' $i | dd of=$d bs=4096 seek=$((i-1)) iflag=fullblock oflag=direct conv=fsync 2>/dev/null`;
   const loop = `for d in /dev/vd[c-j]; do ${write} || exit; done; echo "ack $i."; usleep 30000`;
   await typeCommand(pod, `(i=0; while [ ! -e /run/stop ]; do i=$((i+1)); ${loop}; done) &`);
@@ -96,7 +107,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     const claims = { raw: createDirectory(), qcow: await createQcow2Claim(), block: (await createDevice()).device };
     const first = await bootWriter(claims);
     expect((await first.expectStatus({ state: 'running' })).liveBlocker).toBeUndefined();
-    const second = await startPod(claims, toDisks(claims).toReversed());
+    const second = await startPod(claims, { dataDisks: toDisks(claims).toReversed() });
     await new Relay(first, second, LIVE).complete();
     await waitForWrites(second);
     const third = await startPod(claims);
@@ -111,6 +122,26 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     third.request('Stopped', { mode: 'Hard' });
     await third.expectStatus({ state: 'stopped' });
     await run('qemu-img', ['check', join(claims.qcow, 'root.qcow2')]);
+  });
+
+  test('that 0.6.0 has booted moves live with the new agent, and survives a target that has the old one', async () => {
+    const agentScript = join(await checkOut(releaseOf('0.6.0')), 'test/integration/vm-agent/agent-process.ts');
+    const claims = { data: createDirectory() };
+    const source = await bootWriter(claims, { agentScript });
+    await source.expectStatus({ liveBlocker: expect.objectContaining({ reason: 'DataDisks' }) });
+    const target = await startPod(claims);
+    await source.stop('agent');
+    source.agentScript = target.agentScript;
+    await source.start();
+
+    const toOldAgent = new Relay(source, await startPod(claims, { agentScript }), LIVE);
+    await toOldAgent.expectReport('Source', { state: 'rolledBack' });
+    toOldAgent.stop();
+    await waitForWrites(source);
+    await new Relay(source, target, LIVE).complete();
+    await waitForWrites(target);
+    await expectWrites(['data'], source, target);
+    await target.expectStatus({ state: 'running', bootCount: 1 });
   });
 
   test('resumes on the source beside a target that has its memory, and boots again if that memory is stale', async () => {
@@ -144,7 +175,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
       await expectRefusal(relay, 'DiskNotShared', 'spec.dataDisks[data]');
     }
     expect(readdirSync(unshared.data)).toEqual([]);
-    const otherClaim = await startPod(claims, [{ ...toDisks(claims)[0]!, claimName: 'other' }]);
+    const otherClaim = await startPod(claims, { dataDisks: [{ ...toDisks(claims)[0]!, claimName: 'other' }] });
     await expectRefusal(new Relay(source, otherClaim, LIVE), 'MachineMismatch', 'spec.dataDisks[data]');
     await waitForWrites(source);
     await source.expectStatus({ state: 'running', bootCount: 1 });
