@@ -56,7 +56,7 @@ const MIB = 1024 * 1024;
 const SECTOR = 512;
 /** The active partition for a BIOS is also an EFI system partition. */
 const BOOT = { offset: MIB, size: 31 * MIB, status: 0x80, type: 0xef };
-const DATA = { offset: 32 * MIB, size: 480 * MIB, status: 0, type: 0x83 };
+export const DATA = { offset: 32 * MIB, size: 480 * MIB, status: 0, type: 0x83 };
 
 export function writeGuestDisk(output: string, kernel: GuestKernel, signal?: AbortSignal): Promise<void> {
   return withScratch(async (scratch) => {

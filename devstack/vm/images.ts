@@ -3,6 +3,7 @@ import { type CachedImage, type CachedImageOptions, publishCachedImages } from '
 import { vmAgentImage } from '../images/vm-agent.ts';
 import { vmRuntimeImage } from '../images/vm-runtime.ts';
 import type { Devstack } from '../stack.ts';
+import { busyGuestImage } from './busy-guest.ts';
 import { guestImage } from './guest.ts';
 
 export const VM_IMAGES = {
@@ -27,3 +28,12 @@ export const CACHED_VM_IMAGES: readonly CachedImage[] = [
 
 export const publishVmImages = ({ env }: Devstack, options?: CachedImageOptions): Promise<void> =>
   publishCachedImages(env.DEVSTACK_REGISTRY, CACHED_VM_IMAGES, options);
+
+/** It is published apart, because few runs need it. */
+export const BUSY_GUEST_IMAGE = 'devstack/busy-guest:1';
+
+export function publishBusyGuest({ env }: Devstack, options?: CachedImageOptions): Promise<void> {
+  const sources = ['devstack/vm/{busy-guest.ts,guest.ts,guest-disk.ts,guest/**}'];
+  const image = { name: BUSY_GUEST_IMAGE, definition: busyGuestImage, sources };
+  return publishCachedImages(env.DEVSTACK_REGISTRY, [image], options);
+}
