@@ -37,18 +37,26 @@ const PORTS = { nbd: 29_700, migration: 29_701 };
 const fileOf = ({ stack }: Baseline, node: string, drive: string): string =>
   join(stack.dir, `bare-${node}-${drive}.img`);
 
-export async function moveBareLive(baseline: Baseline): Promise<LiveMove> {
+/** What a guest does around its move. Each function gets the node on which it runs. */
+export interface GuestActivity {
+  begin(node: string): Promise<void>;
+  end(node: string): Promise<void>;
+}
+
+/** With an activity, the mirror makes the guest's writes wait for the target, which is qemu's way to keep up with them. */
+export async function moveBareLive(baseline: Baseline, activity?: GuestActivity): Promise<LiveMove> {
   const source = await startSource(baseline, [...machine(baseline, SOURCE.name), '-serial', 'stdio']);
   await source.waitForGuest();
+  await activity?.begin(SOURCE.name);
   const drives: Drive[] = ['root', 'config'];
-  return countSentBytes(baseline.stack, SOURCE.name, async () => {
+  const { target, ...move } = await countSentBytes(baseline.stack, SOURCE.name, async () => {
     const requestedMs = Date.now();
     const args = [...machine(baseline, TARGET.name), '-serial', 'stdio', '-S', '-incoming', 'defer'];
     const target = await startTarget(baseline, args, drives);
     await target.qmp.execute('migrate-set-capabilities', { capabilities: [{ capability: 'events', state: true }] });
     await target.qmp.execute('migrate-set-parameters', { 'tls-creds': TLS_ID });
     await target.qmp.execute('migrate-incoming', { uri: `tcp:${TARGET.ip}:${PORTS.migration}` });
-    await mirror(source, drives);
+    await mirror(baseline, source, drives, activity !== undefined);
     await startMigration(source.qmp, TARGET.ip, PORTS.migration);
     await untilMigration(source, 'pre-switchover');
     await finish(source, drives);
@@ -60,9 +68,11 @@ export async function moveBareLive(baseline: Baseline): Promise<LiveMove> {
     await source.kill();
     rmSync(fileOf(baseline, SOURCE.name, 'root'));
     const endedSeconds = (Date.now() - requestedMs) / 1000;
-    await target.kill();
-    return { ...readSwitch(source.events(), target.events(), requestedMs), endedSeconds };
+    return { ...readSwitch(source.events(), target.events(), requestedMs), endedSeconds, target };
   });
+  await activity?.end(TARGET.name);
+  await target.kill();
+  return move;
 }
 
 export async function moveBareStopped(baseline: Baseline): Promise<{ sentBytes: number }> {
@@ -74,7 +84,7 @@ export async function moveBareStopped(baseline: Baseline): Promise<{ sentBytes: 
   const source = await startSource(baseline, diskOnly(SOURCE.name));
   const target = await startTarget(baseline, diskOnly(TARGET.name), ['root']);
   return countSentBytes(baseline.stack, SOURCE.name, async () => {
-    await mirror(source, ['root']);
+    await mirror(baseline, source, ['root'], false);
     await finish(source, ['root']);
     await Promise.all([source.kill(), target.kill()]);
     return {};
@@ -128,9 +138,12 @@ async function startTarget(baseline: Baseline, args: string[], drives: Drive[]):
 const addTls = ({ stack }: Baseline, { qmp }: BareProcess, endpoint: 'client' | 'server'): Promise<unknown> =>
   qmp.execute('object-add', { 'qom-type': 'tls-creds-psk', id: TLS_ID, endpoint, dir: stack.dir });
 
-async function mirror(source: BareProcess, drives: Drive[]): Promise<void> {
+async function mirror({ diskGiB }: Baseline, source: BareProcess, drives: Drive[], blocks: boolean): Promise<void> {
   await connectDrives(source.qmp, drives, TARGET.ip, PORTS.nbd);
-  await startMirrors(source.qmp, drives);
+  const blocking = { sync: 'top', 'copy-mode': 'write-blocking', 'auto-dismiss': false };
+  const root = { 'job-id': 'outgoing-root', device: 'root', target: 'outgoing-root' };
+  if (blocks) await source.qmp.execute('blockdev-mirror', { ...blocking, ...root });
+  await startMirrors(source.qmp, drives, diskGiB * 2 ** 30);
   await untilMirrors(source, 'ready');
 }
 

@@ -46,9 +46,17 @@ export function describeCompletedMigration(migration: Migration): string {
 
 function describeCopy({ progress }: Migration): string {
   if (!progress?.diskTotalBytes) return '';
-  const { diskBytes, diskTotalBytes, memoryRemainingBytes } = progress;
+  const { diskBytes, diskTotalBytes, memoryRemainingBytes, slowdown } = progress;
   const disk = `disk ${Math.floor((100 * diskBytes) / diskTotalBytes)}% of ${formatSize(diskTotalBytes)}`;
-  return memoryRemainingBytes === undefined ? disk : `${disk}, ${formatSize(memoryRemainingBytes)} of memory left`;
+  const { writeBytesPerSecond, cpuPercent } = slowdown ?? {};
+  return [
+    disk,
+    memoryRemainingBytes !== undefined && `${formatSize(memoryRemainingBytes)} of memory left`,
+    writeBytesPerSecond && `writes limited to ${(writeBytesPerSecond / 2 ** 20).toFixed(1)} MiB/s`,
+    cpuPercent && `CPUs slowed by ${cpuPercent}%`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
 const formatSize = (bytes: number): string =>

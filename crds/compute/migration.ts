@@ -16,11 +16,17 @@ export const migrationPolicySchema = z.object({
     ),
 });
 
+const slowdownSchema = z.object({
+  writeBytesPerSecond: bytes.optional().describe('The most that the guest may write to its root disk.'),
+  cpuPercent: count.optional().describe("The share of the guest's CPU time that is withheld."),
+});
+
 export const transferProgressSchema = z.object({
   diskBytes: bytes.describe('How much of the disk has been copied, including its holes.'),
   diskTotalBytes: bytes.describe('The size of the disk, plus what the guest has written since the copy began.'),
   memoryRemainingBytes: bytes.optional().describe('How much memory is still to be sent, in a live migration.'),
   pauseMs: count.optional().describe('How long the guest was paused, in a live migration.'),
+  slowdown: slowdownSchema.optional().describe('The limits on the guest, for as long as a migration needs them.'),
 });
 
 export const MIGRATION_PHASES = [

@@ -1849,6 +1849,21 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        slowdown:
+                          description: The limits on the guest, for as long as a migration needs them.
+                          type: object
+                          properties:
+                            writeBytesPerSecond:
+                              description: The most that the guest may write to its root disk.
+                              type: integer
+                              minimum: 0
+                              format: int64
+                            cpuPercent:
+                              description: The share of the guest's CPU time that is withheld.
+                              type: integer
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
                     peer:
                       description: "The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone."
                       type: object

@@ -20,6 +20,7 @@ export class QmpSilence extends Error {}
 
 /** An item of the result of `query-block`. */
 export interface BlockDevice {
+  qdev?: string;
   'io-status'?: 'ok' | 'failed' | 'nospace';
   inserted?: { 'node-name': string; image: { 'virtual-size': number } };
 }

@@ -50,7 +50,10 @@ export function beginMigration(previous: Migration | undefined, request: Request
 
 export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: number): Migration {
   if (migration.phase === phase) return migration;
-  return { ...migration, phase, transitions: [...migration.transitions, { phase, at: new Date(nowMs).toISOString() }] };
+  const transitions = [...migration.transitions, { phase, at: new Date(nowMs).toISOString() }];
+  const next = { ...migration, phase, transitions };
+  // The last report of a source that has died would claim for ever that the guest is slowed down.
+  return hasEnded(next) && next.progress ? { ...next, progress: { ...next.progress, slowdown: undefined } } : next;
 }
 
 /** The user owns such a claim, so a migration attaches it to the target instead of copying it. */

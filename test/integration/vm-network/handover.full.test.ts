@@ -1,11 +1,8 @@
 /** What a live migration does to TCP connections, with real agents in two network namespaces. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { podSysctls } from '../../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import { Namespaces } from '../../../devstack/real-nodes/namespaces.ts';
 import { run } from '../../../devstack/run.ts';
 import { GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -14,7 +11,7 @@ import { HOST_POD_PREREQUISITES, HostPod } from '../vm-agent/host-pod.ts';
 import { Relay } from '../vm-agent/relay.ts';
 import { GATEWAY } from './cni-plugins.ts';
 import { EchoConnection } from './lan.ts';
-import { GUEST_MAC, SERVER_ADDRESS, SERVICE_ADDRESS, TEST_POD_PREREQUISITES } from './test-pod.ts';
+import { GUEST_MAC, openNamespaces, SERVER_ADDRESS, SERVICE_ADDRESS, TEST_POD_PREREQUISITES } from './test-pod.ts';
 
 const LIVE = { mode: 'Live', state: 'Running' } as const;
 const SERVER_PORT = 5432;
@@ -31,14 +28,6 @@ const NODE_SETUP = `
     chain strict { type filter hook input priority 0; ct state invalid drop; }
   }'
   busybox nc -ll -p ${SERVER_PORT} -e cat </dev/null >/dev/null 2>&1 &`;
-
-async function openNamespaces(): Promise<Namespaces> {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-handover-'));
-  const namespaces = new Namespaces(join(directory, 'enter'));
-  onTestFinished(() => namespaces.close().then(() => rmSync(directory, { recursive: true })));
-  await namespaces.open();
-  return namespaces;
-}
 
 async function bootOnNode(mode: 'Nat' | 'User', firstInit = 'init') {
   const ports = [{ port: GUEST_PORTS.echo, protocol: 'TCP' as const }];

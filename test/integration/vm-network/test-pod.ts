@@ -62,6 +62,15 @@ const NODE_RULES = `
   }
 `;
 
+/** They end with the current test. */
+export async function openNamespaces(): Promise<Namespaces> {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-namespaces-'));
+  const namespaces = new Namespaces(join(directory, 'enter'));
+  onTestFinished(() => namespaces.close().then(() => rmSync(directory, { recursive: true })));
+  await namespaces.open();
+  return namespaces;
+}
+
 export class TestPod {
   readonly directory = mkdtempSync(join(tmpdir(), 'holdfast-network-'));
   readonly node = new Namespaces(join(this.directory, 'on-node'));

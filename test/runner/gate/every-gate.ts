@@ -47,6 +47,7 @@ const MAIN_PATHS = [
   'integration/upgrade/kept-disks',
   'integration/upgrade/players',
   'integration/upgrade/vms',
+  'integration/vm-agent/busy-guest',
   'integration/vm-agent/node-faults',
   'integration/vm-agent/transfer-data-disks',
   'integration/workers/failover',

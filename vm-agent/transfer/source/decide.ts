@@ -2,6 +2,8 @@
 import type { Cause } from '../../failure.ts';
 import type { Answer, Decision } from '../types.ts';
 import { findFailure, isMigrationActive, unreachable } from './failures.ts';
+import { isSamePace } from './pace.ts';
+import { NOT_CONVERGING } from './stall-watch.ts';
 import type { SourceAction, SourceAttempt, SourceObservation, SourceQemu, SourceStage } from './types.ts';
 
 type SourceDecision = Decision<SourceAttempt, SourceAction>;
@@ -32,8 +34,14 @@ export function decideSource(attempt: SourceAttempt, observation: SourceObservat
   if (hasEnded(attempt)) return { attempt, action: attempt.isReleased ? undefined : 'release' };
   const isCalledOff = !request || request.order !== undefined || request.peer?.state === 'refused';
   const failure = isCalledOff ? undefined : findFailure(attempt, observation);
+  // The guest is to be shut down anyway, and then writes no more.
+  if (failure?.reason === NOT_CONVERGING && attempt.mode === 'Restart' && attempt.stage === 'mirroring')
+    return { attempt: enter(attempt, 'shuttingDown', nowMs) };
   if (isCalledOff || failure) return { attempt: rollBack(attempt, failure, nowMs), action: 'release' };
   if (attempt.stage === 'new') return { attempt, action: prepare(attempt, observation) };
+  const isSwitching = qemu?.migration.status === 'pre-switchover';
+  if (observation.pace && !isSwitching && !isSamePace(observation.pace, attempt.pace))
+    return { attempt, action: 'setPace' };
   if (attempt.stage === 'migrating') return decideWhileMigrating(attempt, observation);
   return qemu ? decideWhileCopying(attempt, qemu, observation) : { attempt };
 }

@@ -19,18 +19,31 @@ export const isMigrationActive = ({ migration }: Pick<SourceQemu, 'migration'>):
   ['setup', 'active', 'pre-switchover', 'device', 'cancelling'].includes(migration.status ?? '');
 
 export function findFailure(attempt: SourceAttempt, observation: SourceObservation): Cause | undefined {
-  const { nowMs, disk, launcher, qemu, stall } = observation;
+  const { disk, launcher, qemu, stall } = observation;
   if (disk === 'elsewhere') return cause('DiskYielded', 'The disk was already handed to another node');
   if (launcher === 'terminating') return cause('SourceStopped', "The source's pod is being stopped");
   if (attempt.processId === undefined) return findObstacle(attempt, observation);
   const interruption = findInterruption(attempt, observation);
   if (interruption) return interruption;
-  if (attempt.pausedAtMs !== undefined && nowMs - attempt.pausedAtMs > MAX_PAUSE_MS)
+  return findLongPause(attempt, observation) ?? (qemu && findCopyFailure(attempt, qemu)) ?? stall;
+}
+
+function findLongPause({ pausedAtMs }: SourceAttempt, observation: SourceObservation): Cause | undefined {
+  const { nowMs, qemu, fastestRate = Infinity } = observation;
+  if (pausedAtMs === undefined) return undefined;
+  const limit = `${MAX_PAUSE_MS / 1000} s`;
+  // A pause lets through all writes that wait for the limit, and only then does their size show.
+  const backlog = qemu?.jobs.reduce((sum, job) => sum + job.remainingBytes, 0) ?? 0;
+  if (backlog / fastestRate > MAX_PAUSE_MS / 1000)
     return cause(
       'PauseTooLong',
-      `The switch took more than ${MAX_PAUSE_MS / 1000} s, so the guest was resumed. Check the network and the target's storage`,
+      `The guest had ${Math.ceil(backlog / 2 ** 20)} MiB of writes waiting, which the network cannot send in a pause of ${limit}. Try again when it is less busy`,
     );
-  return (qemu && findCopyFailure(attempt, qemu)) ?? stall;
+  if (nowMs - pausedAtMs <= MAX_PAUSE_MS) return undefined;
+  return cause(
+    'PauseTooLong',
+    `The switch took more than ${limit}, so the guest was resumed. Check the network and the target's storage`,
+  );
 }
 
 function findObstacle({ mode, sinceMs }: SourceAttempt, { guest, disk, nowMs }: SourceObservation): Cause | undefined {

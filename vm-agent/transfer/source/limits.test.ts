@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { HELPER_ID } from '../helper.ts';
 import { decideSource } from './decide.ts';
 import { findFailure } from './failures.ts';
-import { isWorthReporting, measureProgress } from './source.ts';
+import { Pacer } from './pace.ts';
+import { isWorthReporting, measureProgress } from './progress.ts';
 import { StallWatch } from './stall-watch.ts';
 import type { SourceAttempt, SourceQemu } from './types.ts';
 
@@ -33,8 +34,63 @@ test('a slow copy goes on, and one that stands still or is outwritten ends', () 
     expect(watch(attempt, () => qemuWith(1, 1))).toBe('31 CopyStalled');
     expect(watch(attempt, () => undefined)).toBe('6 GuestBlocked');
     expect(watch({ ...attempt, processId: HELPER_ID }, () => undefined)).toBe('31 CopyStalled');
-    expect(watch(attempt, (second) => qemuWith(second + 1, 100 + (second % 7)))).toBe('301 NotConverging');
   }
+  // A backlog that hardly shrinks has a new low every second.
+  const wavering = (second: number) => qemuWith(1 + 100 * second, 10_000 - second);
+  expect(watch(attemptIn('mirroring'), wavering)).toBe('301 NotConverging');
+  const passingEvery = (seconds: number) => (second: number) => ({
+    ...qemuWith(0, 0),
+    migration: { doneBytes: second, passes: second / seconds },
+  });
+  expect(watch(attemptIn('migrating'), passingEvery(5))).toBe('301 NotConverging');
+  expect(watch(attemptIn('migrating'), passingEvery(400))).toBeUndefined();
+});
+
+const RUNNING = {
+  ...({ nowMs: 2000, request: {}, gracePeriodSeconds: 30, disk: 'present', guest: 'running' } as const),
+  ...({ launcher: 'ready', process: { state: 'started' } } as const),
+};
+
+test('a guest that outwrites the copy is shut down for a move with a reboot, at its full speed', () => {
+  const outwritten = { ...RUNNING, qemu: qemuWith(1, 1), stall: { reason: 'NotConverging' } };
+  const pace = { writeBytesPerSecond: 1 };
+  expect(decideSource(attemptIn('mirroring', { pace }), outwritten).attempt.stage).toBe('rolledBack');
+  const { attempt } = decideSource(attemptIn('mirroring', { mode: 'Restart', pace }), outwritten);
+  expect(attempt.stage).toBe('shuttingDown');
+  expect(new Pacer().observe(attempt, outwritten.qemu, 0)).toEqual({});
+});
+
+test('a pause ends at once if the link cannot send its backlog in time', () => {
+  const reasonFor = (backlog: number) =>
+    findFailure(attemptIn('finishing', { pausedAtMs: 2000 }), {
+      ...RUNNING,
+      qemu: { ...qemuWith(1, backlog), migration: { status: 'pre-switchover' } },
+      fastestRate: 100,
+    })?.reason;
+  expect([reasonFor(500), reasonFor(501)]).toEqual([undefined, 'PauseTooLong']);
+});
+
+test('the pause may grow only while the CPUs are throttled, and to seconds only at the highest throttle', () => {
+  const downtimeAt = (cpuThrottlePercent: number) => {
+    const [pacer, attempt] = [new Pacer(), attemptIn('migrating')];
+    for (let passes = 1; passes < 20; passes++) {
+      const qemu = { ...qemuWith(1, 0), migration: { passes, cpuThrottlePercent } };
+      attempt.pace = pacer.observe(attempt, qemu, passes * 5000);
+    }
+    return attempt.pace?.downtimeMs;
+  };
+  expect([0, 80, 99].map(downtimeAt)).toEqual([undefined, 500, 2500]);
+});
+
+test('neither a backup nor a target that hangs slows a guest down', () => {
+  const paceAfter = (attempt: SourceAttempt, doneBytes: number) => {
+    const pacer = new Pacer();
+    pacer.observe(attempt, qemuWith(1, 1e6), 0);
+    return pacer.observe(attempt, qemuWith(doneBytes, 1e9), 2000);
+  };
+  expect(paceAfter(attemptIn('mirroring'), 4e6 + 1)).toEqual({ writeBytesPerSecond: 1e6 });
+  expect(paceAfter(attemptIn('mirroring', { mode: 'Copy' }), 4e6)).toEqual({});
+  expect(paceAfter(attemptIn('mirroring'), 1)).toEqual({});
 });
 
 test('a small drive that is measured before the root disk does not end a long copy', () => {

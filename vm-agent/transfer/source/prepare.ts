@@ -105,6 +105,6 @@ export async function connect(attempt: SourceAttempt, { machine, directories }: 
     const { reason, message } = unreachable(attempt);
     throw new VmError(reason, `${message} (${error.message})`);
   });
-  await startMirrors(machine.qmp, attempt.drives!);
+  await startMirrors(machine.qmp, attempt.drives!, attempt.diskBytes!);
   return enter(attempt, 'mirroring', Date.now());
 }

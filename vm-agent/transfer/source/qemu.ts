@@ -1,7 +1,9 @@
 /** The QMP commands of the source. Each function can be repeated after it was cut short. */
-import type { QmpClient } from '../../qemu/qmp.ts';
+import type { BlockDevice, QmpClient } from '../../qemu/qmp.ts';
+import { diskNodeOf } from '../../qemu/snapshot-nodes.ts';
 import { DRIVES, type Drive } from '../details.ts';
 import { ignoreRefusal, tcpUri } from '../helper.ts';
+import { DOWNTIME_MS, MAX_CPU_THROTTLE_PERCENT } from './pace.ts';
 import type { MirrorJob, SourceQemu } from './types.ts';
 
 export const TLS_ID = 'outgoing-tls';
@@ -11,8 +13,24 @@ const outgoing = (drive: Drive): string => `outgoing-${drive}`;
 const CONNECT_SECONDS = 3;
 
 const MIGRATION_CAPABILITIES: readonly string[] = ['pause-before-switchover', 'auto-converge', 'events'];
-/** qemu's default bandwidth of 128 MiB/s would keep many guests from converging. */
-const MIGRATION_PARAMETERS = { 'downtime-limit': 100, 'max-bandwidth': 2 ** 34 };
+const MIGRATION_PARAMETERS = {
+  'downtime-limit': DOWNTIME_MS.usual,
+  // qemu's default of 128 MiB/s would keep many guests from converging.
+  'max-bandwidth': 2 ** 34,
+  // Each step takes two passes over the memory, and qemu's default has nine steps.
+  'cpu-throttle-increment': 20,
+  'max-cpu-throttle': MAX_CPU_THROTTLE_PERCENT,
+};
+
+/** A mirror sends a whole piece for each write, and has two bitmaps of the pieces in the pod's memory. */
+const PIECE_BYTES = { least: 4096, most: 65_536 };
+const MAX_PIECES = 2 ** 26;
+/** The limit must not starve a guest whose disk has large pieces. */
+const MIN_PIECES_PER_SECOND = 16;
+
+/** Up to 256 GiB, a piece is a page of the guest. */
+export const pieceBytes = (diskBytes: number): number =>
+  Math.min(PIECE_BYTES.most, Math.max(PIECE_BYTES.least, 2 ** Math.ceil(Math.log2(diskBytes / MAX_PIECES))));
 
 interface Job {
   device: string;
@@ -26,7 +44,8 @@ interface Job {
 interface Migration {
   status?: string;
   'error-desc'?: string;
-  ram?: { transferred: number; remaining: number };
+  'cpu-throttle-percentage'?: number;
+  ram?: { transferred: number; remaining: number; 'dirty-sync-count': number };
 }
 
 /** `standby` is a ready job that qemu has paused for a moment. */
@@ -52,10 +71,12 @@ async function queryJobs(qmp: QmpClient): Promise<MirrorJob[]> {
 
 /** One query at a time: qemu stops reading, even out-of-band commands, once eight are waiting. */
 export async function querySource(qmp: QmpClient): Promise<SourceQemu> {
-  const { status, 'error-desc': error, ram } = await qmp.execute<Migration>('query-migrate');
+  const migration = await qmp.execute<Migration>('query-migrate');
   const jobs = await queryJobs(qmp);
   const { status: runState } = await qmp.execute<{ status: string }>('query-status');
-  return { runState, jobs, migration: { status, error, doneBytes: ram?.transferred, remainingBytes: ram?.remaining } };
+  const { status, 'error-desc': error, 'cpu-throttle-percentage': cpuThrottlePercent, ram } = migration;
+  const memory = { doneBytes: ram?.transferred, remainingBytes: ram?.remaining, passes: ram?.['dirty-sync-count'] };
+  return { runState, jobs, migration: { status, error, cpuThrottlePercent, ...memory } };
 }
 
 interface BlockNode {
@@ -86,7 +107,7 @@ export async function connectDrives(qmp: QmpClient, drives: Drive[], host: strin
  * A job pauses at an error, and the agent ends it. One that ends by itself while qemu is stopping the guest can leave its
  * filter node behind, and qemu then refuses every later mirror of that disk.
  */
-export async function startMirrors(qmp: QmpClient, drives: Drive[]): Promise<void> {
+export async function startMirrors(qmp: QmpClient, drives: Drive[], diskBytes: number): Promise<void> {
   const jobs = await queryJobs(qmp);
   const options = { sync: 'top', 'copy-mode': 'background', 'on-target-error': 'stop', 'auto-dismiss': false };
   for (const drive of drives) {
@@ -96,6 +117,7 @@ export async function startMirrors(qmp: QmpClient, drives: Drive[]): Promise<voi
       'job-id': outgoing(drive),
       device: drive,
       target: outgoing(drive),
+      granularity: pieceBytes(diskBytes),
     });
   }
 }
@@ -105,6 +127,26 @@ export async function startMigration(qmp: QmpClient, host: string, port: number)
   await qmp.execute('migrate-set-capabilities', { capabilities });
   await qmp.execute('migrate-set-parameters', { 'tls-creds': TLS_ID, ...MIGRATION_PARAMETERS });
   await qmp.execute('migrate', { uri: tcpUri(host, port) });
+}
+
+/**
+ * Limits the writes to the root disk, or lifts the limit. It counts pieces, because a small write costs the copy a whole
+ * one. Lifting it waits for the mirrors' writes that are on their way.
+ */
+export async function limitWrites(
+  qmp: QmpClient,
+  limit?: { bytesPerSecond: number; diskBytes: number },
+): Promise<void> {
+  const devices = await qmp.execute<BlockDevice[]>('query-block');
+  const id = devices.find(({ inserted }) => diskNodeOf(inserted?.['node-name']) === 'root')?.qdev;
+  const none = { bps: 0, bps_rd: 0, bps_wr: 0, iops: 0, iops_rd: 0, iops_wr: 0 };
+  const size = pieceBytes(limit?.diskBytes ?? 0);
+  const pieces = limit && Math.max(MIN_PIECES_PER_SECOND, Math.round(limit.bytesPerSecond / size));
+  await qmp.execute('block_set_io_throttle', { id, ...none, ...(pieces && { iops_wr: pieces, iops_size: size }) });
+}
+
+export async function allowDowntime(qmp: QmpClient, downtimeMs: number): Promise<void> {
+  await qmp.execute('migrate-set-parameters', { 'downtime-limit': downtimeMs });
 }
 
 /** A ready mirror that is cancelled this way first makes the target equal to the source. */

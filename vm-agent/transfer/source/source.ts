@@ -1,23 +1,24 @@
 /** Observes the source for its state machine, and performs its actions. */
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
-import type { TransferReport } from '../../../core/compute-node/transfer.ts';
 import type { Cause } from '../../failure.ts';
 import { pendingRestart } from '../../power/decide.ts';
 import type { PowerState } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { QmpClient } from '../../qemu/qmp.ts';
-import { DRIVES } from '../details.ts';
 import type { DiskRecord } from '../disk-record.ts';
-import { cutConnections, HELPER_ID, ignoreRefusal, killProcess } from '../helper.ts';
+import { HELPER_ID } from '../helper.ts';
 import { callTarget, isNbdServerAlive } from '../peer-call.ts';
 import type { Answer, Context, Decision, TransferResult } from '../types.ts';
-import { decideSource, enter, hasEnded, isGuestDown, rollBack } from './decide.ts';
-import { isMigrationActive, unreachable } from './failures.ts';
+import { decideSource, enter, hasEnded, rollBack } from './decide.ts';
+import { unreachable } from './failures.ts';
+import { DOWNTIME_MS, Pacer } from './pace.ts';
 import { chooseProcess, connect, makeOffer, meetTarget } from './prepare.ts';
-import { continueMigration, finishMirrors, querySource, removeMirrors, startMigration, TLS_ID } from './qemu.ts';
+import { finalProgress, isWorthReporting, measureProgress, type TransferProgress } from './progress.ts';
+import { allowDowntime, continueMigration, finishMirrors, limitWrites, querySource, startMigration } from './qemu.ts';
+import { endProcess, release } from './release.ts';
 import { holdWhileSwitching, sourceState } from './report.ts';
 import { StallWatch } from './stall-watch.ts';
-import type { SourceAction, SourceAttempt, SourceObservation, SourceQemu } from './types.ts';
+import type { Pace, SourceAction, SourceAttempt, SourceObservation, SourceQemu } from './types.ts';
 
 const CALL_INTERVAL_MS = 500;
 const CONNECT_TIMEOUT_MS = 30_000;
@@ -31,13 +32,23 @@ function observeGuest(power: PowerState, request: PowerRequest | undefined): Sou
   return boot.startedAtMs === undefined || isEnding ? 'changing' : 'running';
 }
 
+async function setPace(attempt: SourceAttempt, pace: Pace, qmp: QmpClient): Promise<SourceAttempt> {
+  const { writeBytesPerSecond: bytesPerSecond, downtimeMs = DOWNTIME_MS.usual } = pace;
+  if (bytesPerSecond !== attempt.pace?.writeBytesPerSecond)
+    await limitWrites(qmp, bytesPerSecond ? { bytesPerSecond, diskBytes: attempt.diskBytes! } : undefined);
+  await allowDowntime(qmp, downtimeMs);
+  return { ...attempt, pace };
+}
+
 /** One for each attempt. */
 export class Source {
   /** When qemu stopped the guest, unless it runs. */
   stoppedAtMs?: number;
   readonly #record: DiskRecord;
   readonly #stallWatch = new StallWatch();
+  readonly #pacer = new Pacer();
   #qemu?: SourceQemu;
+  #pace?: Pace;
   #progress?: { value: TransferProgress; atMs: number };
   #answer?: Answer;
   #nextCallMs = 0;
@@ -55,6 +66,7 @@ export class Source {
     const isCopying = observeProcess()?.state === 'started' && !hasEnded(attempt) && yieldedTo === undefined;
     const qemu = isCopying ? await querySource(machine.qmp).catch(() => undefined) : undefined;
     this.#qemu = qemu;
+    this.#pace = qemu && this.#pacer.observe(attempt, qemu, Date.now());
     const stall = isCopying ? await this.#findStall(attempt, qemu, machine.qmp) : undefined;
     return decideSource(attempt, {
       nowMs: Date.now(),
@@ -69,6 +81,8 @@ export class Source {
       stoppedAtMs: this.stoppedAtMs,
       answer: this.#answer,
       stall,
+      pace: this.#pace,
+      fastestRate: this.#pacer.fastestRate,
     });
   }
 
@@ -80,6 +94,8 @@ export class Source {
         return makeOffer(attempt, context);
       case 'startMirrors':
         return attempt.target ? connect(attempt, context) : meetTarget(attempt, context);
+      case 'setPace':
+        return setPace(attempt, this.#pace ?? {}, context.machine.qmp);
       case 'migrate':
         await startMigration(context.machine.qmp, attempt.target!.address, attempt.target!.migrationPort ?? 0);
         return enter(attempt, 'migrating', Date.now());
@@ -135,7 +151,8 @@ export class Source {
     const last = this.#progress;
     const atMs = Date.now();
     if (value && (!last || isWorthReporting(last.value, value, atMs - last.atMs))) this.#progress = { value, atMs };
-    return this.#progress?.value;
+    const reported = this.#progress?.value;
+    return reported && attempt.isReleased ? { ...reported, slowdown: undefined } : reported;
   }
 
   async #findStall(attempt: SourceAttempt, qemu: SourceQemu | undefined, qmp: QmpClient): Promise<Cause | undefined> {
@@ -169,76 +186,4 @@ export class Source {
       wake();
     });
   }
-}
-
-// The source's progress, thinned out because each change costs API writes and workflow events.
-
-type TransferProgress = NonNullable<TransferReport['progress']>;
-
-const MIN_INTERVAL_MS = 2000;
-const MAX_INTERVAL_MS = 30_000;
-const MIN_STEP = 0.02;
-
-export function measureProgress(attempt: SourceAttempt, qemu: SourceQemu | undefined): TransferProgress | undefined {
-  const { diskBytes: size = 0, stage } = attempt;
-  const job = qemu?.jobs.find(({ drive }) => drive === 'root');
-  if (!job) return undefined;
-  // A job leaves out the holes, and has no total until it has found them.
-  const work = job.doneBytes + job.remainingBytes;
-  const diskTotalBytes = Math.max(size, work);
-  const diskBytes = work === 0 && job.state === 'copying' ? 0 : diskTotalBytes - job.remainingBytes;
-  const memoryRemainingBytes = stage === 'migrating' ? qemu?.migration.remainingBytes : undefined;
-  return { diskBytes, diskTotalBytes, memoryRemainingBytes };
-}
-
-export function isWorthReporting(last: TransferProgress, next: TransferProgress, ageMs: number): boolean {
-  if (ageMs < MIN_INTERVAL_MS) return false;
-  const [before = 0, after = 0] = [last.memoryRemainingBytes, next.memoryRemainingBytes];
-  return (
-    ageMs >= MAX_INTERVAL_MS ||
-    next.diskBytes - last.diskBytes >= next.diskTotalBytes * MIN_STEP ||
-    Math.abs(after - before) > before * MIN_STEP
-  );
-}
-
-function finalProgress({ diskBytes = 0, mode, pauseMs }: SourceAttempt, last?: TransferProgress): TransferProgress {
-  const total = Math.max(diskBytes, last?.diskTotalBytes ?? 0);
-  return { diskBytes: total, diskTotalBytes: total, ...(mode === 'Live' && { memoryRemainingBytes: 0, pauseMs }) };
-}
-
-// Ends an attempt in the source's qemu. Both functions return whether they are done, and are called until they are.
-
-/** The source must have its disk, because this lets the guest run. */
-async function release({ machine, power, savePower }: Context): Promise<boolean> {
-  const { launcher, qmp } = machine;
-  const { boot } = power;
-  // The helper has only read the disk.
-  if (!boot) return killProcess(machine, HELPER_ID);
-  if (boot.startedAtMs === undefined || launcher.observeProcess(boot.id).state !== 'started') return true;
-  // A new connection refuses out-of-band commands until its first command has run.
-  await cutConnections(qmp).catch(ignoreRefusal);
-  await qmp.execute('set-action', { shutdown: 'poweroff' });
-  const qemu = await querySource(qmp);
-  if (isMigrationActive(qemu) || qemu.runState === 'finish-migrate') {
-    await qmp.execute('migrate_cancel');
-    return false;
-  }
-  if (qemu.runState === 'paused' || qemu.runState === 'postmigrate') await qmp.execute('cont');
-  if (isGuestDown(qemu.runState) && !boot.shutdown?.forced) {
-    // The migration has shut the guest down, so no policy applies, and it boots again.
-    const atMs = Date.now();
-    const shutdown = { sequence: power.sequence, deadlineMs: atMs, forced: { atMs, reason: 'Requested' as const } };
-    await savePower({ ...power, boot: { ...boot, shutdown } });
-  }
-  if (!(await removeMirrors(qmp, DRIVES))) return false;
-  await qmp.execute('object-del', { id: TLS_ID }).catch(ignoreRefusal);
-  return true;
-}
-
-/** qemu flushed the disk when it stopped the guest. */
-async function endProcess({ machine, power, savePower }: Context): Promise<boolean> {
-  machine.network?.connections?.resetPeers();
-  if (!(await killProcess(machine, power.boot?.id ?? HELPER_ID))) return false;
-  if (power.boot) await savePower({ ...power, boot: undefined });
-  return true;
 }

@@ -1,15 +1,20 @@
 /** Notices a copy that makes no progress, or that the guest outwrites. */
 import type { Cause } from '../../failure.ts';
 import { HELPER_ID } from '../helper.ts';
-import type { SourceAttempt, SourceQemu } from './types.ts';
+import type { MirrorJob, SourceAttempt, SourceQemu } from './types.ts';
 
 const STALL_MS = 30_000;
 /** qemu holds a running guest's writes during a mirror's last flush. */
 const FINAL_STALL_MS = 5000;
 /** qemu answers nothing, and holds the guest, while a reset of its disk waits for the writes on their way to the target. */
 const BLOCKED_MS = 5000;
-/** Long enough for qemu to have throttled the guest as far as it can. */
 const CONVERGE_MS = 300_000;
+/** Of what was sent in that time. A backlog that only wavers reaches a new low now and then. */
+const MIN_SHRINKAGE = 0.1;
+/** qemu needs ten to throttle the guest as far as it can. A pass over much memory can outlast `CONVERGE_MS`. */
+const MAX_MEMORY_PASSES = 30;
+
+export const NOT_CONVERGING = 'NotConverging';
 
 const WATCHED_STAGES = ['mirroring', 'migrating', 'shuttingDown', 'finishing'];
 
@@ -17,7 +22,8 @@ export class StallWatch {
   #stage?: string;
   #done = { bytes: 0, atMs: 0 };
   #silentSinceMs?: number;
-  #least = { bytes: 0, atMs: 0 };
+  #window?: { doneBytes: number; remainingBytes: number; atMs: number };
+  #isOutwritten = false;
 
   observe(attempt: SourceAttempt, qemu: SourceQemu | undefined, nowMs: number): Cause | undefined {
     const { id, stage, mode, processId } = attempt;
@@ -25,7 +31,8 @@ export class StallWatch {
     if (this.#stage !== id + stage) {
       this.#stage = id + stage;
       this.#done = { bytes: -1, atMs: nowMs };
-      this.#least = { bytes: Number.POSITIVE_INFINITY, atMs: nowMs };
+      this.#window = undefined;
+      this.#isOutwritten = false;
     }
     if (qemu) this.#record(attempt, qemu, nowMs);
     this.#silentSinceMs = qemu ? undefined : (this.#silentSinceMs ?? nowMs);
@@ -42,22 +49,31 @@ export class StallWatch {
         reason: 'CopyStalled',
         message: `The target has taken no data for ${limitMs / 1000} s. Check its pod, its storage and the network`,
       };
-    if (stage === 'shuttingDown' || nowMs - this.#least.atMs <= CONVERGE_MS) return undefined;
+    if (stage === 'shuttingDown' || !this.#isOutwritten) return undefined;
     return {
-      reason: 'NotConverging',
+      reason: NOT_CONVERGING,
       message: 'The guest writes faster than its data can be copied. Try again when it is less busy, or stop it first',
     };
   }
 
-  #record({ stage }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
+  #record({ stage, sinceMs }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
     const parts = stage === 'migrating' ? [migration] : jobs;
     const done = parts.reduce((sum, part) => sum + (part.doneBytes ?? 0), 0);
     const remaining = parts.reduce((sum, part) => sum + (part.remainingBytes ?? 0), 0);
     const isIdle = stage === 'shuttingDown' && remaining === 0;
     if (done !== this.#done.bytes || isIdle) this.#done = { bytes: done, atMs: nowMs };
-    // The other drives are small. Until qemu has measured the root disk, their rest would pass for the least.
-    const main = stage === 'migrating' ? migration : jobs.find(({ drive }) => drive === 'root');
-    const bytes = main?.doneBytes ? (main.remainingBytes ?? 0) : 0;
-    if (bytes > 0 && bytes < this.#least.bytes) this.#least = { bytes, atMs: nowMs };
+    if (stage === 'migrating')
+      this.#isOutwritten = nowMs - sinceMs > CONVERGE_MS && (migration.passes ?? 0) > MAX_MEMORY_PASSES;
+    else this.#recordBacklog(jobs, nowMs);
+  }
+
+  #recordBacklog(jobs: MirrorJob[], nowMs: number): void {
+    // The other drives are small. The root disk has no backlog until qemu has measured it.
+    const { doneBytes = 0, remainingBytes = 0 } = jobs.find(({ drive }) => drive === 'root') ?? {};
+    const window = this.#window;
+    if (doneBytes === 0 || (window && nowMs - window.atMs <= CONVERGE_MS)) return;
+    if (window && window.remainingBytes - remainingBytes < (doneBytes - window.doneBytes) * MIN_SHRINKAGE)
+      this.#isOutwritten = true;
+    this.#window = { doneBytes, remainingBytes, atMs: nowMs };
   }
 }

@@ -25,6 +25,14 @@ export type SourceStage =
   | 'accepted'
   | 'rolledBack';
 
+/** How far the guest is slowed down. Empty if it is not. */
+export interface Pace {
+  /** Of the root disk. */
+  writeBytesPerSecond?: number;
+  /** How long qemu may pause the guest for the last of its memory, if that is longer than usual. */
+  downtimeMs?: number;
+}
+
 export interface SourceAttempt extends TransferAttempt {
   role: 'Source';
   stage: SourceStage;
@@ -33,6 +41,8 @@ export interface SourceAttempt extends TransferAttempt {
   drives?: Drive[];
   diskBytes?: number;
   target?: Endpoint & { address: string };
+  /** What qemu was last told. */
+  pace?: Pace;
   pausedAtMs?: number;
   pauseMs?: number;
   pressedAtMs?: number;
@@ -51,7 +61,15 @@ export interface SourceQemu {
   runState: string;
   jobs: MirrorJob[];
   /** Of `query-migrate`. Until this attempt has started one, it describes an earlier migration, even an incoming one. */
-  migration: { status?: string; error?: string; doneBytes?: number; remainingBytes?: number };
+  migration: {
+    status?: string;
+    error?: string;
+    doneBytes?: number;
+    remainingBytes?: number;
+    /** How often qemu has looked for the memory that has changed. */
+    passes?: number;
+    cpuThrottlePercent?: number;
+  };
 }
 
 export interface SourceObservation {
@@ -72,6 +90,10 @@ export interface SourceObservation {
   answer?: Answer;
   /** Why the copy will not end by itself. */
   stall?: Cause;
+  /** The pace that the guest should have. */
+  pace?: Pace;
+  /** The most bytes a second that the copy has achieved. */
+  fastestRate?: number;
 }
 
 export type SourceAction =
@@ -79,6 +101,7 @@ export type SourceAction =
   | 'startHelper'
   | 'offer'
   | 'startMirrors'
+  | 'setPace'
   | 'migrate'
   | 'pressPowerButton'
   | 'cutPower'
@@ -87,7 +110,7 @@ export type SourceAction =
   | 'yield'
   | 'callTarget'
   | 'takeBack'
-  /** Removes the attempt from qemu, and lets the guest run. */
+  /** Removes the attempt from qemu, and lets the guest run at full speed. */
   | 'release'
   /** Ends the qemu of a disk that was yielded. */
   | 'endProcess';

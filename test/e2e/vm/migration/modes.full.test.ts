@@ -5,11 +5,13 @@ import { TEST_POD_PREREQUISITES } from '../../../integration/vm-network/test-pod
 import { describeWith } from '../../../support/prerequisites.ts';
 import { describeVms, ERASE_AT_ONCE, useVmFixture } from '../fixture.ts';
 import { testNetworkModes } from '../network.suite.ts';
+import { testBusyGuest } from './busy.suite.ts';
 import { testMigrations } from './moves.suite.ts';
 
 describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'on two real nodes', () => {
   const fixture = useVmFixture({ realNodes: 2, ...ERASE_AT_ONCE });
   describeVms('a migration', fixture, testMigrations);
+  describeVms('a busy guest', fixture, testBusyGuest);
   // This comes last, because it changes the nodes' CNI plugins.
   describeVms('network modes', fixture, testNetworkModes);
 });

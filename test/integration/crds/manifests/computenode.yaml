@@ -130,7 +130,12 @@ status:
     sourceNode: node-1
     targetNode: node-2
     targetInstanceId: c4f1a2b3
-    progress: { diskBytes: 1024, diskTotalBytes: 21474836480, memoryRemainingBytes: 4096, pauseMs: 120 }
+    progress:
+      diskBytes: 1024
+      diskTotalBytes: 21474836480
+      memoryRemainingBytes: 4096
+      pauseMs: 120
+      slowdown: { writeBytesPerSecond: 1048576, cpuPercent: 20 }
     peer: *placement
     power: { state: Running, sequence: 2 }
     standby: *placement
