@@ -82,7 +82,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, budget, large-cluster, deployments, capacity, waiting, replicas, release, fleet, allocator, traffic, dashboard, planner, placement, players, vm, migration, backup, downtime, real-nodes or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, budget, large-cluster, deployments, capacity, waiting, replicas, release, fleet, allocator, traffic, dashboard, planner, placement, players, vm, migration, busy-vm, backup, downtime, real-nodes or all',
     );
   });
 });

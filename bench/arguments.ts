@@ -38,6 +38,7 @@ export const PARTS = [
   'players',
   'vm',
   'migration',
+  'busy-vm',
   'backup',
   'downtime',
   'real-nodes',

@@ -34,6 +34,7 @@ import { HELP } from './help.ts';
 import { type HookLoad, measureHooks } from './hooks.ts';
 import { measureLargeCluster } from './large-cluster/measure.ts';
 import { formatLargeClusterReport } from './large-cluster/report.ts';
+import { type BusyResult, formatBusyReport, measureBusyMigration } from './migration/busy.ts';
 import { type MigrationResult, measureMigration } from './migration/measure.ts';
 import { formatMigrationReport } from './migration/report.ts';
 import { measurePairs } from './pairs.ts';
@@ -139,6 +140,12 @@ async function runMigrationPart(options: BenchArguments, run: RunOptions): Promi
   );
 }
 
+async function runBusyVmPart(options: BenchArguments, run: RunOptions): Promise<BusyResult | undefined> {
+  if (!shouldRun('busy-vm', VM_BENCH_PREREQUISITES, options)) return undefined;
+  const setup = { ...run, userAgent: 'bench', audit: 'metadata', realNodes: 2 } as const;
+  return withVmOperator(setup, (operator) => measureBusyMigration(operator, log));
+}
+
 async function runBackupPart(options: BenchArguments, run: RunOptions): Promise<BackupResult | undefined> {
   if (!shouldRun('backup', BACKUP_BENCH_PREREQUISITES, options)) return undefined;
   return measureBackup(options.rounds, options.backupMiB, run);
@@ -158,6 +165,8 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
   if (vm) print(formatVmReport(vm));
   const migration = await runMigrationPart(options, run);
   if (migration) print(formatMigrationReport(migration));
+  const busyVm = await runBusyVmPart(options, run);
+  if (busyVm) print(formatBusyReport(busyVm));
   const backup = await runBackupPart(options, run);
   if (backup) print(formatBackupReport(backup));
   const downtime = await runDowntimePart(options, run);
@@ -166,7 +175,7 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
     ? await measureRealNodes(options, options.rounds, run)
     : undefined;
   if (realNodes) print(formatRealNodesReport(realNodes));
-  return { vm, migration, backup, downtime, realNodes };
+  return { vm, migration, busyVm, backup, downtime, realNodes };
 }
 
 /** Text is printed as it becomes available, so that a later failure does not lose it. */

@@ -1,6 +1,6 @@
 import type { Log } from '../devstack/build.ts';
 import { publishImage } from '../devstack/images/build.ts';
-import { publishVmImages } from '../devstack/vm/images.ts';
+import { publishBusyGuest, publishVmImages } from '../devstack/vm/images.ts';
 import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from '../test/e2e/images.ts';
 import type { Cluster } from './cluster.ts';
 import { publishLatestRelease, releasedImage } from './release-build.ts';
@@ -12,6 +12,7 @@ const WAIT = ['--wait', '--timeout=10m'];
 
 export async function publishHoldfast({ stack }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
   await Promise.all([publishChartImages(stack), publishVmImages(stack, { log, signal })]);
+  await publishBusyGuest(stack, { log, signal });
 }
 
 /** Installs this checkout, or upgrades to it. */

@@ -1,4 +1,5 @@
 /** How busy the clients are. The allowances and the minimum totals are derived from these figures. */
+import type { WriteLoad } from '../devstack/vm/busy-guest.ts';
 
 /** The example's buffer of four then covers 16 s, several times as long as a server takes to start. */
 export const MATCH_INTERVAL_MS = 4_000;
@@ -18,3 +19,5 @@ export const LONG_SESSION_MS = 90_000;
 
 export const REQUEST_INTERVAL_MS = 50;
 export const WRITE_INTERVAL_MS = 500;
+/** In `node-pool`: 4.9 MB a second, which is more than the link of its migration carries. */
+export const HARD_WRITES: WriteLoad = { fileMiB: 64, blockKiB: 32, writesPerSecond: 150, queueDepth: 8 };

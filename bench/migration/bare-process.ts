@@ -11,7 +11,7 @@ import type { Watchdog } from '../../devstack/watchdog.ts';
 import { QmpClient } from '../../vm-agent/qemu/qmp.ts';
 import { enterNode } from '../vm/bare-qemu.ts';
 
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 400_000;
 
 export interface BareProcess {
   qmp: QmpClient;

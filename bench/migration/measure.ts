@@ -24,7 +24,7 @@ export interface MigrationResult {
   stoppedBytes: { bare: number; vm: number };
 }
 
-const DISK_GIB = 20;
+export const DISK_GIB = 20;
 const FILE_MIB = 256;
 
 export async function measureMigration(operator: Operator, rounds: number, log: Log): Promise<MigrationResult> {
@@ -64,7 +64,7 @@ export async function measureMigration(operator: Operator, rounds: number, log: 
   }
 }
 
-async function prepareBaseline(stack: Devstack, vm: GuestVm, watchdog: Watchdog): Promise<Baseline> {
+export async function prepareBaseline(stack: Devstack, vm: GuestVm, watchdog: Watchdog): Promise<Baseline> {
   const model = await vm.qemu();
   const { mac = '' } = await vm.status();
   for (const number of [1, 2]) await setUpTap(stack, mac, nodeAddresses(number).name);

@@ -16,13 +16,14 @@ export interface VmMove extends LiveMove {
   phaseSeconds: Record<string, number>;
 }
 
-const TIMEOUT_SECONDS = 180;
+const TIMEOUT_SECONDS = 400;
 
 /** Leaves the VM stopped, because the launcher writes the events of a qemu only when that has exited. */
-export async function moveVmLive(operator: Operator, vm: GuestVm): Promise<VmMove> {
+export async function moveVmLive(operator: Operator, vm: GuestVm, afterMove?: () => Promise<void>): Promise<VmMove> {
   const source = await open(outputOf(await vm.qemu()));
   try {
     const { migration, requestedMs, createdMs, sentBytes } = await moveVm(operator, vm);
+    await afterMove?.();
     const qemu = await vm.qemu();
     // The launcher creates this file when its container starts.
     const { mtimeMs: startedMs } = await stat(`/proc/${qemu.pid}/cwd/has-vnc`);

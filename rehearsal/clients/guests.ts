@@ -5,14 +5,16 @@ import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Devstack } from '../../devstack/stack.ts';
+import { checkWritesScript, startWritesScript } from '../../devstack/vm/busy-guest.ts';
 import type { GuestEndpoint } from '../../devstack/vm/guest.ts';
 import { clusterEndpoint, GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../devstack/vm/guest-writer.ts';
+import { BUSY_GUEST_IMAGE } from '../../devstack/vm/images.ts';
 import { readFirstVmSettings } from '../../test/support/first-vm.ts';
 import type { Help } from '../allowances.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Ledger } from '../harm.ts';
-import { WRITE_INTERVAL_MS } from '../load.ts';
+import { HARD_WRITES, WRITE_INTERVAL_MS } from '../load.ts';
 import { BACKED_UP, BACKUP_MINUTES } from '../manifests.ts';
 import type { Client, Problems } from './client.ts';
 import { findServingAddress } from './serving-pod.ts';
@@ -91,8 +93,17 @@ export class Guests implements Client {
 
   /** `archive` has the defaults, with which a stopped VM must leave a drained node too. */
   async create({ name }: GuestVm): Promise<void> {
-    const [labels, spec] = name === this.db.name ? [BACKED_UP, readFirstVmSettings()] : [{}, {}];
+    const dbSpec = { ...readFirstVmSettings(), image: { containerDisk: BUSY_GUEST_IMAGE } };
+    const [labels, spec] = name === this.db.name ? [BACKED_UP, dbSpec] : [{}, {}];
     await this.#cluster.developer.apply({ ...guestManifest(name, spec), metadata: { name, labels } });
+  }
+
+  /** `db` runs fio during the action, and then reads its file back. */
+  async whileWritingHard(action: () => Promise<void>): Promise<void> {
+    await this.db.run(startWritesScript(HARD_WRITES));
+    await action();
+    const result = await this.db.run(checkWritesScript(HARD_WRITES)).catch(String);
+    if (result !== 'intact') this.#ledger.record('writes', `the file of fio: ${result}`);
   }
 
   observe(): Problems {

@@ -1,9 +1,11 @@
 /** Nodes are replaced, scaled in and lost. Where there is a choice, it falls on the node of the running VM. */
 
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
 import { waitForNode } from '../../devstack/nodes.ts';
 import { waitForNodeAgent } from '../../devstack/vm/operator.ts';
+import { slowDownMigrations } from '../../devstack/vm/slow-link.ts';
 import type { HeldMatch } from '../clients/matches.ts';
 import { SYSTEM } from '../installation.ts';
 import { LONG_SESSION_MS } from '../load.ts';
@@ -27,10 +29,15 @@ export const nodePool: RehearsalEvent = {
   summary: 'new nodes are added, then all old ones are cordoned, and drained and deleted in turn',
   async run(context) {
     const old = await arrangeWorstOrder(context);
-    await withMatchOn(context, await findNodeOfDb(context), async (match) => {
+    const node = await findNodeOfDb(context);
+    // The limit ends with the node.
+    await slowDownMigrations(join(context.stack.dir, 'bin', `on-${node}`));
+    await withMatchOn(context, node, async (match) => {
       for (const _ of old) await addNode(context);
-      await context.admin.kubectl('cordon', ...old);
-      await drainAndDelete(context, old, match);
+      await context.guests.whileWritingHard(async () => {
+        await context.admin.kubectl('cordon', ...old);
+        await drainAndDelete(context, old, match);
+      });
     });
   },
 };
