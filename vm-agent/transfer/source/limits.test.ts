@@ -42,8 +42,9 @@ test('a slow copy goes on, and one that stands still or is outwritten ends', () 
     ...qemuWith(0, 0),
     migration: { doneBytes: second, passes: second / seconds },
   });
-  expect(watch(attemptIn('migrating'), passingEvery(5))).toBe('301 NotConverging');
-  expect(watch(attemptIn('migrating'), passingEvery(400))).toBeUndefined();
+  expect(watch(attemptIn('migrating'), passingEvery(5))).toBe('221 NotConverging');
+  // Much memory takes long at first, and its last passes come quickly.
+  expect(watch(attemptIn('migrating'), (second) => passingEvery(second < 500 ? 400 : 1)(second))).toBeUndefined();
 });
 
 const RUNNING = {

@@ -11,8 +11,11 @@ const BLOCKED_MS = 5000;
 const CONVERGE_MS = 300_000;
 /** Of what was sent in that time. A backlog that only wavers reaches a new low now and then. */
 const MIN_SHRINKAGE = 0.1;
-/** qemu needs ten to throttle the guest as far as it can. A pass over much memory can outlast `CONVERGE_MS`. */
-const MAX_MEMORY_PASSES = 30;
+/**
+ * The memory gets this many passes, and then this much time. A pass can take an hour or a moment, and qemu needs ten
+ * passes and ten seconds to throttle the guest as far as it can.
+ */
+const MEMORY_LIMIT = { passes: 20, ms: 120_000 };
 
 export const NOT_CONVERGING = 'NotConverging';
 
@@ -23,6 +26,7 @@ export class StallWatch {
   #done = { bytes: 0, atMs: 0 };
   #silentSinceMs?: number;
   #window?: { doneBytes: number; remainingBytes: number; atMs: number };
+  #outOfPassesAtMs?: number;
   #isOutwritten = false;
 
   observe(attempt: SourceAttempt, qemu: SourceQemu | undefined, nowMs: number): Cause | undefined {
@@ -32,6 +36,7 @@ export class StallWatch {
       this.#stage = id + stage;
       this.#done = { bytes: -1, atMs: nowMs };
       this.#window = undefined;
+      this.#outOfPassesAtMs = undefined;
       this.#isOutwritten = false;
     }
     if (qemu) this.#record(attempt, qemu, nowMs);
@@ -56,15 +61,20 @@ export class StallWatch {
     };
   }
 
-  #record({ stage, sinceMs }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
+  #record({ stage }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
     const parts = stage === 'migrating' ? [migration] : jobs;
     const done = parts.reduce((sum, part) => sum + (part.doneBytes ?? 0), 0);
     const remaining = parts.reduce((sum, part) => sum + (part.remainingBytes ?? 0), 0);
     const isIdle = stage === 'shuttingDown' && remaining === 0;
     if (done !== this.#done.bytes || isIdle) this.#done = { bytes: done, atMs: nowMs };
-    if (stage === 'migrating')
-      this.#isOutwritten = nowMs - sinceMs > CONVERGE_MS && (migration.passes ?? 0) > MAX_MEMORY_PASSES;
+    if (stage === 'migrating') this.#recordPasses(migration.passes ?? 0, nowMs);
     else this.#recordBacklog(jobs, nowMs);
+  }
+
+  #recordPasses(passes: number, nowMs: number): void {
+    if (passes < MEMORY_LIMIT.passes) return;
+    this.#outOfPassesAtMs ??= nowMs;
+    this.#isOutwritten = nowMs - this.#outOfPassesAtMs > MEMORY_LIMIT.ms;
   }
 
   #recordBacklog(jobs: MirrorJob[], nowMs: number): void {
