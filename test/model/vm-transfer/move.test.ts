@@ -5,12 +5,19 @@ import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
 import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import { Random } from '../random.ts';
 import { SharedDataDisk } from './data-disk.ts';
-import { SourcePod } from './source.ts';
+import { type GuestLoad, SourcePod } from './source.ts';
 import { TargetPod } from './target.ts';
 
 const SEEDS = 2000;
 const FAULTY_STEPS = 250;
 const CALM_STEPS = 600;
+
+/** Without a fault, each of these guests must move. */
+const LOADS: Record<MigrationMode, GuestLoad[]> = {
+  Stopped: ['idle'],
+  Live: ['idle', 'busy'],
+  Restart: ['idle', 'busy', 'flooding'],
+};
 
 class Move {
   readonly target = new TargetPod();
@@ -33,6 +40,7 @@ class Move {
 
   constructor(mode: MigrationMode, random: Random) {
     this.source = new SourcePod(mode !== 'Stopped', this.target);
+    this.source.load = random.pick(LOADS[mode])!;
     if (mode === 'Live' && random.chance(0.5)) this.dataDisk = new SharedDataDisk(this.source, this.target);
     this.#mode = mode;
     this.#random = random;
@@ -144,6 +152,7 @@ function simulate(mode: MigrationMode, seed: number, faultRate: number): string 
     const violation = move.findViolation();
     if (violation) throw new Error(`seed ${seed}, step ${step}: ${violation}`);
   }
+  if (move.source.qemu?.isLimited) throw new Error(`seed ${seed}: the guest's writes stay limited`);
   return `${move.source.report?.state} ${move.isForced ? 'fenced' : move.target.report?.state}`;
 }
 

@@ -13,12 +13,19 @@ interface Qemu extends SourceQemu {
   id: number;
   isFinishing?: boolean;
   isPressed?: boolean;
+  isLimited?: boolean;
 }
+
+/** The mirror catches up with a `busy` guest once its writes are limited, and with a `flooding` one once it is off. */
+export type GuestLoad = 'idle' | 'busy' | 'flooding';
+
+const NOT_CONVERGING = { reason: 'NotConverging' };
 
 export class SourcePod {
   disk: 'present' | 'yielded' = 'present';
   /** The number of writes on the disk. */
   writes = 0;
+  load: GuestLoad = 'idle';
   qemu?: Qemu;
   /** Stored with the disk. */
   report?: TransferReport;
@@ -61,6 +68,8 @@ export class SourcePod {
       process: previous.processId === undefined ? undefined : process,
       qemu,
       answer: this.#answer,
+      pace: qemu && this.#paceFor(previous),
+      stall: this.load === 'flooding' && previous.stage === 'mirroring' && previous.pace ? NOT_CONVERGING : undefined,
     });
     this.#attempt = attempt;
     if (!this.#survives(isKilled)) return;
@@ -97,6 +106,12 @@ export class SourcePod {
       this.#setMigration('failed', 'running');
   }
 
+  /** pace.test.ts has the real decisions. */
+  #paceFor({ stage, pace }: SourceAttempt): SourceAttempt['pace'] {
+    if (this.load === 'idle' || stage === 'shuttingDown') return {};
+    return stage === 'mirroring' ? { writeBytesPerSecond: 1 } : pace;
+  }
+
   #survives(isKilled: () => boolean): boolean {
     if (!isKilled()) return true;
     this.#answer = undefined;
@@ -113,7 +128,8 @@ export class SourcePod {
     Object.assign(this.qemu!, { migration: { status }, runState });
   }
 
-  #advanceMirror({ isFinishing }: Qemu, job: MirrorJob): void {
+  #advanceMirror({ isFinishing, isLimited }: Qemu, job: MirrorJob): void {
+    if (this.isGuestRunning && (this.load === 'flooding' || (this.load === 'busy' && !isLimited))) return;
     if (this.#target.receiveWrites(this.writes)) job.state = isFinishing ? 'concluded' : 'ready';
     else this.failMirror();
   }
@@ -136,6 +152,11 @@ export class SourcePod {
     if (action === 'startMirrors') {
       qemu.jobs[0] ??= { drive: 'root', state: 'copying', doneBytes: 0, remainingBytes: 0 };
       return enter(attempt, 'mirroring', nowMs);
+    }
+    if (action === 'setPace') {
+      const pace = this.#paceFor(attempt);
+      qemu.isLimited = pace?.writeBytesPerSecond !== undefined;
+      return { ...attempt, pace };
     }
     if (action === 'migrate') {
       qemu.migration = { status: 'active' };
