@@ -1,14 +1,22 @@
 /** One step of the agent's loop: observe, decide, save, act. */
 import { existsSync } from 'node:fs';
+import { isGuestFault } from '../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../core/compute-node/pod/probes.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
 import { causeOf, messageOf, VmError } from './failure.ts';
+import { cannotReceive } from './health/faults.ts';
 import { readDefinition, readRequest } from './inputs.ts';
 import { log } from './log.ts';
 import { decide } from './power/decide.ts';
 import { type Summary, summarize } from './power/summarize.ts';
-import { INITIAL_STATE, type PowerObservation, type PowerState } from './power/types.ts';
+import {
+  type GuestSigns,
+  INITIAL_STATE,
+  type PowerObservation,
+  type PowerState,
+  type QemuObservation,
+} from './power/types.ts';
 import { Machine } from './qemu/machine.ts';
 import { snapshotAttemptPath } from './snapshot/presence.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -31,6 +39,8 @@ export class Reconciler {
   #power?: PowerState;
   #status?: PowerStatus;
   #transfer: TransferResult = {};
+  /** The guest has a fault that keeps it out of its Services. */
+  #isCutOff = false;
   /** Loaded when it is first needed. */
   #snapshots?: Snapshots;
 
@@ -65,6 +75,7 @@ export class Reconciler {
   checkReadiness(): boolean {
     const boot = this.#power?.boot;
     if (this.#status?.state !== 'running' || !boot || !this.#definition || this.#transfer.isGuestPaused) return false;
+    if (this.#isCutOff) return false;
     const probe = probeOfAgent(this.#definition);
     return probe === undefined || this.#machine.prober.check(probe, boot.id, Date.now());
   }
@@ -132,8 +143,12 @@ export class Reconciler {
     this.#power = state;
     const reported = summarize(state, observation);
     const summary = (reported.state === 'running' && this.#transfer.resumeFailure) || reported;
-    const bootFailure = summary.state === 'running' && this.#machine.findBootFailure(definition);
-    const status = this.#updateStatus(bootFailure ? { state: 'failed', ...bootFailure } : summary);
+    const { signs } = observation;
+    const bootFailure = summary.state === 'running' && this.#machine.findBootFailure(definition, signs);
+    const wasCutOff = this.#isCutOff;
+    this.#isCutOff = isGuestFault(summary.reason) && signs !== undefined && cannotReceive(signs);
+    const isBack = wasCutOff && !this.#isCutOff;
+    const status = this.#updateStatus(bootFailure ? { state: 'failed', ...bootFailure } : summary, isBack);
     // qemu can pause the guest for a live migration at any moment, and then waits for this loop.
     await this.#save(definition, this.#transfer.isActive && !action ? 0 : undefined);
     if (action && state.boot)
@@ -160,10 +175,17 @@ export class Reconciler {
       launcher: usesLauncher ? 'absent' : this.#machine.launcher.observe(),
       disk: isDiskOpen ? { state: 'ready' } : this.#disk.ensure({ ...definition, requireDisk }, request),
       qemu,
+      signs: boot?.startedAtMs !== undefined && qemu ? await this.#observeSigns(boot.id, qemu) : undefined,
     };
   }
 
-  #updateStatus({ state, reason, message }: Summary): PowerStatus {
+  #observeSigns(bootId: number, qemu: QemuObservation): Promise<GuestSigns> {
+    const [isTransferring, reportedReason] = [this.#transfer.isActive === true, this.#status?.reason];
+    return this.#machine.observeSigns(bootId, { qemu, isTransferring, reportedReason, nowMs: performance.now() });
+  }
+
+  /** `isBack` renews `since`, from which the controller counts how long the pod has been unready without a cause. */
+  #updateStatus({ state, reason, message }: Summary, isBack = false): PowerStatus {
     const { restart, bootCount, crashCount, lastInterruption, sequence } = this.#power ?? INITIAL_STATE;
     const previous = this.#status;
     const { rootSizeGiB, growthError } = this.#machine.growth.status;
@@ -171,7 +193,7 @@ export class Reconciler {
       state,
       reason,
       message: message?.slice(0, MAX_MESSAGE_LENGTH),
-      since: previous?.state === state ? previous.since : new Date().toISOString(),
+      since: previous?.state === state && !isBack ? previous.since : new Date().toISOString(),
       // A controller whose status was restored from a backup learns here which numbers are already used.
       sequence: this.#request ? Math.max(this.#request.sequence, sequence) : 0,
       restart,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { REBOOT_LOOP } from '../../core/compute-node/guest-faults.ts';
 import { POWER_LOST, WATCHDOG_EXPIRED } from '../../core/compute-node/interruption-causes.ts';
 import { planVm } from '../../core/compute-node/plan.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -71,4 +72,9 @@ test('an expired watchdog gets one Warning, whether or not the controller sees t
   const warning = expect.stringMatching(/^WatchdogExpired: .*watchdog/);
   expect(await warningsOf([{}, between, after])).toEqual([warning]);
   expect(await warningsOf([{}, after])).toEqual([warning]);
+});
+
+test('a reboot loop gets one Warning, although the phase keeps changing', async () => {
+  const states = ['running', 'starting', 'running'].map((state) => ({ agent: { state, ...REBOOT_LOOP } }));
+  expect(await warningsOf([{}, ...states, {}])).toEqual([expect.stringMatching(/^RebootLoop: /)]);
 });

@@ -4,6 +4,7 @@ import { type Attention, NEEDS_ATTENTION, toAttentionCondition } from '../outcom
 import { findCondition } from '../util/conditions.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { isCrash, isWarningPhase } from './event-actions.ts';
+import { isGuestFault } from './guest-faults.ts';
 import { activeMigration } from './migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from './migration/target.ts';
 import type { Vm } from './observation.ts';
@@ -48,9 +49,12 @@ export function judgeAttention(
   return isDue ? condition : { ...condition, status: 'Unknown', lastTransitionTime: since };
 }
 
-/** The alerts and the failed phases have events of their own. */
+/** The alerts, the failed phases and the faults of a guest have events of their own. */
 export const hasOwnEvent = ({ phase, reason }: Partial<Summary>, attention: Attention): boolean =>
-  ALERTS.includes(attention.reason) || isWarningPhase(phase) || (phase === 'Stopped' && isCrash(reason));
+  ALERTS.includes(attention.reason) ||
+  isWarningPhase(phase) ||
+  isGuestFault(reason) ||
+  (phase === 'Stopped' && isCrash(reason));
 
 function findFailure(
   vm: Vm,
@@ -58,7 +62,8 @@ function findFailure(
   conditions: Condition[],
 ): Attention | undefined {
   const hasCrashed = phase === 'Stopped' && isCrash(reason) && vm.spec.powerState !== 'Stopped';
-  if (isWarningPhase(phase) || hasCrashed) return { reason, message: message ?? `The VM is ${phase}` };
+  if (isWarningPhase(phase) || hasCrashed || isGuestFault(reason))
+    return { reason, message: message ?? `The VM is ${phase}` };
   // A migration is how a drain gets unblocked.
   if (activeMigration(vm) !== undefined) return undefined;
   const alert = ALERTS.map((type) => findCondition(conditions, type)).find(

@@ -3,6 +3,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { isNodeLocal } from './disks/disk.ts';
+import { isGuestFault } from './guest-faults.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
 import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-change.ts';
 import { liveMigratable } from './migration/summary.ts';
@@ -29,7 +30,7 @@ export function listConditions(vm: Vm, observation: VmObservation, summary: Summ
 }
 
 function ready({ phase, reason = phase, message }: Summary): Condition {
-  const isReady = phase === 'Running' && reason !== GUEST_NOT_READY;
+  const isReady = phase === 'Running' && reason !== GUEST_NOT_READY && !isGuestFault(reason);
   const notReady = phase === 'Unknown' ? 'Unknown' : 'False';
   return { type: 'Ready', status: isReady ? 'True' : notReady, reason, message };
 }

@@ -2,6 +2,7 @@
  * The `action` of the events that Notifiers send. A reason does not identify them, because the reasons of a phase are an
  * open set, and step errors use them too.
  */
+import { isGuestFault } from './guest-faults.ts';
 import { GUEST_PANICKED, WATCHDOG_EXPIRED } from './interruption-causes.ts';
 
 export const FAIL_ACTION = 'Fail';
@@ -22,5 +23,6 @@ export const isWarningPhase = (phase = ''): boolean => WARNING_PHASES.has(phase)
 /** A VM keeps the reason of a crash until it runs again, so only the change that brings the reason counts. */
 export function isNewFailure(before: Phase, { phase, reason = '' }: Phase): boolean {
   if (isWarningPhase(phase)) return true;
+  if (isGuestFault(reason)) return before.reason !== reason;
   return isCrash(reason) && before.reason !== reason && before.phase !== 'Failed';
 }

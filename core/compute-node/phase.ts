@@ -9,6 +9,7 @@ import { summarizeRestore } from './backup/restored-vm.ts';
 import { explainUnschedulable, findMountProblem } from './disks/claim-problems.ts';
 import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { isWarningPhase } from './event-actions.ts';
+import { isGuestFault } from './guest-faults.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
 import { explainStuckPeer } from './migration/peer.ts';
@@ -145,7 +146,8 @@ function summarizeAgent({ status }: Vm, pod: Pod, agent: PowerStatus, nowMs: num
   if (state === 'stopped' && power.state === 'Running' && agent.sequence < power.sequence) return { phase: 'Starting' };
   if (state !== 'running') return { phase: AGENT_PHASES[state], reason, message };
   const probe = findGuestProbe(pod);
-  const silentSinceMs = probe === undefined ? unreadySinceMs(pod, agent) : agentExitedAtMs(pod);
+  const hasFault = isGuestFault(reason);
+  const silentSinceMs = probe === undefined && !hasFault ? unreadySinceMs(pod, agent) : agentExitedAtMs(pod);
   if (silentSinceMs !== undefined && nowMs - silentSinceMs > AGENT_GRACE_MS)
     return {
       phase: 'Unknown',
@@ -154,6 +156,7 @@ function summarizeAgent({ status }: Vm, pod: Pod, agent: PowerStatus, nowMs: num
     };
   if (power.state === 'Stopped') return { phase: 'Stopping' };
   if (power.restart?.result === 'Pending') return { phase: 'Restarting' };
+  if (hasFault) return { phase: 'Running', reason, message };
   if (probe !== undefined) return { phase: 'Running', ...findUnreadyCause(pod, probe, agent, nowMs) };
   return { phase: conditionOf(pod, 'Ready')?.status === 'True' || status.phase === 'Running' ? 'Running' : 'Starting' };
 }

@@ -86,10 +86,10 @@ export interface PowerStatus {
    * should run but cannot, and `paused` that qemu holds the guest after an I/O error.
    */
   state: (typeof AGENT_STATES)[number];
-  /** In CamelCase. Becomes `status.reason`. */
+  /** In CamelCase. Becomes `status.reason`. A running guest has one only if it has a fault of guest-faults.ts. */
   reason?: string;
   message?: string;
-  /** RFC 3339 time of the last change of `state`. */
+  /** RFC 3339 time of the last change of `state`, or of the end of a fault that made the pod unready. */
   since: string;
   /** The request that `state` reflects, or 0 before the first. */
   sequence: number;

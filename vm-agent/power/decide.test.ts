@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
 import { decide } from './decide.ts';
 import { summarize } from './summarize.ts';
-import { INITIAL_STATE, type PowerObservation, type PowerState } from './types.ts';
+import { type GuestSigns, INITIAL_STATE, type PowerObservation, type PowerState } from './types.ts';
 
 type Change = Partial<PowerObservation>;
 /** At a time in seconds, the observation changes. The outcome is the reported state, the reason and the action. */
@@ -19,6 +19,9 @@ const exit = (reason: string): Change => ({ qemu: { state: 'exited', cause: { re
 const prelaunch: Change = { qemu: { state: 'prelaunch' } };
 const running: Change = { qemu: { state: 'running' } };
 const paused: Change = { qemu: { state: 'paused', reason: 'NoSpace' } };
+const signs = (fields: Partial<GuestSigns>): Change => ({
+  signs: { isQemuSilent: false, areCpusStopped: false, network: 'up', ...fields },
+});
 const otherPolicy: Change = { policy: { onGuestShutdown: 'Restart', onCrash: 'Stop' } };
 
 const boot = (seconds: number): Step[] => [
@@ -141,6 +144,17 @@ const FROM_RUNNING: Record<string, Step[]> = {
     [10, { qemu: { state: 'broken' } }, 'running kill'],
     [11, exit('Crashed'), 'starting Crashed launch'],
   ],
+  'signs are reported, and restart nothing': [
+    [10, signs({ areCpusStopped: true }), 'running GuestHung'],
+    [900, signs({ isQemuSilent: true }), 'running QemuUnresponsive'],
+    [901, signs({}), 'running'],
+  ],
+  'a guest has three minutes to bring its network up': [
+    [179, signs({ network: 'noDriver' }), 'running'],
+    [180, {}, 'running GuestNotBooted'],
+    [181, signs({ network: 'down' }), 'running GuestNetworkDown'],
+    [182, signs({ network: undefined }), 'running'],
+  ],
   'a silent monitor and a missing request change nothing': [
     [10, { qemu: { state: 'unknown' } }, 'running'],
     [999, { request: undefined }, 'running'],
@@ -198,4 +212,20 @@ test('a power loss is kept past the next boot, unless the guest had not run or a
   expect(play([[0, start(1), 'starting launch'], relaunch]).lastInterruption).toBeUndefined();
   const stopped = play([...FIRST_BOOT, [9, stop(2, 'Hard'), 'stopping quit'], [10, loss, 'stopped Requested']]);
   expect(stopped.lastInterruption).toBeUndefined();
+});
+
+test('five quick reboots are a loop, until a boot lasts or a request comes', () => {
+  const reboot = (seconds: number): Step[] => [
+    [seconds, exit('GuestReboot'), 'starting GuestReboot launch'],
+    ...boot(seconds),
+  ];
+  const loop: Step[] = [
+    ...FIRST_BOOT,
+    ...[200, 210, 220, 230, 240].flatMap(reboot),
+    [250, exit('GuestReboot'), 'starting RebootLoop launch'],
+    [250, prelaunch, 'starting RebootLoop resume'],
+    [429, running, 'running RebootLoop'],
+  ];
+  play([...loop, [430, {}, 'running'], ...reboot(440)]);
+  play([...loop, [429, start(2), 'running']]);
 });

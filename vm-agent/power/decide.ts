@@ -1,6 +1,7 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
 import { backoffMs } from '../failure.ts';
+import { BOOT_MS } from '../health/faults.ts';
 import type { Boot, Decision, ExitCause, PowerObservation, PowerState, Shutdown } from './types.ts';
 
 /** A guest that is still booting misses the power button. */
@@ -13,6 +14,9 @@ const STABLE_MS = 600_000;
 /** Limits the rate of boots and status writes of a guest that resets or powers off immediately. */
 const MIN_BOOT_INTERVAL_MS = 5000;
 
+/** A request ends every wait, and every verdict on earlier boots. */
+const FRESH_START = { isHalted: false, notBeforeMs: undefined, startFailures: 0, quickReboots: undefined };
+
 type ShutdownRequest = NonNullable<PowerRequest['restart']>;
 type BootedState = PowerState & { boot: Boot };
 
@@ -21,8 +25,7 @@ export function decide(previous: PowerState, observation: PowerObservation): Dec
   let state = previous;
   if (state.boot && qemu?.state === 'exited') state = recordExit(state, state.boot, qemu.cause, observation);
   if (!request) return { state };
-  if (request.sequence > state.sequence)
-    state = { ...state, sequence: request.sequence, isHalted: false, notBeforeMs: undefined, startFailures: 0 };
+  if (request.sequence > state.sequence) state = { ...state, ...FRESH_START, sequence: request.sequence };
   const { boot } = state;
   if (!boot) return decideWhileOff(state, request, observation);
   if (boot.shutdown?.forced)
@@ -79,7 +82,9 @@ function completeRestart(state: BootedState, request: PowerRequest): BootedState
 function decideWhileOn(previous: BootedState, request: PowerRequest, observation: PowerObservation): Decision {
   const { nowMs } = observation;
   let state = completeRestart(previous, request);
-  if (nowMs - state.boot.startedAtMs! >= STABLE_MS) state = { ...state, crashCount: 0 };
+  const uptimeMs = nowMs - state.boot.startedAtMs!;
+  if (uptimeMs >= BOOT_MS) state = { ...state, quickReboots: undefined };
+  if (uptimeMs >= STABLE_MS) state = { ...state, crashCount: 0 };
   if (request.state === 'Stopped') return shutDown(state, { ...request, fallback: 'Hard' }, observation);
   const restart = pendingRestart(state, request);
   if (restart) return shutDown(state, restart, observation);
@@ -138,7 +143,9 @@ function recordExit(previous: PowerState, boot: Boot, exit: ExitCause, observati
   }
   if (cause.reason === 'GuestReboot' || cause.reason === 'GuestShutdown') {
     const isHalted = cause.reason === 'GuestShutdown' && policy.onGuestShutdown === 'Stop';
-    return { ...state, isHalted, notBeforeMs: Math.min(nowMs, boot.startedAtMs) + MIN_BOOT_INTERVAL_MS };
+    const isQuick = !isHalted && nowMs - boot.startedAtMs < BOOT_MS;
+    const quickReboots = isQuick ? (state.quickReboots ?? 0) + 1 : undefined;
+    return { ...state, isHalted, quickReboots, notBeforeMs: Math.min(nowMs, boot.startedAtMs) + MIN_BOOT_INTERVAL_MS };
   }
   return {
     ...state,

@@ -1,7 +1,9 @@
 /** Derives what the agent reports from the state machine. */
 import { isCrash } from '../../core/compute-node/event-actions.ts';
+import { REBOOT_LOOP } from '../../core/compute-node/guest-faults.ts';
 import type { PowerRequest, PowerStatus } from '../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
+import { findGuestFault, isInRebootLoop } from '../health/faults.ts';
 import { pendingRestart } from './decide.ts';
 import type { Boot, IoError, PowerObservation, PowerState } from './types.ts';
 
@@ -27,11 +29,12 @@ export function summarize(state: PowerState, observation: PowerObservation): Sum
   return state.isHalted ? { state: 'stopped', ...lastExit } : summarizeStart(state, request, observation);
 }
 
-function summarizeGuest(state: PowerState, boot: Boot, { request, launcher, qemu }: PowerObservation): Summary {
+function summarizeGuest(state: PowerState, boot: Boot, observation: PowerObservation): Summary {
+  const { request, launcher, qemu } = observation;
   if (launcher === 'terminating') return { state: 'stopping', reason: 'ContainerStopped' };
   if (boot.shutdown?.forced || (request && pendingRestart(state, request))) return { state: 'restarting' };
   if (boot.ioError) return { state: 'paused', reason: boot.ioError.reason, message: pauseMessage(boot.ioError) };
-  return { state: qemu?.state === 'prelaunch' ? 'starting' : 'running' };
+  return { state: qemu?.state === 'prelaunch' ? 'starting' : 'running', ...findGuestFault(state, observation) };
 }
 
 function summarizeStart(state: PowerState, request: PowerRequest, { disk }: PowerObservation): Summary {
@@ -44,5 +47,6 @@ function summarizeStart(state: PowerState, request: PowerRequest, { disk }: Powe
     return { state: 'failed', reason: 'CrashLoop', message };
   }
   if (pendingRestart(state, request)) return { state: 'restarting' };
+  if (isInRebootLoop(state) && !isCrash(lastExit?.reason)) return { state: 'starting', ...REBOOT_LOOP };
   return { state: 'starting', ...(lastExit?.reason !== 'ForcedAfterGrace' && lastExit) };
 }

@@ -39,6 +39,8 @@ export interface PowerState
   lastExit?: Cause;
   /** Consecutive qemu processes that ended before the guest ran. */
   startFailures: number;
+  /** Consecutive boots that the guest ended with a reboot soon after their start. */
+  quickReboots?: number;
   /** A policy keeps the VM off until the next request. */
   isHalted?: boolean;
   notBeforeMs?: number;
@@ -64,6 +66,14 @@ export type QemuObservation =
   | ({ state: 'paused' } & IoError)
   | { state: 'exited'; cause: ExitCause };
 
+/** What the host can see of a guest that qemu runs. */
+export interface GuestSigns {
+  isQemuSilent: boolean;
+  areCpusStopped: boolean;
+  /** Absent if it is unknown. `up` lasts for the rest of the boot. */
+  network?: 'noDriver' | 'down' | 'up';
+}
+
 export type DiskObservation =
   | { state: 'ready' }
   | { state: 'importing'; message?: string }
@@ -77,6 +87,7 @@ export interface PowerObservation {
   launcher: 'ready' | 'terminating' | 'absent';
   disk: DiskObservation;
   qemu?: QemuObservation;
+  signs?: GuestSigns;
 }
 
 /** Every action is safe to repeat or to lose, because the agent can be killed between saving a state and acting. */

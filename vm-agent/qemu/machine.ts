@@ -6,9 +6,10 @@ import { checkDisk } from '../disk/check.ts';
 import { diskField, type PreparedDisk, prepareDataDisk } from '../disk/data-disks.ts';
 import { findRootDisk, supportsDirectIo } from '../disk/root-disk.ts';
 import { type Cause, causeOf } from '../failure.ts';
+import { SignWatch, type WatchInput } from '../health/sign-watch.ts';
 import { readGuestData } from '../inputs.ts';
 import { type GuestNetwork, openGuestNetwork } from '../network/guest-network.ts';
-import type { Action, PowerState, QemuObservation } from '../power/types.ts';
+import type { Action, GuestSigns, PowerState, QemuObservation } from '../power/types.ts';
 import { attemptProbe } from '../probe/attempt.ts';
 import { Prober } from '../probe/prober.ts';
 import {
@@ -53,6 +54,7 @@ export class Machine {
   readonly #accelerator: NodeReport['accelerator'];
   readonly #bootLoader: BootLoaderWatch;
   #network?: GuestNetwork;
+  #signs?: { bootId: number; watch: SignWatch };
   /** Why the agent gave up on the current boot. qemu's own output would not tell. */
   #startFailure?: Cause;
 
@@ -68,8 +70,15 @@ export class Machine {
   }
 
   /** Why a guest that qemu runs has not started its operating system, if that is known. */
-  findBootFailure({ memoryMiB }: VmDefinition): Cause | undefined {
-    return this.firmware === 'UEFI' ? this.#bootLoader.findFailure(memoryMiB) : undefined;
+  findBootFailure({ memoryMiB }: VmDefinition, signs?: GuestSigns): Cause | undefined {
+    // Once an operating system runs, its users can write anything to the console.
+    const isInFirmware = this.firmware === 'UEFI' && signs?.network === 'noDriver';
+    return isInFirmware ? this.#bootLoader.findFailure(memoryMiB) : undefined;
+  }
+
+  observeSigns(bootId: number, input: WatchInput): Promise<GuestSigns> {
+    if (this.#signs?.bootId !== bootId) this.#signs = { bootId, watch: new SignWatch(this.qmp) };
+    return this.#signs.watch.observe(input);
   }
 
   /** Undefined until `openNetwork` has succeeded. */

@@ -1,0 +1,37 @@
+/**
+ * Why a guest that qemu runs is not working. The agent gives these as the reason of the state `running`, so the VM is not
+ * Ready but can still be moved and backed up. See docs/adr/0063-hung-guests.md.
+ */
+
+export const GUEST_HUNG = {
+  reason: 'GuestHung',
+  message:
+    'No vCPU of the guest takes interrupts, as after a kernel panic or a halt. Check its console, and restart it',
+};
+
+export const GUEST_NOT_BOOTED = {
+  reason: 'GuestNotBooted',
+  message:
+    'The guest has not started a driver for its network card. Check its console for a disk that does not boot, or a boot loader that waits',
+};
+
+export const GUEST_NETWORK_DOWN = {
+  reason: 'GuestNetworkDown',
+  message: 'The guest has not brought its network interface up. Check its console for an emergency shell',
+};
+
+export const REBOOT_LOOP = {
+  reason: 'RebootLoop',
+  message: 'The guest keeps rebooting soon after it starts. Check its console',
+};
+
+export const QEMU_UNRESPONSIVE = {
+  reason: 'QemuUnresponsive',
+  message: "qemu does not confirm that the guest runs. Check the node and the VM's storage, or restart it with --hard",
+};
+
+const REASONS: ReadonlySet<string> = new Set(
+  [GUEST_HUNG, GUEST_NOT_BOOTED, GUEST_NETWORK_DOWN, REBOOT_LOOP, QEMU_UNRESPONSIVE].map(({ reason }) => reason),
+);
+
+export const isGuestFault = (reason = ''): boolean => REASONS.has(reason);

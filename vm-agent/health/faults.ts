@@ -1,0 +1,30 @@
+/** Decides what the signs of a guest mean. It is pure. No sign restarts a guest, because each is an inference. */
+import {
+  GUEST_HUNG,
+  GUEST_NETWORK_DOWN,
+  GUEST_NOT_BOOTED,
+  QEMU_UNRESPONSIVE,
+  REBOOT_LOOP,
+} from '../../core/compute-node/guest-faults.ts';
+import type { Cause } from '../failure.ts';
+import type { GuestSigns, PowerObservation, PowerState } from '../power/types.ts';
+
+/** A boot that has lasted this long should have its network up, and is no part of a reboot loop. */
+export const BOOT_MS = 180_000;
+const REBOOT_LOOP_COUNT = 5;
+
+export const isInRebootLoop = ({ quickReboots = 0 }: PowerState): boolean => quickReboots >= REBOOT_LOOP_COUNT;
+
+/** `state` must have a guest that has started. */
+export function findGuestFault(state: PowerState, { signs, nowMs }: PowerObservation): Cause | undefined {
+  if (signs?.isQemuSilent) return QEMU_UNRESPONSIVE;
+  if (signs?.areCpusStopped) return GUEST_HUNG;
+  if (isInRebootLoop(state)) return REBOOT_LOOP;
+  if (nowMs - (state.boot?.startedAtMs ?? nowMs) < BOOT_MS) return undefined;
+  if (signs?.network === 'noDriver') return GUEST_NOT_BOOTED;
+  return signs?.network === 'down' ? GUEST_NETWORK_DOWN : undefined;
+}
+
+/** A fault takes a guest out of its Services only if the guest could not answer a client anyway. */
+export const cannotReceive = ({ areCpusStopped, network }: GuestSigns): boolean =>
+  areCpusStopped || network === 'noDriver' || network === 'down';
