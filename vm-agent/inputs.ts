@@ -9,7 +9,13 @@ import {
   isUuid,
   REQUEST_FILE,
 } from '../core/compute-node/pod/layout.ts';
-import type { DataDisk, GuestConfig, PowerRequest, VmDefinition } from '../core/compute-node/protocol.ts';
+import type {
+  DataDisk,
+  GuestConfig,
+  LivenessProbe,
+  PowerRequest,
+  VmDefinition,
+} from '../core/compute-node/protocol.ts';
 import type { TransferRequest } from '../core/compute-node/transfer.ts';
 import { CPU_MODEL_PATTERN } from './qemu/arguments.ts';
 
@@ -31,7 +37,15 @@ export function readDefinition(podInfo: string): VmDefinition | undefined {
   if (definition.cpuModel !== undefined && !CPU_MODEL_PATTERN.test(definition.cpuModel)) return undefined;
   const { vcpus, memoryMiB, sizeGiB, growToGiB, numa, dataDisks = [] } = definition;
   const numbers = [vcpus, memoryMiB, sizeGiB ?? 0, growToGiB ?? 0, numa ? numa.node : 0, numa?.pinnedCPUs ?? []].flat();
+  if (definition.livenessProbe !== undefined && !isLivenessProbe(definition.livenessProbe)) return undefined;
   return numbers.every(isCount) && Array.isArray(dataDisks) && dataDisks.every(isDataDisk) ? definition : undefined;
+}
+
+/** The port becomes part of a command to qemu. */
+function isLivenessProbe(probe: LivenessProbe | null): boolean {
+  const { httpGet, tcpSocket, periodSeconds, timeoutSeconds, failureThreshold, startupSeconds } = probe ?? {};
+  const numbers = [(httpGet ?? tcpSocket)?.port, periodSeconds, timeoutSeconds, failureThreshold, startupSeconds];
+  return numbers.every((number) => isCount(number) && number !== 0);
 }
 
 /** The name becomes part of a path and of qemu's options. */

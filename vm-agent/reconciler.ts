@@ -2,21 +2,25 @@
 import { existsSync } from 'node:fs';
 import { isGuestFault } from '../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../core/compute-node/pod/probes.ts';
+import { usesTap } from '../core/compute-node/pod-network.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
 import { causeOf, messageOf, VmError } from './failure.ts';
 import { cannotReceive } from './health/faults.ts';
 import { readDefinition, readRequest } from './inputs.ts';
 import { log } from './log.ts';
+import { hasProbeRules } from './network/probe-rules.ts';
 import { decide } from './power/decide.ts';
 import { type Summary, summarize } from './power/summarize.ts';
 import {
   type GuestSigns,
   INITIAL_STATE,
+  type LivenessVerdict,
   type PowerObservation,
   type PowerState,
   type QemuObservation,
 } from './power/types.ts';
+import { hasExcuse } from './probe/liveness.ts';
 import { Machine } from './qemu/machine.ts';
 import { snapshotAttemptPath } from './snapshot/presence.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -34,6 +38,7 @@ export class Reconciler {
   readonly #store: StateStore;
   readonly #machine: Machine;
   readonly #disk: DiskProvisioner;
+  readonly #hasProbeRules = hasProbeRules();
   #definition?: VmDefinition;
   #request?: PowerRequest;
   #power?: PowerState;
@@ -138,7 +143,8 @@ export class Reconciler {
   }
 
   async #step(previous: PowerState, definition: VmDefinition): Promise<PowerStatus> {
-    const observation = await this.#observe(previous, definition);
+    const observed = await this.#observe(previous, definition);
+    const observation = { ...observed, liveness: this.#checkLiveness(previous, definition, observed) };
     const { state, action } = decide(previous, observation);
     this.#power = state;
     const reported = summarize(state, observation);
@@ -179,6 +185,29 @@ export class Reconciler {
     };
   }
 
+  #checkLiveness(
+    { boot }: PowerState,
+    definition: VmDefinition,
+    observed: PowerObservation,
+  ): LivenessVerdict | undefined {
+    const { livenessProbe } = definition;
+    if (!boot || !livenessProbe || !this.#canProbe(definition)) return undefined;
+    const copies = {
+      isTransferring: this.#transfer.isActive === true,
+      hasSnapshot: this.#snapshots?.isActive === true,
+    };
+    return this.#machine.livenessProber.check(
+      livenessProbe,
+      boot.id,
+      hasExcuse(boot, observed, copies),
+      performance.now(),
+    );
+  }
+
+  #canProbe({ network }: VmDefinition): boolean {
+    return !usesTap(network) || this.#hasProbeRules;
+  }
+
   #observeSigns(bootId: number, qemu: QemuObservation): Promise<GuestSigns> {
     const [isTransferring, reportedReason] = [this.#transfer.isActive === true, this.#status?.reason];
     return this.#machine.observeSigns(bootId, { qemu, isTransferring, reportedReason, nowMs: performance.now() });
@@ -210,6 +239,7 @@ export class Reconciler {
       transfer: this.#transfer.report,
       canSnapshot: true,
       snapshot: this.#snapshots?.report,
+      canProbe: this.#definition && this.#canProbe(this.#definition),
     };
     return this.#status;
   }

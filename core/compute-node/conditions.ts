@@ -5,6 +5,7 @@ import { findCondition } from '../util/conditions.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { isGuestFault } from './guest-faults.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
+import { needsPodForProbe } from './liveness.ts';
 import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-change.ts';
 import { liveMigratable } from './migration/summary.ts';
 import { type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
@@ -80,6 +81,10 @@ function restartRequired(vm: Vm, instance: Instance): Condition | undefined {
   if (hasOutdatedAgent(instance)) {
     const message = `Kubelet ${instance.kubeletVersion} does not restart the agent for its new image. Stop the VM, delete pod ${instance.pod?.metadata.name}, then start the VM`;
     return { ...required, reason: 'AgentUpgrade', message };
+  }
+  if (needsPodForProbe(vm, instance)) {
+    const message = 'spec.livenessProbe applies after the next restart or migration, in a new pod';
+    return { ...required, reason: 'SpecChanged', message };
   }
   const message = 'The node has a new qemu image. Stop the VM, then start it, to use that image';
   return hasOutdatedQemu(instance) ? { ...required, reason: 'RuntimeUpgrade', message } : undefined;

@@ -36,6 +36,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     diskAliases: listAliases(vm, placement),
     dataDisks: dataDisks?.map((disk) => withGrowth(disk, instance.claims)),
     readinessProbe,
+    livenessProbe: spec.livenessProbe,
     network: { mode, addressing, ports, mac: status.mac },
     numa: numaNode === undefined ? undefined : { node: numaNode, pinnedCPUs },
     onGuestShutdown: spec.onGuestShutdown,

@@ -2,7 +2,7 @@
  * The `action` of the events that Notifiers send. A reason does not identify them, because the reasons of a phase are an
  * open set, and step errors use them too.
  */
-import { isGuestFault } from './guest-faults.ts';
+import { isGuestFault, LIVENESS_PROBE_FAILED } from './guest-faults.ts';
 import { GUEST_PANICKED, WATCHDOG_EXPIRED } from './interruption-causes.ts';
 
 export const FAIL_ACTION = 'Fail';
@@ -14,7 +14,12 @@ interface Phase {
 }
 
 const WARNING_PHASES: ReadonlySet<string> = new Set(['Failed', 'Lost', 'Unknown']);
-const CRASH_REASONS: ReadonlySet<string> = new Set(['Crashed', GUEST_PANICKED.reason, WATCHDOG_EXPIRED.reason]);
+const CRASH_REASONS: ReadonlySet<string> = new Set([
+  'Crashed',
+  GUEST_PANICKED.reason,
+  WATCHDOG_EXPIRED.reason,
+  LIVENESS_PROBE_FAILED.reason,
+]);
 
 export const isCrash = (reason = ''): boolean => CRASH_REASONS.has(reason);
 

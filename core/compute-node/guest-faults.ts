@@ -30,8 +30,16 @@ export const QEMU_UNRESPONSIVE = {
   message: "qemu does not confirm that the guest runs. Check the node and the VM's storage, or restart it with --hard",
 };
 
+/** Lasts from the restart until the guest passes again. */
+export const LIVENESS_PROBE_FAILED = {
+  reason: 'LivenessProbeFailed',
+  message: 'The guest does not pass spec.livenessProbe, so Holdfast restarts it.',
+};
+
 const REASONS: ReadonlySet<string> = new Set(
-  [GUEST_HUNG, GUEST_NOT_BOOTED, GUEST_NETWORK_DOWN, REBOOT_LOOP, QEMU_UNRESPONSIVE].map(({ reason }) => reason),
+  [GUEST_HUNG, GUEST_NOT_BOOTED, GUEST_NETWORK_DOWN, REBOOT_LOOP, QEMU_UNRESPONSIVE, LIVENESS_PROBE_FAILED].map(
+    ({ reason }) => reason,
+  ),
 );
 
 export const isGuestFault = (reason = ''): boolean => REASONS.has(reason);

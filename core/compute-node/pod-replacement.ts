@@ -5,6 +5,7 @@ import { hasReleaseLabel } from '../release-label.ts';
 import { isHeldByBackup } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
+import { needsPodForProbe } from './liveness.ts';
 import { isPodOutdated, needsSameAddress } from './machine-change.ts';
 import { isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isReattaching } from './migration/record.ts';
@@ -43,6 +44,16 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
     name: 'a restart upgrades a member of a Release',
     when: ({ vm, pod, instance }) =>
       !isPodOutdated(vm, pod) && isUpgradedByRestart(vm, instance) && isRestarting(vm, pod),
+    replace: true,
+  },
+  {
+    name: 'a restart applies a liveness probe',
+    when: ({ vm, pod, instance }) =>
+      !isPodOutdated(vm, pod) &&
+      needsPodForProbe(vm, instance) &&
+      canCreatePod(vm, instance) &&
+      !isChangingNode(vm) &&
+      isRestarting(vm, pod),
     replace: true,
   },
   { name: 'the pod is up to date', when: ({ vm, pod }) => !isPodOutdated(vm, pod), replace: false },

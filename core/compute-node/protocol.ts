@@ -6,14 +6,16 @@
 import type { AttachedDisk } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { VmImage } from '../../crds/compute/image.ts';
+import type { LivenessProbe } from '../../crds/compute/liveness-probe.ts';
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
 import type { SnapshotReport, SnapshotRequest } from './snapshot.ts';
 import type { TransferReport, TransferRequest } from './transfer.ts';
 
+export type { LivenessProbe };
 export type PowerMode = 'Soft' | 'Hard';
 export type Firmware = 'BIOS' | 'UEFI';
 
-/** Controller to agent. The policies and the growth of disks apply immediately, and the rest at the next boot. */
+/** Controller to agent. The policies, `livenessProbe` and the growth of disks apply immediately, and the rest at the next boot. */
 export interface VmDefinition {
   name: string;
   uuid: string;
@@ -35,6 +37,7 @@ export interface VmDefinition {
   firmware?: Firmware;
   dataDisks?: DataDisk[];
   readinessProbe?: GuestProbe;
+  livenessProbe?: LivenessProbe;
   /** True once the VM has booted, or if it has no image to import. A missing disk is then reported, and never replaced by a new one. */
   requireDisk: boolean;
   network: Pick<ComputeNodeSpec['network'], 'mode' | 'addressing' | 'ports'> & { mac: string };
@@ -117,6 +120,8 @@ export interface PowerStatus {
   /** Absent for the agents before 0.4, which ignore `PowerRequest.snapshot`. */
   canSnapshot?: boolean;
   snapshot?: SnapshotReport;
+  /** Whether a probe of the agent reaches the guest. Absent for the agents before 0.7, which ignore `livenessProbe`. */
+  canProbe?: boolean;
 }
 
 /** The reason of state `failed` when `requireDisk` is set and there is no disk. */

@@ -7,6 +7,7 @@ import { explainDataDiskSize } from './disks/data-disk-size.ts';
 import { diskName, isNodeLocal, rootDiskOf } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
+import { explainInactiveProbe } from './liveness.ts';
 import { listChangedFields } from './machine-change.ts';
 import { explainBlockedDrain, explainDisksLeftOnNode } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
@@ -33,6 +34,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   DrainBlocked: explainBlockedDrain,
   PartlyRestored: explainPartialRestore,
   ClaimReplaced: explainReplacedVolumeClaims,
+  LivenessProbeInactive: explainInactiveProbe,
 };
 
 const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | undefined> = {

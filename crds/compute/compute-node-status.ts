@@ -65,7 +65,9 @@ export const stepErrorSchema = z.object({
 
 const interruptionSchema = z.object({
   time: timestamp.describe('When it was noticed, which can be after the node has returned.'),
-  reason: name.describe('`PowerLost`, `OutOfMemory`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`.'),
+  reason: name.describe(
+    '`PowerLost`, `OutOfMemory`, `Crashed`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`.',
+  ),
   message: message.describe('Human-readable cause.'),
 });
 

@@ -4,11 +4,12 @@ import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE } from '../api.ts
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { labelKey, labelMap, labelValue, selectedLabels } from '../label.ts';
 import { dnsLabel, timestamp } from '../primitives.ts';
-import { withRules } from '../rule.ts';
+import { type Rule, withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
 import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-status.ts';
 import { dataDisksSchema, rootSchema } from './disks.ts';
 import { imageSchema } from './image.ts';
+import { livenessProbeSchema } from './liveness-probe.ts';
 import { networkSchema, numaSchema, resourcesSchema } from './machine.ts';
 import { migrationPolicySchema } from './migration.ts';
 import { readinessProbeSchema } from './readiness-probe.ts';
@@ -107,6 +108,18 @@ const immutableFields = {
     .describe("Key-value pairs under `meta` in the config drive's `meta_data.json`. Immutable."),
 };
 
+type ProbeField = 'readinessProbe' | 'livenessProbe';
+
+const needsReachableGuest = (
+  field: ProbeField,
+): Rule<Partial<Record<ProbeField, object>> & { network: { mode: string } }> => ({
+  cel: `!has(self.${field}) || self.network.mode != 'Attached'`,
+  message: 'A probe cannot reach a guest in network mode Attached.',
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (spec) => spec[field] === undefined || spec.network.mode !== 'Attached',
+});
+
 export const computeNodeSpecSchema = withRules(
   z.object({
     resources: resourcesSchema.describe('Size of the VM. A change applies at the next start or restart.'),
@@ -118,6 +131,11 @@ export const computeNodeSpecSchema = withRules(
       .optional()
       .describe(
         'If set, the VM and its pod are ready only while the guest answers. A change applies at the next start or restart.',
+      ),
+    livenessProbe: livenessProbeSchema
+      .optional()
+      .describe(
+        'If set, a guest that stops answering is restarted, whatever `onCrash` says. Restarts back off to 5 minutes. A change applies at once.',
       ),
     cpuModel: matching(
       '^[A-Za-z0-9][-A-Za-z0-9_.]*(,[-+][a-z0-9][-a-z0-9_.]*)*$',
@@ -159,7 +177,9 @@ export const computeNodeSpecSchema = withRules(
     onCrash: z
       .enum(['Restart', 'Stop'])
       .default('Restart')
-      .describe('What happens when qemu exits unexpectedly or the guest panics. Restarts back off to 5 minutes.'),
+      .describe(
+        'What happens when qemu exits unexpectedly, the guest panics or its watchdog expires. Restarts back off to 5 minutes.',
+      ),
     recoveryPolicy: z
       .enum(['Reattach', 'Manual'])
       .default('Reattach')
@@ -187,13 +207,8 @@ export const computeNodeSpecSchema = withRules(
       fieldPath: '.image',
       isValid: ({ image, root }) => (image ?? root.disk ?? root.claimName) !== undefined,
     },
-    {
-      cel: "!has(self.readinessProbe) || self.network.mode != 'Attached'",
-      message: 'A probe cannot reach a guest in network mode Attached.',
-      reason: 'FieldValueInvalid',
-      fieldPath: '.readinessProbe',
-      isValid: ({ readinessProbe, network }) => readinessProbe === undefined || network.mode !== 'Attached',
-    },
+    needsReachableGuest('readinessProbe'),
+    needsReachableGuest('livenessProbe'),
   ],
 );
 

@@ -1,6 +1,6 @@
 /** The readiness probe of a ComputeNode's guest. */
 import { z } from 'zod';
-import { withRules } from '../rule.ts';
+import { type Rule, withRules } from '../rule.ts';
 import { matching } from './rules.ts';
 
 const port = withRules(z.int32().min(1).max(65_535), [
@@ -11,6 +11,15 @@ const port = withRules(z.int32().min(1).max(65_535), [
     isValid: (number) => number < 29_700 || number > 29_800,
   },
 ]).describe('Port in the guest. It need not be in `network.ports`.');
+
+export const PROBE_RULES: Rule<{ tcpSocket?: object; httpGet?: object }>[] = [
+  {
+    cel: 'has(self.tcpSocket) != has(self.httpGet)',
+    message: 'Exactly one of tcpSocket and httpGet must be set.',
+    reason: 'FieldValueInvalid',
+    isValid: ({ tcpSocket, httpGet }) => (tcpSocket === undefined) !== (httpGet === undefined),
+  },
+];
 
 export const readinessProbeSchema = withRules(
   z.object({
@@ -29,14 +38,7 @@ export const readinessProbeSchema = withRules(
     timeoutSeconds: z.int32().min(1).max(60).default(3).describe('How long a probe may take.'),
     failureThreshold: z.int32().min(1).max(100).default(3).describe('Consecutive failures that make the VM not ready.'),
   }),
-  [
-    {
-      cel: 'has(self.tcpSocket) != has(self.httpGet)',
-      message: 'Exactly one of tcpSocket and httpGet must be set.',
-      reason: 'FieldValueInvalid',
-      isValid: ({ tcpSocket, httpGet }) => (tcpSocket === undefined) !== (httpGet === undefined),
-    },
-  ],
+  PROBE_RULES,
 );
 
 export type GuestProbe = z.infer<typeof readinessProbeSchema>;

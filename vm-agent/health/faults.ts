@@ -3,6 +3,7 @@ import {
   GUEST_HUNG,
   GUEST_NETWORK_DOWN,
   GUEST_NOT_BOOTED,
+  LIVENESS_PROBE_FAILED,
   QEMU_UNRESPONSIVE,
   REBOOT_LOOP,
 } from '../../core/compute-node/guest-faults.ts';
@@ -18,6 +19,7 @@ export const isInRebootLoop = ({ quickReboots = 0 }: PowerState): boolean => qui
 /** `state` must have a guest that has started. */
 export function findGuestFault(state: PowerState, { signs, nowMs }: PowerObservation): Cause | undefined {
   if (signs?.isQemuSilent) return QEMU_UNRESPONSIVE;
+  if (state.hasFailedProbe) return LIVENESS_PROBE_FAILED;
   if (signs?.areCpusStopped) return GUEST_HUNG;
   if (isInRebootLoop(state)) return REBOOT_LOOP;
   if (nowMs - (state.boot?.startedAtMs ?? nowMs) < BOOT_MS) return undefined;

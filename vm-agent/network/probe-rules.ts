@@ -2,6 +2,7 @@
  * The rules with which the agent probes a guest in Bridge or Nat mode. The pod's network stack has no route to such a
  * guest, so the segments of a probe cross from the loopback device to the TAP device, and back.
  */
+import { networkInterfaces } from 'node:os';
 import { AGENT_PORTS, arpReplyRule, rawMacAddresses, TABLE } from './nftables.ts';
 import type { Neighbor } from './pod-interface.ts';
 import { runProgram } from './run-program.ts';
@@ -13,6 +14,10 @@ export async function setUpProbeRules(guest: Neighbor): Promise<void> {
   await runProgram('ip', ['route', 'replace', PROBE_DESTINATION, 'dev', 'lo']);
   await runProgram('ip', ['address', 'replace', PROBE_SOURCE, 'scope', 'host', 'dev', 'lo']);
 }
+
+/** False in a pod that an agent before 0.7 has set up. The address comes last, so it shows that all is there. */
+export const hasProbeRules = (): boolean =>
+  networkInterfaces().lo?.some(({ address }) => address === PROBE_SOURCE) === true;
 
 /** The guest can answer the agent, but cannot open a connection to it. Some guests use ARP for link-local addresses. */
 const probeRules = (guest: Neighbor): string => `

@@ -31,9 +31,13 @@ export async function setUpNetwork(definition: Pick<VmDefinition, 'network' | 'r
     await setUpConnectionRules(await readPodInterface(mode), mac).catch((error) =>
       log('a migration from this pod will not reset connections', { error: messageOf(error) }),
     );
-  if (probeOfAgent(definition) === undefined) return;
+  if (mode === 'Attached') return;
   const address = mode === 'Nat' ? PRIVATE_NETWORK.guest : (await readPodInterface(mode)).addresses.address;
-  await setUpProbeRules({ address, mac });
+  // Every pod gets these, because a liveness probe can be added at any time. The agent reports if they are missing.
+  await setUpProbeRules({ address, mac }).catch((error) => {
+    if (probeOfAgent(definition) !== undefined) throw error;
+    log('the agent cannot probe the guest in this pod', { error: messageOf(error) });
+  });
 }
 
 async function prepareInterface(mode: NetworkMode, mac: string): Promise<{ mtu: number; rules: string }> {

@@ -1,4 +1,5 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
+import { LIVENESS_PROBE_FAILED } from '../../core/compute-node/guest-faults.ts';
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
 import { backoffMs } from '../failure.ts';
 import { BOOT_MS } from '../health/faults.ts';
@@ -15,7 +16,13 @@ const STABLE_MS = 600_000;
 const MIN_BOOT_INTERVAL_MS = 5000;
 
 /** A request ends every wait, and every verdict on earlier boots. */
-const FRESH_START = { isHalted: false, notBeforeMs: undefined, startFailures: 0, quickReboots: undefined };
+const FRESH_START = {
+  isHalted: false,
+  notBeforeMs: undefined,
+  startFailures: 0,
+  quickReboots: undefined,
+  hasFailedProbe: undefined,
+};
 
 type ShutdownRequest = NonNullable<PowerRequest['restart']>;
 type BootedState = PowerState & { boot: Boot };
@@ -84,14 +91,35 @@ function decideWhileOn(previous: BootedState, request: PowerRequest, observation
   let state = completeRestart(previous, request);
   const uptimeMs = nowMs - state.boot.startedAtMs!;
   if (uptimeMs >= BOOT_MS) state = { ...state, quickReboots: undefined };
-  if (uptimeMs >= STABLE_MS) state = { ...state, crashCount: 0 };
+  if (uptimeMs >= STABLE_MS && !state.hasFailedProbe) state = { ...state, crashCount: 0 };
   if (request.state === 'Stopped') return shutDown(state, { ...request, fallback: 'Hard' }, observation);
   const restart = pendingRestart(state, request);
   if (restart) return shutDown(state, restart, observation);
-  // A start cannot take back a power button press. Until the deadline, a guest that powers off is booted again.
-  if (state.boot.shutdown && nowMs >= state.boot.shutdown.deadlineMs)
-    state = updateBoot(state, { shutdown: undefined });
-  return keepRunning(state, observation);
+  if (observation.liveness === 'failed') return restartForProbe(state, request, observation);
+  return keepRunning(forgetShutdown(state, observation), observation);
+}
+
+/** Nothing takes back a power button press. Until the deadline, a guest that powers off is booted again. */
+function forgetShutdown(state: BootedState, { liveness, nowMs }: PowerObservation): BootedState {
+  const { shutdown } = state.boot;
+  // A guest that was paused during its shutdown can power off long after the deadline.
+  if (shutdown && (nowMs < shutdown.deadlineMs || (shutdown.isForProbe && liveness === 'undecided'))) return state;
+  const hasFailedProbe = liveness === 'undecided' ? state.hasFailedProbe : undefined;
+  return { ...updateBoot(state, { shutdown: undefined }), hasFailedProbe };
+}
+
+/** Often only the application hangs, so the guest gets the chance to shut down. */
+function restartForProbe(state: BootedState, request: PowerRequest, observation: PowerObservation): Decision {
+  const { nowMs } = observation;
+  const { shutdown } = state.boot;
+  if (!shutdown?.isForProbe) {
+    const begun = { sequence: state.sequence, deadlineMs: nowMs + request.gracePeriodSeconds * 1000, isForProbe: true };
+    const lastInterruption = { time: new Date(nowMs).toISOString(), ...LIVENESS_PROBE_FAILED };
+    return { state: { ...updateBoot(state, { shutdown: begun }), hasFailedProbe: true, lastInterruption } };
+  }
+  if (nowMs < shutdown.deadlineMs) return pressButton(state, shutdown, observation);
+  const forced = { atMs: nowMs, reason: 'ForcedAfterGrace' } as const;
+  return { state: updateBoot(state, { shutdown: { ...shutdown, forced } }), action: 'quit' };
 }
 
 function shutDown(state: BootedState, request: ShutdownRequest, observation: PowerObservation): Decision {
@@ -104,6 +132,11 @@ function shutDown(state: BootedState, request: ShutdownRequest, observation: Pow
     if (fallback === 'Hard') return cutPower(state, 'ForcedAfterGrace', nowMs);
     return { state: { ...updateBoot(state, { shutdown: undefined }), restart: { sequence, result: 'GuestIgnored' } } };
   }
+  return pressButton(state, shutdown, observation);
+}
+
+function pressButton(state: BootedState, shutdown: Shutdown, observation: PowerObservation): Decision {
+  const { nowMs } = observation;
   if (shutdown.pressedAtMs !== undefined && nowMs - shutdown.pressedAtMs < PRESS_INTERVAL_MS)
     return keepRunning(state, observation);
   return { state: updateBoot(state, { shutdown: { ...shutdown, pressedAtMs: nowMs } }), action: 'pressPowerButton' };
@@ -134,6 +167,8 @@ function recordExit(previous: PowerState, boot: Boot, exit: ExitCause, observati
   const state = { ...previous, boot: undefined, lastExit: cause };
   if (interruption && boot.startedAtMs !== undefined && !boot.shutdown?.forced)
     state.lastInterruption = { time: new Date(nowMs).toISOString(), ...interruption };
+  if (boot.shutdown?.isForProbe)
+    return backOff({ ...state, hasFailedProbe: true, lastExit: LIVENESS_PROBE_FAILED }, nowMs);
   if (boot.shutdown) return { ...state, lastExit: { reason: boot.shutdown.forced?.reason ?? 'Requested' } };
   if (cause.reason === 'ContainerStopped') return state;
   if (boot.startedAtMs === undefined) {
@@ -147,11 +182,12 @@ function recordExit(previous: PowerState, boot: Boot, exit: ExitCause, observati
     const quickReboots = isQuick ? (state.quickReboots ?? 0) + 1 : undefined;
     return { ...state, isHalted, quickReboots, notBeforeMs: Math.min(nowMs, boot.startedAtMs) + MIN_BOOT_INTERVAL_MS };
   }
-  return {
-    ...state,
-    crashCount: state.crashCount + 1,
-    isHalted: policy.onCrash === 'Stop',
-    // The first crash is followed by a boot at once.
-    notBeforeMs: nowMs + backoffMs(state.crashCount),
-  };
+  return backOff({ ...state, isHalted: policy.onCrash === 'Stop' }, nowMs);
 }
+
+/** The first crash is followed by a boot at once. */
+const backOff = (state: PowerState, nowMs: number): PowerState => ({
+  ...state,
+  crashCount: state.crashCount + 1,
+  notBeforeMs: nowMs + backoffMs(state.crashCount),
+});

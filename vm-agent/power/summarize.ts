@@ -1,6 +1,6 @@
 /** Derives what the agent reports from the state machine. */
 import { isCrash } from '../../core/compute-node/event-actions.ts';
-import { REBOOT_LOOP } from '../../core/compute-node/guest-faults.ts';
+import { LIVENESS_PROBE_FAILED, REBOOT_LOOP } from '../../core/compute-node/guest-faults.ts';
 import type { PowerRequest, PowerStatus } from '../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { findGuestFault, isInRebootLoop } from '../health/faults.ts';
@@ -32,6 +32,8 @@ export function summarize(state: PowerState, observation: PowerObservation): Sum
 function summarizeGuest(state: PowerState, boot: Boot, observation: PowerObservation): Summary {
   const { request, launcher, qemu } = observation;
   if (launcher === 'terminating') return { state: 'stopping', reason: 'ContainerStopped' };
+  if (boot.shutdown?.isForProbe && (observation.liveness === 'failed' || boot.shutdown.forced))
+    return { state: 'restarting', ...LIVENESS_PROBE_FAILED };
   if (boot.shutdown?.forced || (request && pendingRestart(state, request))) return { state: 'restarting' };
   if (boot.ioError) return { state: 'paused', reason: boot.ioError.reason, message: pauseMessage(boot.ioError) };
   return { state: qemu?.state === 'prelaunch' ? 'starting' : 'running', ...findGuestFault(state, observation) };

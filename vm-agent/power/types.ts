@@ -2,12 +2,13 @@
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
 import type { Cause } from '../failure.ts';
 
-/** A shutdown that the agent has begun, for a stop or a restart. */
+/** A shutdown that the agent has begun, for a stop, a restart or a failed liveness probe. */
 export interface Shutdown {
   /** The request that set `deadlineMs`. */
   sequence: number;
   deadlineMs: number;
   pressedAtMs?: number;
+  isForProbe?: boolean;
   /** Set once the power is being cut, which no later request can take back. */
   forced?: { atMs: number; reason: 'Requested' | 'ForcedAfterGrace' | 'ContainerStopped' };
 }
@@ -41,6 +42,8 @@ export interface PowerState
   startFailures: number;
   /** Consecutive boots that the guest ended with a reboot soon after their start. */
   quickReboots?: number;
+  /** From the shutdown for a failed liveness probe until the guest passes again. */
+  hasFailedProbe?: boolean;
   /** A policy keeps the VM off until the next request. */
   isHalted?: boolean;
   notBeforeMs?: number;
@@ -74,6 +77,8 @@ export interface GuestSigns {
   network?: 'noDriver' | 'down' | 'up';
 }
 
+export type LivenessVerdict = 'passing' | 'undecided' | 'failed';
+
 export type DiskObservation =
   | { state: 'ready' }
   | { state: 'importing'; message?: string }
@@ -88,6 +93,8 @@ export interface PowerObservation {
   disk: DiskObservation;
   qemu?: QemuObservation;
   signs?: GuestSigns;
+  /** Absent without a liveness probe. */
+  liveness?: LivenessVerdict;
 }
 
 /** Every action is safe to repeat or to lose, because the agent can be killed between saving a state and acting. */

@@ -15,16 +15,16 @@ const CONNECTION_POLL_MS = 50;
 const THROUGH_TAP = { host: PROBE_DESTINATION, localAddress: PROBE_SOURCE };
 
 /** Never throws. `podAddress` is set if the guest is on a TAP device. */
-export async function attemptProbe(probe: AgentProbe, qmp: Monitor, podAddress?: string): Promise<boolean> {
+export const attemptProbe = (probe: AgentProbe, qmp: Monitor, podAddress?: string): Promise<boolean> =>
+  sendProbe(probe, qmp, podAddress).catch(() => false);
+
+/** @throws Error if the connection fails or the time is up. */
+export async function sendProbe(probe: AgentProbe, qmp: Monitor, podAddress?: string): Promise<boolean> {
   const { httpGet, tcpSocket, timeoutSeconds } = probe;
-  try {
-    const signal = AbortSignal.timeout(timeoutSeconds * 1000);
-    if (httpGet) return await answersRequest(httpGet, podAddress, signal);
-    if (tcpSocket === undefined) return false;
-    return await (podAddress ? acceptsOnTap(tcpSocket.port, signal) : acceptsConnection(tcpSocket.port, qmp, signal));
-  } catch {
-    return false;
-  }
+  const signal = AbortSignal.timeout(timeoutSeconds * 1000);
+  if (httpGet) return await answersRequest(httpGet, podAddress, signal);
+  if (tcpSocket === undefined) return false;
+  return await (podAddress ? acceptsOnTap(tcpSocket.port, signal) : acceptsConnection(tcpSocket.port, qmp, signal));
 }
 
 async function answersRequest(

@@ -11,6 +11,8 @@ import { readGuestData } from '../inputs.ts';
 import { type GuestNetwork, openGuestNetwork } from '../network/guest-network.ts';
 import type { Action, GuestSigns, PowerState, QemuObservation } from '../power/types.ts';
 import { attemptProbe } from '../probe/attempt.ts';
+import { attemptLivenessProbe } from '../probe/liveness-attempt.ts';
+import { LivenessProber } from '../probe/liveness-prober.ts';
 import { Prober } from '../probe/prober.ts';
 import {
   configDrivePath,
@@ -44,6 +46,7 @@ export class Machine {
   readonly growth: RootGrowth;
   readonly dataDiskGrowth: DataDiskGrowth;
   readonly prober: Prober;
+  readonly livenessProber: LivenessProber;
   /** Of the latest boot that this agent launched. */
   configDriveSha256?: string;
   /** Of the latest qemu process, even if an earlier agent launched it. */
@@ -67,6 +70,7 @@ export class Machine {
     this.growth = new RootGrowth(this.qmp);
     this.dataDiskGrowth = new DataDiskGrowth(this.qmp);
     this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.qmp, this.#network?.podAddress));
+    this.livenessProber = new LivenessProber((probe) => attemptLivenessProbe(probe, this.qmp, this.#network));
   }
 
   /** Why a guest that qemu runs has not started its operating system, if that is known. */

@@ -69,6 +69,7 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   transfer: transferSchema.optional(),
   canSnapshot: z.boolean().optional(),
   snapshot: snapshotSchema.optional(),
+  canProbe: z.boolean().optional(),
 });
 
 /** The owner's fields end up in other objects. An invalid owner counts as absent, so that the node stays usable. */

@@ -5294,6 +5294,10 @@ spec:
                   message: A probe cannot reach a guest in network mode Attached.
                   reason: FieldValueInvalid
                   fieldPath: .readinessProbe
+                - rule: "!has(self.livenessProbe) || self.network.mode != 'Attached'"
+                  message: A probe cannot reach a guest in network mode Attached.
+                  reason: FieldValueInvalid
+                  fieldPath: .livenessProbe
               properties:
                 resources:
                   type: object
@@ -5487,6 +5491,90 @@ spec:
                       type: integer
                       minimum: 1
                       maximum: 100
+                      format: int32
+                livenessProbe:
+                  description: If set, a guest that stops answering is restarted, whatever `onCrash` says. Restarts back off to 5 minutes. A change applies at once.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: has(self.tcpSocket) != has(self.httpGet)
+                      message: Exactly one of tcpSocket and httpGet must be set.
+                      reason: FieldValueInvalid
+                  properties:
+                    tcpSocket:
+                      description: Succeeds if the guest accepts a connection.
+                      type: object
+                      required:
+                        - port
+                      properties:
+                        port:
+                          type: integer
+                          x-kubernetes-validations:
+                            - rule: self < 29700 || self > 29800
+                              message: Ports 29700 to 29800 are reserved for the VM agent.
+                              reason: FieldValueInvalid
+                          description: Port in the guest. It need not be in `network.ports`.
+                          minimum: 1
+                          maximum: 65535
+                          format: int32
+                    httpGet:
+                      description: Succeeds if the guest answers with a status from 200 to 399.
+                      type: object
+                      required:
+                        - port
+                      properties:
+                        port:
+                          type: integer
+                          x-kubernetes-validations:
+                            - rule: self < 29700 || self > 29800
+                              message: Ports 29700 to 29800 are reserved for the VM agent.
+                              reason: FieldValueInvalid
+                          description: Port in the guest. It need not be in `network.ports`.
+                          minimum: 1
+                          maximum: 65535
+                          format: int32
+                        path:
+                          default: /
+                          description: Path of the request.
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^/[!-~]*$')
+                              message: The path must start with / and contain no spaces.
+                              reason: FieldValueInvalid
+                        scheme:
+                          default: HTTP
+                          description: With `HTTPS`, the certificate is not verified.
+                          type: string
+                          enum:
+                            - HTTP
+                            - HTTPS
+                    periodSeconds:
+                      default: 10
+                      description: Time between two probes.
+                      type: integer
+                      minimum: 1
+                      maximum: 3600
+                      format: int32
+                    timeoutSeconds:
+                      default: 5
+                      description: How long a probe may take.
+                      type: integer
+                      minimum: 1
+                      maximum: 60
+                      format: int32
+                    failureThreshold:
+                      default: 6
+                      description: Consecutive failures that restart the guest.
+                      type: integer
+                      minimum: 1
+                      maximum: 100
+                      format: int32
+                    startupSeconds:
+                      default: 600
+                      description: How long the guest may take to pass for the first time after a boot, a pause, a backup or a move.
+                      type: integer
+                      minimum: 30
+                      maximum: 86400
                       format: int32
                 cpuModel:
                   description: A CPU model of qemu with any added and removed features, such as `EPYC-Rome,-xsaves,+amd-ssbd`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.
@@ -5985,7 +6073,7 @@ spec:
                     - Restart
                 onCrash:
                   default: Restart
-                  description: What happens when qemu exits unexpectedly or the guest panics. Restarts back off to 5 minutes.
+                  description: What happens when qemu exits unexpectedly, the guest panics or its watchdog expires. Restarts back off to 5 minutes.
                   type: string
                   enum:
                     - Restart

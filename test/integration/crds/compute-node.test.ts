@@ -101,9 +101,9 @@ test.each([
   expectRejection(await edit({ network }, { network: patch }), 'spec.network.mode', 'only between Bridge and Nat');
 });
 
-test('a VM in Attached mode cannot get a probe', async () => {
-  const response = await edit({ network: ATTACHED }, { readinessProbe: { tcpSocket: { port: 22 } } });
-  expectRejection(response, 'spec.readinessProbe', 'cannot reach');
+test.each(['readinessProbe', 'livenessProbe'])('a VM in Attached mode cannot get a %s', async (field) => {
+  const response = await edit({ network: ATTACHED }, { [field]: { tcpSocket: { port: 22 } } });
+  expectRejection(response, `spec.${field}`, 'cannot reach');
 });
 
 const CLAIM = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };

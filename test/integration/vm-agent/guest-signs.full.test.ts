@@ -26,7 +26,9 @@ async function start(writeDisk: (path: string) => unknown, definition?: Partial<
   return pod;
 }
 
-const startCode = (code: Buffer): Promise<HostPod> => start((path) => writeFileSync(path, bootDisk({ code })));
+/** SeaBIOS cannot read a disk that is smaller than a cylinder. */
+const startCode = (code: Buffer): Promise<HostPod> =>
+  start((path) => writeFileSync(path, Buffer.concat([bootDisk({ code })], 2 ** 22)));
 
 /** The test guest, with other arguments for its kernel. */
 const startKernel = (edit: (config: string) => string, definition?: Partial<VmDefinition>): Promise<HostPod> =>

@@ -54,6 +54,7 @@ describeWith(TEST_POD_PREREQUISITES, "the agent's probe", () => {
     });
 
     it('fails in a pod that was set up without it', async () => {
+      await pod.sandbox.shell(`ip address delete ${PROBE_SOURCE}/32 dev lo`);
       expect(await pod.probe(TCP)).toBe(false);
     });
 

@@ -48,8 +48,11 @@ const MAIN_PATHS = [
   'integration/upgrade/players',
   'integration/upgrade/vms',
   'integration/vm-agent/busy-guest',
+  'integration/vm-agent/guest-signs',
+  'integration/vm-agent/liveness',
   'integration/vm-agent/node-faults',
   'integration/vm-agent/transfer-data-disks',
+  'integration/vm-agent/watchdog',
   'integration/workers/failover',
 ];
 

@@ -28,7 +28,8 @@ function observeGuest(power: PowerState, request: PowerRequest | undefined): Sou
   if (!request) return 'changing';
   const isNew = request.sequence > sequence;
   if (!boot) return request.state === 'Stopped' || (isHalted && !isNew) ? 'off' : 'changing';
-  const isEnding = request.state === 'Stopped' || pendingRestart(power, request) || boot.shutdown?.forced;
+  const { forced, isForProbe } = boot.shutdown ?? {};
+  const isEnding = request.state === 'Stopped' || pendingRestart(power, request) || forced || isForProbe;
   return boot.startedAtMs === undefined || isEnding ? 'changing' : 'running';
 }
 

@@ -1,0 +1,20 @@
+/** The controller's part in `spec.livenessProbe`. The agent runs the probe, and restarts the guest. */
+import type { Cause, Instance, Vm } from './observation.ts';
+
+/** Only the init container of a new pod can connect the agent to a guest on a TAP device. */
+export const needsPodForProbe = ({ spec }: Vm, { agent }: Instance): boolean =>
+  spec.livenessProbe !== undefined && agent?.canProbe === false;
+
+export function explainInactiveProbe({ spec }: Vm, { agent }: Instance): Cause | undefined {
+  if (spec.livenessProbe === undefined || agent === undefined || agent.canProbe) return undefined;
+  if (agent.canProbe === undefined)
+    return {
+      reason: 'AgentOutdated',
+      message: "spec.livenessProbe is ignored until the VM's agent has been upgraded to Holdfast 0.7",
+    };
+  return {
+    reason: 'NoRoute',
+    message:
+      'spec.livenessProbe is ignored, because the agent has no route to the guest in this pod. If a new pod does not end this, see the log of its container prepare',
+  };
+}
