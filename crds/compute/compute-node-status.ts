@@ -110,7 +110,7 @@ export const computeNodeStatusSchema = z
     crashCount: count.optional().describe('Number of consecutive crashes.'),
     lastInterruption: interruptionSchema
       .optional()
-      .describe('The latest time that the guest lost its power, panicked or was found hung.'),
+      .describe('The latest time that the guest lost its power, crashed or was found hung.'),
     rootSizeGiB: count.optional().describe('Size of the root disk, rounded up. Known once the VM has booted.'),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe('The firmware of the latest boot.'),
     configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),

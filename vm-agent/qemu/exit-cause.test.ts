@@ -20,7 +20,7 @@ test.each([
 });
 
 test('the message of a crash leaves out QMP', () => {
-  expect(exitCause('{"return": {}}\r\nKilled\nexit code 137\n')).toEqual({
+  expect(exitCause('{"return": {}}\r\nKilled\nexit code 137\n')).toMatchObject({
     reason: 'Crashed',
     message: 'qemu ended: Killed; exit code 137',
   });
@@ -38,7 +38,7 @@ test.each([
   ['OutOfMemory', 'Killed\nexit code 137\nout of memory\n'],
   ['WatchdogExpired', WATCHDOG + shutdown('guest-reset')],
   ['GuestPanicked', shutdown('guest-panic')],
-  [undefined, 'Killed\nexit code 137\n'],
+  ['Crashed', 'Killed\nexit code 137\n'],
   [undefined, `${shutdown('guest-shutdown')}container stopped\n`],
 ])('output %# has the interruption %s', (reason, output) => {
   expect(exitCause(output).interruption?.reason).toBe(reason);

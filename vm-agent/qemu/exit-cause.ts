@@ -10,6 +10,8 @@ import type { Cause } from '../failure.ts';
 import type { ExitCause } from '../power/types.ts';
 import { dataDiskOfNode } from './data-disks.ts';
 
+const MAX_MESSAGE_LENGTH = 1000;
+
 export const CONTAINER_STOPPED: Cause = { reason: 'ContainerStopped' };
 
 /** Only the pod's status tells whether memory was the cause, and some container runtimes miss it. */
@@ -44,7 +46,8 @@ export function exitCause(output: string): ExitCause {
     return { reason: 'NumaNoFit', message: `spec.numa cannot be applied on this node: ${details}` };
   if (/unable to find CPU model|doesn't support requested features|CPU model '.*' requires/.test(details))
     return { reason: 'CpuModelUnsupported', message: `spec.cpuModel cannot be used on this node: ${details}` };
-  return findDiskCause(errors) ?? { reason: 'Crashed', message: `qemu ended: ${details}` };
+  const crash = { reason: 'Crashed', message: `qemu ended: ${details}`.slice(0, MAX_MESSAGE_LENGTH) };
+  return findDiskCause(errors) ?? { ...crash, interruption: crash };
 }
 
 /** qemu begins an error about an argument with that argument. */

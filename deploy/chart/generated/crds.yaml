@@ -6190,7 +6190,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 lastInterruption:
-                  description: The latest time that the guest lost its power, panicked or was found hung.
+                  description: The latest time that the guest lost its power, crashed or was found hung.
                   type: object
                   required:
                     - time
@@ -6205,7 +6205,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 253
-                      description: "`PowerLost`, `OutOfMemory`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`."
+                      description: "`PowerLost`, `OutOfMemory`, `Crashed`, `GuestPanicked`, `WatchdogExpired` or `LivenessProbeFailed`."
                     message:
                       type: string
                       maxLength: 4096

@@ -60,7 +60,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a crash of qemu', () => {
     writeFileSync(counter, 'oom_kill_disable 0\noom_kill 1\n');
     await boot('current', 'mount --bind cgroup /sys/fs/cgroup', pod);
     process.kill(pod.qemuPid()!, 'SIGKILL');
-    expect(await pod.expectStatus({ state: 'running', bootCount: 2 })).not.toHaveProperty('lastInterruption');
+    expect((await pod.expectStatus({ state: 'running', bootCount: 2 })).lastInterruption?.reason).toBe('Crashed');
     writeFileSync(counter, 'oom_kill_disable 0\noom_kill 2\n');
     process.kill(pod.qemuPid()!, 'SIGKILL');
     expect((await pod.expectStatus({ state: 'running', bootCount: 3 })).lastInterruption).toMatchObject(OUT_OF_MEMORY);
