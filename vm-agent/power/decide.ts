@@ -178,7 +178,8 @@ function recordExit(previous: PowerState, boot: Boot, exit: ExitCause, observati
   }
   if (cause.reason === 'GuestReboot' || cause.reason === 'GuestShutdown') {
     const isHalted = cause.reason === 'GuestShutdown' && policy.onGuestShutdown === 'Stop';
-    const isQuick = !isHalted && nowMs - boot.startedAtMs < BOOT_MS;
+    // A guest that powers off after each short job is no loop.
+    const isQuick = cause.reason === 'GuestReboot' && nowMs - boot.startedAtMs < BOOT_MS;
     const quickReboots = isQuick ? (state.quickReboots ?? 0) + 1 : undefined;
     return { ...state, isHalted, quickReboots, notBeforeMs: Math.min(nowMs, boot.startedAtMs) + MIN_BOOT_INTERVAL_MS };
   }
