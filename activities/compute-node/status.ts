@@ -12,6 +12,7 @@ import { MIGRATION_REASON_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
+import type { Recovery } from '../../crds/compute/recovery.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
@@ -71,6 +72,7 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
   if (attention && attention.reason !== readAttention(before.conditions)?.reason && !hasOwnEvent(status, attention))
     recordVmEvent(ports, vm, 'Warning', { ...attention, action: FAIL_ACTION });
   recordMigration(ports, vm, status.migration);
+  recordFence(ports, vm, status.recovery);
   const result = power?.restart?.result ?? 'Pending';
   if (
     result !== 'Pending' &&
@@ -81,6 +83,15 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
       reason: 'RestartSkipped',
       message: `The restart ended with result ${result}`,
     });
+}
+
+/** A command has an event of its own, which names its sender. */
+function recordFence(ports: VmPorts, vm: ComputeNode, recovery: Recovery | undefined): void {
+  if (!recovery?.isAutomatic || recovery.sequence === vm.status?.recovery?.sequence) return;
+  recordVmEvent(ports, vm, 'Warning', {
+    reason: 'NodeFenced',
+    message: `Node ${recovery.node} is out of service, and no disk is lost. Holdfast recovers the VM on another node`,
+  });
 }
 
 function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration | undefined): void {

@@ -44,6 +44,7 @@ const ACTIONS: Record<Candidate['action'], string> = {
 
 const HELP = `
 The node must be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
+Most VMs that lose no disk then leave it by themselves.
 Without -A, it recovers the VMs of one namespace, and names those that it leaves out.
 Deleting a Node does not stop its guests: make sure that the machine is off, and then use --force.
 Only disks that are tied to the node are restored, even with --backup. For others, see vm restore --name.

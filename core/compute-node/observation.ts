@@ -39,6 +39,8 @@ export interface Instance {
   isBeingRemoved?: boolean;
   /** The node is gone, or is not ready and has the out-of-service taint. */
   isFenced?: boolean;
+  /** Like `isFenced`, but a Node that is gone counts only if it was seen to go with the taint. Its machine may run otherwise. */
+  isOutOfService?: boolean;
   /** True if there are other nodes for VMs, and none has the CPU of this one. */
   hasUniqueCpu?: boolean;
   kubeletVersion?: string;

@@ -22,6 +22,7 @@ import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObserv
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { advanceRestore } from './restore/advance.ts';
+import { followFence } from './restore/fence.ts';
 import { advanceRecovery } from './restore/recover.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
 
@@ -51,7 +52,8 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
   const activeCopy = recordActiveCopy(observed, observation);
   const changed: Vm = { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy } };
-  const recovery = advanceRecovery(changed, observation);
+  const requested: Vm = { ...stored, status: { ...changed.status, recovery: followFence(changed, observation) } };
+  const recovery = advanceRecovery(requested, observation);
   const restore = advanceRestore(changed, observation, options);
   const status = recordMigration({ ...stored, status: { ...changed.status, restore, recovery } }, observation, options);
   const step = nextStep({ ...stored, status }, observation, nowMs);

@@ -184,7 +184,7 @@ export const computeNodeSpecSchema = withRules(
       .enum(['Reattach', 'Manual'])
       .default('Reattach')
       .describe(
-        'What happens when the pod is lost. `Reattach` creates a new pod on the same disk. `Manual` waits for a power command or a change of this field.',
+        'What happens when the pod is lost. `Reattach` creates a new pod on the same disks: on another node, if the old one is fenced and no disk is lost. `Manual` waits for a change of this field, or for a power command, or on a fenced node for `holdfast vm recover`.',
       ),
     deletionPolicy: z
       .enum(['Delete', 'Retain'])

@@ -40,6 +40,7 @@ export const recoverySchema = z.object({
     .describe(
       '`Restore` for a restore in place, and `Undo` for `holdfast vm undo-restore`. Absent for a recovery from a dead node.',
     ),
+  isAutomatic: z.boolean().optional().describe('True if Holdfast began the recovery, because the node was fenced.'),
   node: name.describe('The node that the VM was on.'),
   backup: name.optional().describe('The ComputeNodeBackup for the disks that are replaced.'),
   phase: z
@@ -47,8 +48,10 @@ export const recoverySchema = z.object({
     .describe(
       '`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned.',
     ),
-  message: z.string().max(4096).optional().describe('Why a restore in place was cancelled.'),
-  lastCommandAt: timestamp.describe('Time of the latest command. Earlier commands are not applied again.'),
+  message: z.string().max(4096).optional().describe('Why a restore in place, or an automatic recovery, was cancelled.'),
+  lastCommandAt: timestamp.describe(
+    'Time of the latest command, or 1970 before the first. Earlier commands are not applied again.',
+  ),
   previous: placementSchema
     .optional()
     .describe('The previous placement, kept until its Secret and PodDisruptionBudget are deleted.'),

@@ -14,6 +14,11 @@ import { ObjectStore } from '../../../kubernetes/store.ts';
 import { type CachedPod, trimPod } from './cached-pod.ts';
 import { POD_DISK_INDEXES, StorageCache } from './storage.ts';
 
+type NodeDescription = Pick<
+  Instance,
+  'node' | 'isCordoned' | 'isBeingRemoved' | 'isFenced' | 'isOutOfService' | 'hasUniqueCpu' | 'kubeletVersion'
+>;
+
 export class ClusterCache {
   readonly nodes = new ObjectStore<Node>({ trim: trimNode });
   readonly pods = new ObjectStore<CachedPod>({
@@ -33,23 +38,31 @@ export class ClusterCache {
   readonly storage = new StorageCache(this.pods);
   /** Only those of VMs. */
   readonly budgets = new ObjectStore<KubernetesObject & { spec?: object }>();
+  /** A fencing operator may delete a Node right after its taint, before any workflow has observed that. */
+  readonly #deletedOutOfService = new Set<string>();
+
+  constructor() {
+    this.nodes.onChange(({ kind, object }) => {
+      if (kind === 'deleted' && isOutOfService(object)) this.#deletedOutOfService.add(object.metadata.name);
+      else this.#deletedOutOfService.delete(object.metadata.name);
+    });
+  }
 
   /** Ignores the claims and budgets, so that VMs keep working in a member cluster that has the RBAC of 0.2. */
   isFresh(): boolean {
     return this.nodes.isFresh() && this.pods.isFresh();
   }
 
-  describeNode(
-    name: string,
-  ): Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved' | 'isFenced' | 'hasUniqueCpu' | 'kubeletVersion'> {
+  describeNode(name: string): NodeDescription {
     const node = this.nodes.get({ name });
-    if (node === undefined) return { node: 'Missing', isFenced: true };
-    const isReady = isNodeReady(node);
+    if (node === undefined)
+      return { node: 'Missing', isFenced: true, isOutOfService: this.#deletedOutOfService.has(name) };
     return {
-      node: isReady ? 'Ready' : 'NotReady',
+      node: isNodeReady(node) ? 'Ready' : 'NotReady',
       isCordoned: isCordoned(node),
       isBeingRemoved: isBeingRemoved(node),
-      isFenced: !isReady && node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE_TAINT),
+      isFenced: isOutOfService(node),
+      isOutOfService: isOutOfService(node),
       hasUniqueCpu: this.#hasUniqueCpu(name),
       kubeletVersion: node.status?.nodeInfo?.kubeletVersion,
     };
@@ -118,6 +131,9 @@ export class ClusterCache {
     });
   }
 }
+
+const isOutOfService = (node: Node): boolean =>
+  !isNodeReady(node) && node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE_TAINT) === true;
 
 const isBeingRemoved = ({ spec }: Node): boolean =>
   spec?.taints?.some(({ key }) => REMOVAL_TAINTS.includes(key)) === true;

@@ -83,6 +83,8 @@ export interface VmFacts {
   recovery?: {
     sequence: number;
     cause: 'Restore' | 'Undo' | 'DeadNode';
+    /** Absent in the histories before 0.7, so its note needs no patch. */
+    isAutomatic?: boolean;
     state: 'Open' | 'Completed' | 'Cancelled';
     node: string;
     backup?: string;
@@ -171,10 +173,10 @@ function toMigrationFacts(migration: Migration): VmFacts['migration'] {
 
 function toRecoveryFacts(vm: Vm): VmFacts['recovery'] {
   if (vm.status.recovery === undefined) return undefined;
-  const { sequence, cause = 'DeadNode', phase, node, backup, message } = vm.status.recovery;
+  const { sequence, cause = 'DeadNode', isAutomatic, phase, node, backup, message } = vm.status.recovery;
   const progress = phase === 'Placed' && findAwaitedBackup(vm) === undefined ? 'Completed' : 'Open';
   const refusal = message && truncateText(message, MAX_REFUSAL_LENGTH);
-  return { sequence, cause, state: phase === 'Cancelled' ? phase : progress, node, backup, refusal };
+  return { sequence, cause, isAutomatic, state: phase === 'Cancelled' ? phase : progress, node, backup, refusal };
 }
 
 /** A VM can have hundreds of backups. Each wakes its workflow when it ends, so the latest are enough. */

@@ -140,6 +140,7 @@ function listRestoreNotes(before: VmFacts, after: VmFacts): Notes {
   const isNew = is.sequence !== was?.sequence || is.cause !== was.cause;
   return [
     isNew && was?.state === 'Open' && text.recoveryGivenUp(was, after),
+    isNew && is.isAutomatic && text.recoveryBegun(is),
     is.state !== 'Open' && (isNew || was?.state === 'Open') && text.recoveryEnded(is, after),
   ];
 }

@@ -150,6 +150,9 @@ function subjectOf({ cause, backup, node }: RecoveryFacts): string {
   return cause === 'Undo' ? 'Undo of the restore' : `Restore from backup ${name(backup)}`;
 }
 
+export const recoveryBegun = ({ node }: RecoveryFacts): string =>
+  `recover by Holdfast: node ${name(node)} is out of service, and no disk is lost`;
+
 export const recoveryGivenUp = (recovery: RecoveryFacts, { stage }: VmFacts): string =>
   `${subjectOf(recovery)} given up for ${stage === 'Deleting' ? 'the deletion' : 'a later command'}`;
 
@@ -158,7 +161,9 @@ export function recoveryEnded(recovery: RecoveryFacts, facts: VmFacts): string {
   if (state === 'Cancelled') {
     if (refusal !== undefined) return `${subjectOf(recovery)} cancelled: ${quote(refusal)}`;
     if (facts.stage === 'Deleting') return recoveryGivenUp(recovery, facts);
-    return cause === 'DeadNode' ? `${subjectOf(recovery)} cancelled: it has returned` : 'The VM keeps its disks';
+    return cause === 'DeadNode'
+      ? `${subjectOf(recovery)} cancelled: it is no longer out of service`
+      : 'The VM keeps its disks';
   }
   if (cause === 'Undo') return 'Restore undone: the VM has its earlier disks again';
   if (cause === 'Restore') return `${restored(backup)}, in place`;

@@ -20,7 +20,7 @@ import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
 import { checkBackup } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
 import { beginRestore, bytesOf, listPlacedDisks } from './record.ts';
-import { describeShutdown, formatRecoverCommand, RECOVERING } from './recover.ts';
+import { adviseRecovery, describeShutdown, formatRecoverCommand, RECOVERING } from './recover.ts';
 import { restoreStateOf } from './state.ts';
 
 /** What a command needs besides the VM. */
@@ -59,7 +59,7 @@ export function applyRestoreCommand(
     return cancel(vm, { ...last, sequence, cause, lastCommandAt });
   const { node } = vm.status.placement;
   const request = { sequence, cause, node, backup, phase: 'Pending', lastCommandAt, message: undefined } as const;
-  const recovery = { ...last, ...request };
+  const recovery = { ...last, ...request, isAutomatic: undefined };
   const refusal = findRefusal(vm, input.instance, cause === 'Undo') ?? findProblem(vm, recovery, input);
   // The sender must not take the failure of an earlier attempt for the outcome.
   return refusal ?? { recovery, ...RECOVERING, message: describeShutdown(recovery), stepError: undefined };
@@ -73,18 +73,14 @@ function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | und
   return request !== 'none' || (stage === 'copyingInPlace' && recovery.phase === 'Placed' && !restore?.failure);
 }
 
-function findRefusal(
-  vm: PlacedVm,
-  { node, isCordoned, isBeingRemoved }: Instance,
-  isUndo: boolean,
-): string | undefined {
+function findRefusal(vm: PlacedVm, instance: Instance, isUndo: boolean): string | undefined {
+  const { node, isCordoned, isBeingRemoved } = instance;
   const { placement, recovery } = vm.status;
   const { request, stage } = restoreStateOf(vm);
   const isUnfinished = stage === 'copyingInPlace';
   // A recovery can then reattach the earlier claims, and chooses among their backups.
   if (node !== 'Ready' && isUndo && isUnfinished) return undefined;
-  if (node !== 'Ready')
-    return `Node ${placement.node} is not ready. If it is lost, see ${formatRecoverCommand(vm, placement.node)}`;
+  if (node !== 'Ready') return `Node ${placement.node} is not ready. ${adviseRecovery(vm, instance)}`;
   if (hasMigrationBegun(vm)) return 'The VM is being moved. Wait until that has ended';
   // `kubectl drain` waits only for the pod that it has seen, and would pass when that is replaced. An autoscaler does not
   // give a node back, and the VM can leave it only with its data.

@@ -45,18 +45,13 @@ interface NamedBackup {
   backup?: ComputeNodeBackup;
 }
 
-/** Returns the disks to restore, or why the VM cannot be recovered. */
-export function findLostDisks(
-  vm: StoredVm,
-  { claims }: Pick<Instance, 'claims'>,
-  { name, backup }: NamedBackup,
-): RestoredDisk[] | Cause {
+/** Undefined if that depends on claims that are not listed. */
+export function listLostDisks(vm: StoredVm, { claims }: Pick<Instance, 'claims'>): RestoredDisk[] | undefined {
   const { placement } = vm.status;
   const isLocal = ({ dataDisk }: RestoredDisk): boolean => dataDisk === undefined && isNodeLocal(vm, placement);
   const disks = listWantedDisks(vm);
-  if (claims === undefined && !disks.every(isLocal))
-    return { reason: 'ClaimsUnknown', message: `The disks cannot be checked: ${CLAIMS_UNKNOWN}` };
-  const lost = disks.filter(
+  if (claims === undefined && !disks.every(isLocal)) return undefined;
+  return disks.filter(
     (disk) =>
       isLocal(disk) ||
       isUnfinished(vm, disk) ||
@@ -65,6 +60,16 @@ export function findLostDisks(
         placement.node,
       ),
   );
+}
+
+/** Returns the disks to restore, or why the VM cannot be recovered. */
+export function findLostDisks(
+  vm: StoredVm,
+  instance: Pick<Instance, 'claims'>,
+  { name, backup }: NamedBackup,
+): RestoredDisk[] | Cause {
+  const lost = listLostDisks(vm, instance);
+  if (lost === undefined) return { reason: 'ClaimsUnknown', message: `The disks cannot be checked: ${CLAIMS_UNKNOWN}` };
   if (lost.length === 0) return lost;
   if (name === undefined)
     return unusable(`backup: the VM needs one, because it has lost ${lost.map(fieldOf).join(', ')}`);

@@ -1,6 +1,7 @@
 /**
  * The command `recover`, which takes a VM off a dead node. Nothing but its pod is touched until one status write gives it
  * a new placement. Until the restore is complete no guest has run there, so the command can then be repeated without a fence.
+ * A recovery that fence.ts has begun takes the same steps.
  */
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -23,6 +24,7 @@ import {
   type Vm,
   type VmObservation,
 } from '../observation.ts';
+import { findReasonToWait, requestRecovery } from './fence.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';
 import { activeRestore } from './record.ts';
@@ -47,6 +49,9 @@ export function applyRecoverCommand(
   if (instance === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
   const { node, backup: name } = command;
   const lastCommandAt = new Date(command.atMs).toISOString();
+  // A script that taints a node and then recovers its VMs must not fail because Holdfast was quicker.
+  if (last?.isAutomatic && last.node === node && vm.status.placement.node !== node && last.phase === 'Placed')
+    return { recovery: { ...last, lastCommandAt } };
   const isRepeated = last?.node === node && restoreStateOf(vm).cause === 'nodeLost' && activeRestore(vm) !== undefined;
   if (isRepeated && last.phase === 'Placed' && last.backup === name && !isStuck(vm, instance))
     return { recovery: { ...last, lastCommandAt } };
@@ -54,17 +59,7 @@ export function applyRecoverCommand(
   if (refusal !== undefined) return refusal;
   const lost = findLostDisks(vm, instance, { name, backup });
   if ('reason' in lost) return lost.message;
-  const recovery: Recovery = {
-    ...last,
-    sequence: (last?.sequence ?? 0) + 1,
-    cause: undefined,
-    powerSequence: undefined,
-    message: undefined,
-    node,
-    backup: name,
-    phase: 'Pending',
-    lastCommandAt,
-  };
+  const recovery = { ...requestRecovery(last, node), backup: name, lastCommandAt };
   // The sender must not take the failure of an earlier attempt for the outcome.
   return { recovery, ...RECOVERING, message: `Leaving node ${vm.status.placement.node}`, stepError: undefined };
 }
@@ -154,10 +149,7 @@ export function summarizeRecovery(
   if (request === 'stopping' && (observation.node !== 'Ready' || isBusy(vm))) return undefined;
   if (stepError !== undefined) return { phase: 'Failed', reason: stepError.reason, message: stepError.message };
   if (request === 'stopping') return { ...RECOVERING, message: describeShutdown(recovery!) };
-  if (migration?.peer !== undefined) {
-    const message = `Waiting for node ${migration.peer.node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
-    return { ...RECOVERING, message };
-  }
+  if (migration?.peer !== undefined) return { ...RECOVERING, message: describeWaitForPeer(migration.peer.node) };
   if (observation.node === 'NotReady' && !observation.isFenced)
     return {
       ...RECOVERING,
@@ -170,6 +162,9 @@ export function summarizeRecovery(
   };
 }
 
+const describeWaitForPeer = (node: string): string =>
+  `Waiting for node ${node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
+
 export const describeShutdown = ({ cause, backup }: Recovery): string =>
   `Shutting down, to return to ${cause === 'Undo' ? 'the disks from before the restore' : `ComputeNodeBackup ${backup}`}`;
 
@@ -178,12 +173,21 @@ export const formatRecoverCommand = ({ metadata }: ComputeNode, node: string): s
   `holdfast vm recover ${metadata.name} -n ${metadata.namespace} --node ${node}`;
 
 export function withRecoveryAdvice(vm: Vm, observation: VmObservation, cause: Cause): Cause {
-  const { status } = vm;
-  if (observation.kind !== 'instance' || status.placement?.state !== 'Bound') return cause;
-  return {
-    ...cause,
-    message: `${cause.message}. If it is lost, see ${formatRecoverCommand(vm, status.placement.node)}`,
-  };
+  if (observation.kind !== 'instance' || !isPlaced(vm) || vm.status.placement.state !== 'Bound') return cause;
+  return { ...cause, message: `${cause.message}. ${adviseRecovery(vm, observation)}` };
+}
+
+/** Follows a sentence about the VM's node, which is not ready. */
+export function adviseRecovery(vm: StoredVm, instance: Instance): string {
+  const { placement, migration } = vm.status;
+  const command = formatRecoverCommand(vm, placement.node);
+  const reason = findReasonToWait(vm, instance);
+  if (!instance.isOutOfService)
+    return reason === undefined && instance.node === 'NotReady'
+      ? `If it is lost, power it off and give it the taint ${OUT_OF_SERVICE_TAINT}. The VM then leaves it by itself`
+      : `If it is lost, see ${command}`;
+  if (reason !== undefined) return `The VM does not leave it by itself, because ${reason}. See ${command}`;
+  return migration?.peer ? describeWaitForPeer(migration.peer.node) : 'The VM is about to leave it';
 }
 
 const HALTED = 'Halted';

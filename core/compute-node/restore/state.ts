@@ -10,7 +10,7 @@ import { activeRestore } from './record.ts';
 type RestoreCause =
   /** There was no command, so any restore is that of `spec.image.backup`. */
   | 'newVm'
-  /** The command `recover`. */
+  /** The command `recover`, or a fence. */
   | 'nodeLost'
   /** The command `restore`. */
   | 'inPlace'

@@ -6080,7 +6080,7 @@ spec:
                     - Stop
                 recoveryPolicy:
                   default: Reattach
-                  description: What happens when the pod is lost. `Reattach` creates a new pod on the same disk. `Manual` waits for a power command or a change of this field.
+                  description: "What happens when the pod is lost. `Reattach` creates a new pod on the same disks: on another node, if the old one is fenced and no disk is lost. `Manual` waits for a change of this field, or for a power command, or on a fenced node for `holdfast vm recover`."
                   type: string
                   enum:
                     - Reattach
@@ -7839,6 +7839,9 @@ spec:
                       enum:
                         - Restore
                         - Undo
+                    isAutomatic:
+                      description: True if Holdfast began the recovery, because the node was fenced.
+                      type: boolean
                     node:
                       type: string
                       maxLength: 253
@@ -7855,14 +7858,14 @@ spec:
                         - Cancelled
                       description: "`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned."
                     message:
-                      description: Why a restore in place was cancelled.
+                      description: Why a restore in place, or an automatic recovery, was cancelled.
                       type: string
                       maxLength: 4096
                     lastCommandAt:
                       type: string
                       maxLength: 64
                       format: date-time
-                      description: Time of the latest command. Earlier commands are not applied again.
+                      description: Time of the latest command, or 1970 before the first. Earlier commands are not applied again.
                     previous:
                       description: The previous placement, kept until its Secret and PodDisruptionBudget are deleted.
                       type: object

@@ -16,7 +16,7 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { repositoryBackup } from '../../support/fixtures/repository-backup.ts';
-import type { ControlPlane } from './fixture.ts';
+import type { ControlPlane, VmCluster } from './fixture.ts';
 
 export const having = (type: string, text: string) => ({
   conditions: expect.arrayContaining([expect.objectContaining({ type, message: expect.stringMatching(text) })]),
@@ -55,7 +55,7 @@ interface VolumeOptions {
   annotations?: Record<string, string>;
 }
 
-export function createVolume(plane: ControlPlane, storageClassName: string, options: VolumeOptions = {}) {
+export function createVolume(plane: VmCluster, storageClassName: string, options: VolumeOptions = {}) {
   const { node, volumeMode, accessModes = ['ReadWriteOnce'] } = options;
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
   const nodeAffinity = node && { required: { nodeSelectorTerms: [{ matchExpressions }] } };

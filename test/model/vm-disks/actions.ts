@@ -25,6 +25,8 @@ const TICKS_TO_REPORT = 8;
 
 const listVms = ({ api }: Cluster) => api.list(types.computeNodes);
 const hasDisks = ({ world, name }: Cluster, machine: Machine) => world.listVolumes(name, machine.name).length > 0;
+const hasVms = (cluster: Cluster, { name }: Machine) =>
+  listVms(cluster).some((vm) => vm.status?.placement?.node === name);
 const isProtected = ({ metadata }: ComputeNode) => metadata.labels?.[names.DELETE_PROTECTION_LABEL] === 'true';
 const snapshotOf = ({ world }: Cluster, backup?: ComputeNodeBackup) =>
   world.bucket.get(backup?.status?.snapshot?.id ?? '');
@@ -68,14 +70,34 @@ function createVm(cluster: Cluster, spec: object) {
     network: { mode: 'Nat' },
     migration: random.pick([undefined, undefined, { onCordon: 'Stay' }, { onCordon: 'LiveOrRestart' }]),
     podLabels: random.chance(0.15) ? { [BEHAVIOR_LABEL]: 'fail-live' } : undefined,
+    recoveryPolicy: random.chance(0.1) ? 'Manual' : 'Reattach',
     ...spec,
   });
   vm.metadata.labels = { [names.DELETE_PROTECTION_LABEL]: String(random.chance(0.1)) };
   return api.create(types.computeNodes, vm);
 }
 
-const describeVm = ({ metadata, spec: { root, deletionPolicy, migration } }: ComputeNode) =>
-  `${metadata.name} ${JSON.stringify({ root, deletionPolicy, migration })}`;
+function describeVm({ metadata, spec: { root, dataDisks, deletionPolicy, recoveryPolicy, migration } }: ComputeNode) {
+  return `${metadata.name} ${JSON.stringify({ root, dataDisks, deletionPolicy, recoveryPolicy, migration })}`;
+}
+
+/** A root disk on a claim of Holdfast or of the user, perhaps with a data disk. The user's claims can be local. */
+function drawClaims(cluster: Cluster) {
+  const { random } = cluster.world;
+  const node = random.pick([...cluster.machines.values()].filter(({ isDead }) => !isDead))?.name;
+  const createClaim = () => cluster.createClaim(random.chance(0.4) ? node : undefined);
+  return {
+    root: random.chance(0.25) ? { claimName: createClaim() } : { storage: 'PersistentVolumeClaim', sizeGiB: 1 },
+    dataDisks: random.chance(0.25) ? [{ name: 'data', claimName: createClaim() }] : undefined,
+  };
+}
+
+function fence(cluster: Cluster, machine: Machine) {
+  return (
+    hasVms(cluster, machine) &&
+    cluster.setFence(machine, cluster.world.random.pick(['NoExecute', 'NoSchedule'] as const))
+  );
+}
 
 /** A VM that is deleted before it has a node has not taken the disk that it names. */
 function discard({ world }: Cluster, vm: ComputeNode) {
@@ -141,8 +163,7 @@ async function undoRestore(cluster: Cluster, vm: ComputeNode) {
 async function recover(cluster: Cluster, machine: Machine) {
   const { api, world, controller } = cluster;
   const node = machine.name;
-  machine.isFenced = true;
-  api.update(types.nodes, machine, { spec: { taints: [{ key: names.OUT_OF_SERVICE_TAINT, effect: 'NoExecute' }] } });
+  cluster.setFence(machine, 'NoExecute');
   let isAccepted = false;
   for (const vm of listVms(cluster).filter((each) => isOfNode(each, node))) {
     const { action, backup, unrelated } = toCandidate(vm, node, api.list(types.computeNodeBackups));
@@ -152,6 +173,7 @@ async function recover(cluster: Cluster, machine: Machine) {
     if (unrelated) world.seen.push('recover passed over a newer backup');
     if (snapshot) guest.returnsTo.add(snapshot.data);
     Object.assign(guest, { replaced: undefined, promised: snapshot ? undefined : guest.promised });
+    guest.sentOff.add(node);
     if (await controller.send(vm, { name: 'recover', node, backup: backup?.metadata.name })) isAccepted = true;
   }
   return isAccepted;
@@ -175,8 +197,9 @@ export const ACTIONS: Record<string, [number, Action]> = {
   create: [
     5,
     (cluster) => {
-      const root = cluster.world.random.chance(0.25) ? { storage: 'PersistentVolumeClaim', sizeGiB: 1 } : undefined;
-      const vm = createVm(cluster, { root });
+      if (cluster.isNamespaceTerminating || listVms(cluster).length >= VM_NAMES.length) return undefined;
+      const { random, claimChance } = cluster.world;
+      const vm = createVm(cluster, random.chance(claimChance) ? drawClaims(cluster) : {});
       return vm && describeVm(vm);
     },
   ],
@@ -263,10 +286,46 @@ export const ACTIONS: Record<string, [number, Action]> = {
     3,
     onMachine(
       ({ isDead }) => !isDead,
-      (cluster, machine) => hasDisks(cluster, machine) && cluster.powerOff(machine, 'its node died'),
+      (cluster, machine) =>
+        (hasDisks(cluster, machine) || hasVms(cluster, machine)) && cluster.powerOff(machine, 'its node died'),
     ),
   ],
   recover: [8, onMachine(({ isDead }) => isDead, recover)],
+  'fence a dead node': [3, onMachine(({ isDead, isFenced }) => isDead && !isFenced, fence)],
+  'taint a ready node': [0.3, onMachine(({ isDead, isFenced, drain }) => !isDead && !isFenced && !drain, fence)],
+  'remove the taint': [
+    1,
+    onMachine(
+      ({ isFenced }) => isFenced,
+      (cluster, machine) => cluster.setFence(machine, undefined),
+    ),
+  ],
+  'a node returns': [
+    1,
+    onMachine(
+      ({ isDead, mayReturn }) => isDead && mayReturn,
+      (cluster, machine) => cluster.powerOn(machine),
+    ),
+  ],
+  'change the recovery policy': [
+    0.3,
+    onVm(
+      ({ spec, status }) => spec.recoveryPolicy === 'Manual' || status?.recovery?.phase === 'Pending',
+      ({ api }, { metadata, spec }) =>
+        api.update(types.computeNodes, metadata, {
+          spec: { recoveryPolicy: spec.recoveryPolicy === 'Manual' ? 'Reattach' : 'Manual' },
+        }),
+    ),
+  ],
+  'change the room': [
+    1,
+    (cluster) => {
+      const hasDeadNode = [...cluster.machines.values()].some((each) => each.isDead && hasVms(cluster, each));
+      if (!cluster.isFull && !hasDeadNode) return undefined;
+      cluster.setFull(!cluster.isFull);
+      return cluster.isFull ? 'full' : 'free';
+    },
+  ],
   'delete a dead node': [
     1,
     onMachine(
@@ -303,7 +362,7 @@ export const ACTIONS: Record<string, [number, Action]> = {
   ],
   restore: [6, restore],
   'restore in place': [6, onVm(({ status }) => status?.placement, restoreInPlace)],
-  'undo a restore': [6, onVm(({ status }) => status?.recovery, undoRestore)],
+  'undo a restore': [6, onVm(({ status }) => status?.placement && status.recovery, undoRestore)],
   'take over': [
     1,
     (cluster) => {

@@ -18,6 +18,7 @@ import {
   simulateTransfer,
 } from '../../integration/compute-node/simulated-transfer.ts';
 import type { Cluster, Machine } from './cluster.ts';
+import { recordPower } from './fences.ts';
 import { checkBoot, destroy } from './invariants.ts';
 import type { Volume, World } from './world.ts';
 
@@ -44,7 +45,8 @@ export function reportNode(cluster: Cluster, machine: Machine) {
       }),
     );
   const numaNodes = [{ id: 0, cpus: [0, 1, 2, 3], memoryMiB: 32_768 }];
-  const report: NodeReport = { accelerator: 'tcg', numaNodes, hasRestic: true, isShortOfSpace, disks };
+  const abilities = { hasRestic: true, sharesDataDisks: true };
+  const report: NodeReport = { accelerator: 'tcg', numaNodes, ...abilities, isShortOfSpace, disks };
   const pod = cluster.api.get(pods, { namespace: names.SYSTEM_NAMESPACE, name });
   annotate(cluster, pod, names.NODE_REPORT_ANNOTATION, report);
 }
@@ -93,8 +95,10 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
   if (request.transfer) transfer(world, volume, request.transfer, labels?.[BEHAVIOR_LABEL]);
   const hasDisk = volume.data === undefined ? !requireDisk && !request.transfer : !volume.transfer?.hasYielded;
   const isRunning = hasDisk && request.state === 'Running';
+  recordPower(cluster, pod, guest, isRunning);
   if (isRunning && before?.state !== 'running') {
-    if (vm.status?.recovery?.phase === 'Cancelled' && vm.status.recovery.message) guest.promised = undefined;
+    const { phase, cause, message } = vm.status?.recovery ?? {};
+    if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
     checkBoot(world, guest, volume);
     volume.bootCount++;
     world.write(volume);

@@ -13,9 +13,10 @@ import { nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
 import { mount, reportNode, runCleanup, runVmAgent } from './agents.ts';
 import { ApiServer } from './api-server.ts';
 import { Controller } from './controller.ts';
+import { checkDeparture, checkProgress } from './fences.ts';
 import { destroy, type Loss } from './invariants.ts';
 import { runResticPod } from './restic.ts';
-import type { World } from './world.ts';
+import type { Guest, World } from './world.ts';
 
 export const NAMESPACE = 'default';
 const CREDENTIALS = { RESTIC_PASSWORD: 'eA==', AWS_ACCESS_KEY_ID: 'eA==', AWS_SECRET_ACCESS_KEY: 'eA==' };
@@ -26,8 +27,14 @@ const readiness = (status: ConditionStatus) => ({ conditions: [{ type: 'Ready', 
 
 export interface Machine {
   name: string;
+  /** It does not answer, and its node-local disks are gone. Its guests run on until it is fenced. */
   isDead?: boolean;
-  isFenced?: boolean;
+  /** The effect of its out-of-service taint. */
+  isFenced?: 'NoExecute' | 'NoSchedule';
+  /** It died without a node-local disk. */
+  mayReturn?: boolean;
+  /** Those that run, by the UID of their pod. */
+  guests: Map<string, Guest>;
   deletedAtMs?: number;
   isShortOfSpace?: boolean;
   shortOfSpaceAtMs: number;
@@ -44,7 +51,11 @@ export class Cluster {
   readonly controller: Controller;
   readonly machines = new Map<string, Machine>();
   readonly keepsDeletedDisks: boolean;
+  /** The node of each claim whose volume no other node reaches. */
+  readonly localClaims = new Map<string, string>();
   hasTakenOver = false;
+  /** No node has room for another VM. */
+  isFull = false;
 
   constructor(world: World, name: string) {
     this.world = world;
@@ -54,6 +65,7 @@ export class Cluster {
       clusterUid: name,
       keepsDeletedDisks: this.keepsDeletedDisks,
       log: (line) => world.log(`    ${name}: ${line}`),
+      onVmWritten: (before, after) => checkDeparture(this, before, after),
       onEvent(event, isDropped) {
         world.events.push({ ...event, cluster: name, isDropped });
         world.log(
@@ -80,8 +92,8 @@ export class Cluster {
 
   addNode() {
     const name = `${this.name}-${String(this.machines.size + 1).padStart(2, '0')}`;
-    this.machines.set(name, { name, shortOfSpaceAtMs: 0, quietTicks: 0 });
-    const status = { ...readiness('True'), allocatable: ALLOCATABLE };
+    this.machines.set(name, { name, shortOfSpaceAtMs: 0, quietTicks: 0, guests: new Map() });
+    const status = { ...readiness('True'), allocatable: this.#allocatable };
     this.api.create(types.nodes, { metadata: { name }, spec: {}, status });
     const containerOf = (container: string) => [{ name: container, image: container }];
     this.api.create(types.pods, {
@@ -89,6 +101,26 @@ export class Cluster {
       spec: { nodeName: name, initContainers: containerOf('vm'), containers: containerOf('agent') },
       status: { phase: 'Running', ...readiness('True') },
     } as Pod);
+  }
+
+  get #allocatable() {
+    return { ...ALLOCATABLE, memory: this.isFull ? '1Mi' : ALLOCATABLE.memory };
+  }
+
+  setFull(isFull: boolean) {
+    this.isFull = isFull;
+    for (const { metadata } of this.api.list(types.nodes))
+      this.api.update(types.nodes, metadata, { status: { allocatable: this.#allocatable } });
+  }
+
+  /** A claim of the user. With `node`, its volume is local. */
+  createClaim(node?: string) {
+    const metadata = { namespace: NAMESPACE, name: `claim-${this.api.version}` };
+    if (node !== undefined) this.localClaims.set(metadata.name, node);
+    const accessModes = [node === undefined ? 'ReadWriteMany' : 'ReadWriteOnce'];
+    const spec = { accessModes, resources: { requests: { storage: '2Gi' } } };
+    this.#advanceClaim(this.api.create(types.persistentVolumeClaims, { metadata, spec }));
+    return metadata.name;
   }
 
   volumeOf(vm: ComputeNode) {
@@ -100,17 +132,42 @@ export class Cluster {
     return this.api.list(types.pods).filter(({ spec }) => spec.nodeName === node);
   }
 
-  /** The machine never returns, and another takes its place. */
+  /** Another machine takes its place. */
   powerOff(machine: Machine, loss: Loss) {
     const { name } = machine;
     // An erasure that was ordered while this node had a copy counts as done.
     for (const pod of this.api.list(types.pods))
       if (pod.metadata.name.startsWith('disk-cleanup-')) void this.#advancePod(pod);
-    Object.assign(machine, { isDead: true, drain: undefined });
+    Object.assign(machine, {
+      isDead: true,
+      drain: undefined,
+      mayReturn: !this.world.listVolumes(this.name, name).length,
+    });
+    // The taint says that the machine is being switched off.
+    if (machine.isFenced) machine.guests.clear();
     for (const volume of this.world.listVolumes(this.name, name)) destroy(this, volume, loss);
     this.api.update(types.nodes, { name }, { status: readiness('Unknown') });
     for (const pod of this.listPodsOn(name)) this.api.update(types.pods, pod.metadata, { status: readiness('False') });
     this.addNode();
+  }
+
+  /** The guests whose pods are still there boot again. */
+  powerOn(machine: Machine) {
+    const { api } = this;
+    machine.isDead = false;
+    machine.guests.clear();
+    api.update(types.nodes, machine, { spec: { unschedulable: null }, status: readiness('True') });
+    const metadata = { annotations: { [names.POWER_STATUS_ANNOTATION]: null } };
+    for (const pod of this.listPodsOn(machine.name))
+      api.update(types.pods, pod.metadata, { metadata, status: readiness('True') });
+  }
+
+  /** Without an effect, this removes the taint. Whoever taints a dead machine has switched it off. */
+  setFence(machine: Machine, effect: Machine['isFenced']) {
+    machine.isFenced = effect;
+    if (effect && machine.isDead) machine.guests.clear();
+    const taints = effect ? [{ key: names.OUT_OF_SERVICE_TAINT, effect }] : null;
+    this.api.update(types.nodes, machine, { spec: { taints } });
   }
 
   deleteNode(machine: Machine) {
@@ -129,14 +186,18 @@ export class Cluster {
       machine.quietTicks = isQuiet ? machine.quietTicks + 1 : 0;
     }
     if (this.isNamespaceTerminating) this.#emptyNamespace();
+    checkProgress(this);
   }
 
   async #advancePod(pod: Pod) {
     const { nodeName } = pod.spec;
     if (nodeName === undefined) return this.#schedule(pod);
-    const { isDead, isFenced, deletedAtMs = Date.now() } = this.machines.get(nodeName)!;
+    const { isDead, isFenced, guests, deletedAtMs = Date.now() } = this.machines.get(nodeName)!;
+    if (isTerminating(pod) && !isDead) guests.delete(pod.metadata.uid!);
     if (Date.now() - deletedAtMs >= POD_GC_MS || (isTerminating(pod) && (!isDead || isFenced)))
       this.api.delete(types.pods, pod.metadata, { gracePeriodSeconds: 0 });
+    else if (isFenced === 'NoExecute' && pod.metadata.namespace === NAMESPACE)
+      this.api.delete(types.pods, pod.metadata);
     else if (!isDead && !isTerminal(pod) && !pod.metadata.labels?.[names.NODE_AGENT_LABEL]) await this.#run(pod);
   }
 
@@ -155,19 +216,22 @@ export class Cluster {
     const tolerations = (pod.spec.tolerations ?? []) as { key?: string }[];
     const toleratesCordon = tolerations.some(({ key = CORDON_TAINT }) => key === CORDON_TAINT);
     const fitting = [...this.machines.values()].filter(
-      ({ name, isDead, drain }) => !isDead && (!drain || toleratesCordon) && (targetNodeOf(pod) ?? name) === name,
+      ({ name, isDead, isFenced, drain }) =>
+        !isDead && !isFenced && (!drain || toleratesCordon) && (targetNodeOf(pod) ?? name) === name,
     );
     const nodeName = this.world.random.pick(fitting)?.name;
     const conditions = [{ type: 'PodScheduled', status: nodeName ? 'True' : 'False', message: 'No node fits' }];
     this.api.update(types.pods, pod.metadata, { spec: { nodeName }, status: { phase: 'Pending', conditions } });
   }
 
-  /** Every node can reach every volume. */
   #advanceClaim({ metadata, spec }: PersistentVolumeClaim) {
     const { api, world } = this;
     const { name, uid: volumeName = '', deletionTimestamp } = metadata;
     if (spec?.volumeName === undefined) {
-      api.create(types.persistentVolumes, { metadata: { name: volumeName }, spec: {} });
+      const node = this.localClaims.get(name);
+      const matchFields = [{ key: 'metadata.name', operator: 'In' as const, values: [node!] }];
+      const nodeAffinity = node === undefined ? undefined : { required: { nodeSelectorTerms: [{ matchFields }] } };
+      api.create(types.persistentVolumes, { metadata: { name: volumeName }, spec: { nodeAffinity } });
       const status = { phase: 'Bound', capacity: spec?.resources?.requests };
       const finalizers = ['kubernetes.io/pvc-protection'];
       api.update(types.persistentVolumeClaims, metadata, { metadata: { finalizers }, spec: { volumeName }, status });

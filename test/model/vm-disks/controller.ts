@@ -17,6 +17,7 @@ import { createScheduleActivities } from '../../../activities/compute-node/sched
 import { needsSync } from '../../../activities/compute-node/sync.ts';
 import type { VmKey } from '../../../activities/compute-node/types.ts';
 import type { VmCommand } from '../../../core/compute-node/commands.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
@@ -42,6 +43,7 @@ export interface ControllerOptions {
   keepsDeletedDisks: boolean;
   /** `isDropped` is true if the process ended between a write and this event. */
   onEvent(event: EventNote, isDropped: boolean): void;
+  onVmWritten(before: ComputeNode, after: ComputeNode): void;
   log(line: string): void;
 }
 
@@ -67,6 +69,9 @@ export class Controller {
     );
     const record = (event: EventNote) => options.onEvent(event, !isUp());
     this.#ports = { ...ports, recorder: { record } } as unknown as VmPorts & DiskSyncPorts;
+    ports.computeNodes.onChange((change) => {
+      if (change.kind === 'modified') options.onVmWritten(change.previous, change.object);
+    });
     this.#api = api;
     this.#log = options.log;
     this.#activities = {

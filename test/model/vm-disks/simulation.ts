@@ -6,6 +6,7 @@ import { vi } from 'vitest';
 import { Random } from '../random.ts';
 import { ACTIONS } from './actions.ts';
 import { Cluster } from './cluster.ts';
+import { hasStrandedVm } from './fences.ts';
 import { World } from './world.ts';
 
 const ACTION_COUNT = 60;
@@ -19,18 +20,34 @@ const THEMES = [
   ['run the schedule', 'wait for the next listing', 'restore', 'take over', 'create'],
 ];
 
+/** The weights of a run about fences. It has one cluster, and nearly all of its VMs are on claims. */
+const FENCE_WEIGHTS = {
+  ...{ create: 8, write: 2, stop: 2, start: 1, 'delete a VM': 1, 'crash the controller': 2, drain: 1, uncordon: 2 },
+  ...{ migrate: 5, 'back up': 3, 'restore in place': 2, 'undo a restore': 2, recover: 3, 'delete a dead node': 1 },
+  ...{ 'kill a node': 6, 'fence a dead node': 20, 'taint a ready node': 1, 'remove the taint': 3, 'a node returns': 2 },
+  ...{ 'change the room': 6, 'change the recovery policy': 4 },
+};
+
 const listWeighted = (theme: string[]) =>
   Object.entries(ACTIONS).flatMap(([name, [weight]]) =>
     Array<string>(weight * (theme.includes(name) ? 40 : 10)).fill(name),
   );
 
 /** Needs a manual test clock. */
-export async function simulate(seed: number) {
+export async function simulate(seed: number, subject: 'disks' | 'fences' = 'disks') {
   vi.setSystemTime(Date.UTC(2026, 0, 1));
   const restoreCrypto = seedCrypto(new Random(-seed));
   const world = new World(seed);
   try {
-    await run(world, listWeighted(THEMES[seed % THEMES.length]!));
+    if (subject === 'disks') await run(world, ['east', 'west'], listWeighted(THEMES[seed % THEMES.length]!));
+    else {
+      world.claimChance = 0.9;
+      await run(
+        world,
+        ['east'],
+        Object.entries(FENCE_WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name)),
+      );
+    }
   } catch (error) {
     world.violate((error as Error).stack!);
   } finally {
@@ -40,11 +57,11 @@ export async function simulate(seed: number) {
   return world;
 }
 
-async function run(world: World, weighted: string[]) {
+async function run(world: World, names: string[], weighted: string[]) {
   const { random, violations } = world;
-  const clusters = [new Cluster(world, 'east'), new Cluster(world, 'west')];
+  const clusters = names.map((name) => new Cluster(world, name));
   for (let count = 0; count < ACTION_COUNT && violations.length === 0; ) {
-    const [name, cluster] = [random.pick(weighted)!, clusters[random.chance(0.65) ? 0 : 1]!];
+    const [name, cluster] = [random.pick(weighted)!, clusters.at(random.chance(0.65) ? 0 : -1)!];
     const subject = await ACTIONS[name]![1](cluster);
     if (!subject) continue;
     count++;
@@ -54,8 +71,14 @@ async function run(world: World, weighted: string[]) {
     await runTicks(world, clusters, 1 + random.below(random.chance(0.3) ? 14 : 3));
   }
   if (violations.length > 0) return;
-  world.log('the dead nodes are deleted, and the controllers stay up');
-  for (const { controller } of clusters) controller.restart();
+  world.log('there is room, and the controllers stay up');
+  for (const cluster of clusters) {
+    cluster.controller.restart();
+    cluster.setFull(false);
+  }
+  do await tick(world, clusters);
+  while (clusters.some(hasStrandedVm) && violations.length === 0);
+  world.log('the dead nodes are deleted');
   for (const cluster of clusters)
     for (const machine of cluster.machines.values())
       if (machine.isDead && !machine.deletedAtMs) cluster.deleteNode(machine);

@@ -23,6 +23,10 @@ export interface Guest {
   /** False if the VM retains its disk, or did not create it. */
   mayErase: boolean;
   deletedAtMs?: number;
+  /** The nodes that a person has told it to leave with `recover`. */
+  sentOff: Set<string>;
+  /** For how long the controller has been up while the VM should be coming back from a fenced node. */
+  strandedTicks?: number;
 }
 
 /** A directory of a node, or the volume of a claim. */
@@ -66,6 +70,8 @@ export class World {
   readonly trace: string[] = [];
   readonly seen: string[] = [];
   nodeDeletedAtMs = 0;
+  /** The share of new VMs that have their root disk on a claim. */
+  claimChance = 0.25;
   readonly #guests = new Map<string, Guest>();
   #writes = 0;
 
@@ -83,8 +89,8 @@ export class World {
   }
 
   guestOf({ metadata: { uid = '' }, spec }: ComputeNode) {
-    const mayErase = spec.deletionPolicy === 'Delete' && spec.root.disk === undefined;
-    if (!this.#guests.has(uid)) this.#guests.set(uid, { uid, mayErase, returnsTo: new Set() });
+    const mayErase = spec.deletionPolicy === 'Delete' && (spec.root.disk ?? spec.root.claimName) === undefined;
+    if (!this.#guests.has(uid)) this.#guests.set(uid, { uid, mayErase, returnsTo: new Set(), sentOff: new Set() });
     return this.#guests.get(uid)!;
   }
 

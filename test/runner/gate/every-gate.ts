@@ -12,6 +12,7 @@ const MAIN_PATHS = [
   'e2e/old-kubelets',
   'e2e/production',
   'e2e/upgrade',
+  'e2e/vm/availability',
   'e2e/vm/migration/data-disks',
   'e2e/vm/migration/faults',
   'integration/argocd/claims',

@@ -167,6 +167,7 @@ status:
   recovery:
     sequence: 1
     cause: Restore
+    isAutomatic: false
     message: The backup is damaged
     powerSequence: 2
     node: node-3
