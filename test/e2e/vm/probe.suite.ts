@@ -1,4 +1,4 @@
-/** `spec.readinessProbe` with a real kubelet, in both network modes. */
+/** `spec.readinessProbe` with a real kubelet, whether that probes the guest or the agent does. */
 import { expect, test } from 'vitest';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
@@ -43,6 +43,11 @@ export function testReadinessProbe(fixture: VmFixture): void {
   test.each([
     { name: 'bridge', network: { mode: 'Bridge' }, probe: { httpGet: { port: PORT, path: '/ok' } } },
     {
+      name: 'nat-by-agent',
+      network: { mode: 'Nat' },
+      probe: { httpGet: { port: PORT, path: '/ok' }, periodSeconds: 6, failureThreshold: 1 },
+    },
+    {
       name: 'user',
       network: { mode: 'User', ports: [{ port: GUEST_PORTS.http }] },
       probe: { tcpSocket: { port: PORT } },
@@ -53,7 +58,7 @@ export function testReadinessProbe(fixture: VmFixture): void {
       probe: { tcpSocket: { port: PORT } },
     },
   ])('$name: Ready and the endpoints follow the application', async ({ name, network, probe }) => {
-    const vm = await bootVm(fixture, name, { network, readinessProbe: { ...probe, periodSeconds: 1 } });
+    const vm = await bootVm(fixture, name, { network, readinessProbe: { periodSeconds: 1, ...probe } });
     const expectState = (state: object): Promise<void> => expect.poll(() => observe(vm)).toMatchObject(state);
     const serve = (): Promise<string> =>
       vm.run(`touch /tmp/ok; httpd -f -p ${PORT} -h /tmp </dev/null >/dev/null 2>&1 & echo $! >/run/server`);
