@@ -171,6 +171,38 @@ describe.concurrent('existing disks', () => {
   });
 });
 
+describe.concurrent('data disks', () => {
+  const onClaim = (claimName: string) => ({ dataDisks: [{ name: 'data', claimName }] });
+
+  test('a claim without a volume is named, and a VM that is given it starts without it', async () => {
+    const spec = { storageClassName: '', accessModes: ['ReadWriteMany'], resources: { requests: { storage: '2Gi' } } };
+    await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'unbound' }, spec });
+    await plane.createVm('given');
+    await plane.whenStatus('given', RUNNING);
+    await plane.patchVm('given', { ...onClaim('unbound'), restart: { id: 'a' } });
+    const text = 'PersistentVolumeClaim unbound has no volume';
+    await plane.whenStatus('given', { reason: 'Unschedulable', message: expect.stringContaining(text) });
+    await plane.whenStatus('given', { ...RUNNING, bootCount: 2, ...having('ChangeBlocked', 'PodRefused', text) });
+  });
+
+  test('a VM whose claim is gone says so, and runs again once the spec leaves the disk out', async () => {
+    await createClaim('vanishing');
+    await plane.createVm('bereft', onClaim('vanishing'));
+    const { podName = '' } = await plane.whenStatus('bereft', RUNNING);
+    await plane.controllers[0]!.freeze();
+    try {
+      await plane.kubectl('label', 'pvc', 'vanishing', `${names.USED_BY_LABEL}-`);
+      await plane.kubectl('delete', `pod/${podName}`, 'pvc/vanishing');
+    } finally {
+      await plane.controllers[0]!.thaw();
+    }
+    const message = expect.stringMatching(/^spec.dataDisks\[data\]: .*vanishing is gone.* remove the disk/);
+    await plane.whenStatus('bereft', { phase: 'Lost', reason: 'DiskMissing', message });
+    await plane.patchVm('bereft', { dataDisks: null });
+    await plane.whenStatus('bereft', RUNNING);
+  });
+});
+
 describe.concurrent('protection', () => {
   test('a claim cannot be deleted, except with its VM or its namespace', async () => {
     await createNamespace('doomed');
