@@ -26,6 +26,8 @@ class Move {
   readonly dataDisk?: SharedDataDisk;
   /** The target's node is off for good, and an administrator has forced the abort. */
   isForced = false;
+  /** The controller learns of a commit only once the faults have ended, so the guest can run long on a target in doubt. */
+  readonly #losesController: boolean;
   readonly #mode: MigrationMode;
   readonly #random: Random;
   readonly #requests: Record<TransferRequest['role'], TransferRequest>;
@@ -42,6 +44,7 @@ class Move {
     this.source = new SourcePod(mode !== 'Stopped', this.target);
     this.source.load = random.pick(LOADS[mode])!;
     if (mode === 'Live' && random.chance(0.5)) this.dataDisk = new SharedDataDisk(this.source, this.target);
+    this.#losesController = random.chance(0.5);
     this.#mode = mode;
     this.#random = random;
     this.#requests = { Source: { id: 'id', role: 'Source', mode }, Target: { id: 'id', role: 'Target', mode } };
@@ -52,15 +55,17 @@ class Move {
     const { source, target } = this;
     const random = this.#random;
     const isKilled = (): boolean => random.chance(faultRate * 10);
+    const isCutOff = this.#losesController && faultRate > 0 && target.record === 'accepted';
     this.#nowMs += 10;
     random.pick([
       () => source.step(this.#requests.Source, this.#nowMs, isKilled),
       () => (this.isForced ? undefined : target.step(this.#requests.Target, this.#nowMs, isKilled)),
       () => source.advanceQemu(random),
       () => this.#write(),
-      () => this.#relay(),
+      () => (isCutOff ? undefined : this.#relay()),
     ])!();
     if (random.chance(faultRate)) this.#injectFault();
+    if (isCutOff && random.chance(faultRate * 2)) this.#giveUpTarget();
   }
 
   findViolation(): string | undefined {
@@ -108,8 +113,9 @@ class Move {
   }
 
   /** The writes to the target's root disk are given up with it. */
-  #giveUpTarget(how: 'fence' | 'loseStorage'): void {
+  #giveUpTarget(): void {
     const { source, target } = this;
+    const how = this.#random.chance(0.5) ? 'fence' : 'loseStorage';
     if (this.#isAdopted || this.isForced) return;
     // Only the source's yield tells a target without files that it had some.
     if (how === 'loseStorage' && (target.isReachable || this.#requests.Target.peer?.state !== 'yielded')) return;
@@ -135,7 +141,7 @@ class Move {
       () => (target.qemu = undefined),
       () => this.#crashSource(() => source.losePod()),
       () => target.losePod(),
-      () => this.#giveUpTarget(this.#random.chance(0.5) ? 'fence' : 'loseStorage'),
+      () => this.#giveUpTarget(),
       () => source.failMirror(),
       () => source.breakMigration(),
       () => (this.#order ??= 'Abort'),
