@@ -198,7 +198,7 @@ export class Reconciler {
     };
     return this.#machine.livenessProber.check(
       livenessProbe,
-      boot.id,
+      boot,
       hasExcuse(boot, observed, copies),
       performance.now(),
     );

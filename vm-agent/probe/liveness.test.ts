@@ -11,7 +11,7 @@ async function follow(results: (boolean | undefined)[], probeAt = (_seconds: num
   const prober = new LivenessProber(async () => (results.length > 0 ? results.shift() : false));
   const changes: [number, string][] = [];
   for (let seconds = 0; seconds < 1000; seconds++) {
-    const verdict = prober.check(probeAt(seconds), 1, false, seconds * 1000);
+    const verdict = prober.check(probeAt(seconds), { id: 1 }, false, seconds * 1000);
     if (verdict !== changes.at(-1)?.[1]) changes.push([seconds, verdict]);
     await Promise.resolve();
   }
@@ -37,4 +37,12 @@ test('a changed probe gets the time of a boot', async () => {
 test('a port that qemu cannot forward is not held against the guest', async () => {
   const qmp = { execute: async () => 'Could not set up host forwarding rule' } as Pick<QmpClient, 'execute'>;
   expect(await attemptLivenessProbe(PROBE, qmp, {})).toBeUndefined();
+});
+
+test('a new agent does not give the time of a boot to a guest whose restart has begun', async () => {
+  const prober = new LivenessProber(async () => false);
+  const boot = { id: 1, shutdown: { sequence: 1, deadlineMs: 0, isForProbe: true } };
+  let seconds = 0;
+  while (prober.check(PROBE, boot, false, seconds * 1000) !== 'failed') seconds += await Promise.resolve(1);
+  expect(seconds).toBeLessThan(120);
 });

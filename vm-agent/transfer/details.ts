@@ -14,7 +14,15 @@ export type Drive = (typeof DRIVES)[number];
 
 export type CarriedPower = Pick<
   PowerState,
-  'sequence' | 'restart' | 'bootCount' | 'crashCount' | 'isHalted' | 'lastExit' | 'dataDisks'
+  | 'sequence'
+  | 'restart'
+  | 'bootCount'
+  | 'crashCount'
+  | 'isHalted'
+  | 'lastExit'
+  | 'dataDisks'
+  | 'hasFailedProbe'
+  | 'quickReboots'
 >;
 
 /** From the source. Anything that would change it ends the attempt. */
@@ -99,6 +107,8 @@ const OFFER = object({
         isHalted: optional(flag),
         lastExit: optional(object({ reason: matching(/^\w+$/), message: optional(check(isText)) })),
         dataDisks: optional(texts),
+        hasFailedProbe: optional(flag),
+        quickReboots: optional(count),
       }),
       status: object({
         configDriveSha256: optional(matching(/^[0-9a-f]{64}$/)),

@@ -159,7 +159,7 @@ export class World {
     const copies = { isTransferring: this.#endOf.has('move'), hasSnapshot: this.#endOf.has('backup') };
     const { boot } = before;
     const liveness =
-      boot && this.#prober.check(this.#probe, boot.id, hasExcuse(boot, observation, copies), observation.nowMs);
+      boot && this.#prober.check(this.#probe, boot, hasExcuse(boot, observation, copies), observation.nowMs);
     const { state, action } = decide(before, { ...observation, liveness });
     this.#power = state;
     this.#check(before, action);
