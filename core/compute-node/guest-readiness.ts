@@ -5,6 +5,7 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { AGENT_CONTAINER, DEFINITION_ANNOTATION, VM_CONTAINER } from './names.ts';
 import { type Cause, readAnnotation } from './observation.ts';
+import { AGENT_PORT, PROBE_SOURCE, usesTap } from './pod-network.ts';
 import type { PowerStatus, VmDefinition } from './protocol.ts';
 
 export const GUEST_NOT_READY = 'GuestNotReady';
@@ -15,12 +16,19 @@ export function findGuestProbe(pod: Pod): GuestProbe | undefined {
   return pod.spec.containers.find(({ name }) => name === VM_CONTAINER)?.readinessProbe as GuestProbe | undefined;
 }
 
+/** A firewall in the guest that admits the kubelet may not admit the agent. */
+function describeFailedProbe(pod: Pod, { httpGet }: GuestProbe): string {
+  const { network } = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION) ?? {};
+  const isByAgent = httpGet?.port === AGENT_PORT && network !== undefined && usesTap(network);
+  return `The guest does not pass spec.readinessProbe${isByAgent ? `, which comes from ${PROBE_SOURCE}` : ''}`;
+}
+
 /** `agent` must report a running guest. */
 export function findUnreadyCause(pod: Pod, probe: GuestProbe, agent: PowerStatus, nowMs: number): Cause | undefined {
   const ready = conditionOf(pod, 'Ready');
   // The container stays ready while the agent restarts.
   const hasPassed = ready?.status === 'True' || containerStatusOf(pod, VM_CONTAINER)?.ready === true;
-  if (!hasPassed) return { reason: GUEST_NOT_READY, message: 'The guest does not pass spec.readinessProbe' };
+  if (!hasPassed) return { reason: GUEST_NOT_READY, message: describeFailedProbe(pod, probe) };
   // A pod stays ready through a quick restart, until enough probes have failed. Its times are in whole seconds.
   const { periodSeconds, timeoutSeconds, failureThreshold } = probe;
   const sinceMs = Date.parse(agent.since);

@@ -49,3 +49,6 @@ export function findPortConflict({ mode, ports = [] }: Network): string | undefi
   const reserved = getsPodTraffic({ mode }) ? `ports ${first} to ${last} are` : `TCP port ${AGENT_PORT} is`;
   return `spec.network.ports[${index}]: ${reserved} reserved for the VM agent`;
 }
+
+/** The address that a guest on a TAP device sees the agent's probes come from. Pods keep their rules for it, so it must not change. */
+export const PROBE_SOURCE = '169.254.67.4';
