@@ -44,7 +44,7 @@ const LEADER_TAKEOVER = 10;
 const NODE_NOTICED = 50 + 5;
 /** Kubernetes looks for the pods of a deleted node every 20 s, and deletes them 40 s later. */
 const POD_GARBAGE_COLLECTION = 20 + 40;
-/** The source resumes a guest that has been paused for 5 s, and a drain tries three live migrations. */
+/** A drain tries three live migrations. The test guest queues too few writes to need more than the usual 5 s for any. */
 const MIGRATION_PAUSES = 3 * 5;
 /** Three readiness probes of a VM's pod. */
 const READINESS = 3;

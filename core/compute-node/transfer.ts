@@ -30,6 +30,8 @@ export interface TransferRequest {
    * it again, because a guest that resumed with its old caches would corrupt them.
    */
   isMemoryStale?: boolean;
+  /** If this live migration fails, the guest is rebooted, so a longer pause does less harm. Agents before 0.7 ignore this. */
+  isLastLiveAttempt?: boolean;
   /**
    * Only for the pod of a backup in a claim. As the target, it reads the disk back and reports its checksum. As the source,
    * it checks the disk before it offers it. Agents before 0.5 ignore this.

@@ -8,6 +8,7 @@ const WATCHDOG = '{"event": "WATCHDOG", "data": {"action": "reset"}}\r\n';
 
 test.each([
   ['WatchdogExpired', WATCHDOG + shutdown('guest-reset')],
+  ['GuestReboot', WATCHDOG.replace('reset', 'none') + shutdown('guest-reset')],
   ['GuestShutdown', shutdown('guest-shutdown')],
   ['GuestReboot', shutdown('guest-reset')],
   ['GuestPanicked', shutdown('guest-panic')],

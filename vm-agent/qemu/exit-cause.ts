@@ -36,8 +36,9 @@ export function exitCause(output: string): ExitCause {
   if (lines.includes('its container was killed')) return CONTAINER_KILLED;
   if (lines.includes('out of memory'))
     return { reason: 'Crashed', message: OUT_OF_MEMORY.message, interruption: OUT_OF_MEMORY };
-  // The reset that follows looks like a reboot.
-  if (lines.some((line) => line.includes('"WATCHDOG"'))) return { ...WATCHDOG_EXPIRED, interruption: WATCHDOG_EXPIRED };
+  // The reset that follows looks like a reboot. While a migration throttles the guest, an expiry has the action `none`.
+  if (lines.some((line) => /"WATCHDOG".*"action": *"reset"/.test(line)))
+    return { ...WATCHDOG_EXPIRED, interruption: WATCHDOG_EXPIRED };
   const cause = SHUTDOWN_CAUSES.get(shutdownReason);
   if (cause) return cause;
   const errors = lines.filter((line) => line !== '' && !line.startsWith('{'));

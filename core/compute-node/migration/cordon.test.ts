@@ -6,6 +6,7 @@ import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
 import { metadataPatch } from '../pod-updates.ts';
 import { deservesWarningEvent } from '../warnings.ts';
+import { isLastLiveAttempt } from './record.ts';
 
 function plan(changes: Changes) {
   const { vm, instance } = scenario({
@@ -142,4 +143,11 @@ test('a drain that a restore in place lets pass names the disk', () => {
   vm.status.recovery = { sequence: 1, cause: 'Restore', node: 'n', backup: 'monday', phase: 'Pending', lastCommandAt };
   const { conditions } = planVm(vm, instance, OPTIONS).status;
   expect(conditions?.find(({ type }) => type === 'DiskAtRisk')?.message).toContain('has the only copy of root disk');
+});
+
+test('only the live attempt that a reboot would follow may pause the guest for longer', () => {
+  const isLast = (strategy: string, failures?: number) =>
+    isLastLiveAttempt({ cause: 'Cordon', strategy, failures } as Parameters<typeof isLastLiveAttempt>[0]);
+  expect([undefined, 1, 2].map((failures) => isLast('LiveOrRestart', failures))).toEqual([false, false, true]);
+  expect(isLast('Live', 2)).toBe(false);
 });

@@ -9,10 +9,9 @@ import { restoreStateOf, staysOnNode } from '../restore/state.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
-import { ABORTED, activeMigration, beginMigration, msInPhase } from './record.ts';
+import { ABORTED, activeMigration, beginMigration, MAX_FAILURES, msInPhase } from './record.ts';
 
 const NODE_CORDONED = 'NodeCordoned';
-const MAX_FAILURES = 3;
 const RETRY_DELAY_MS = 10_000;
 /** Leaves room in the condition's message for the disks and the advice. */
 const MAX_CAUSE_LENGTH = 500;

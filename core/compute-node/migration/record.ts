@@ -10,6 +10,12 @@ export const ABORTED = 'Aborted';
 /** The phases of a migration that succeeds, from the reservation of its target to the last one before the commit. */
 export const TRANSFER_PHASES: readonly MigrationPhase[] = ['Preparing', 'Copying', 'Switching', 'Yielded'];
 
+/** After this many since a cordon, a VM stays on its node, or moves with a reboot. */
+export const MAX_FAILURES = 3;
+
+export const isLastLiveAttempt = ({ cause, strategy, failures }: Migration): boolean =>
+  cause === 'Cordon' && strategy === 'LiveOrRestart' && failures === MAX_FAILURES - 1;
+
 export const hasEnded = ({ phase }: Migration): boolean => phase === 'Completed' || phase === 'Failed';
 
 /** True while either side may end up with the disk. */

@@ -6,7 +6,7 @@ import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
 import { isReceiver, isTarget } from './peer.ts';
-import { hasStaleMemory, isUndecided } from './record.ts';
+import { hasStaleMemory, isLastLiveAttempt, isUndecided } from './record.ts';
 
 type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 
@@ -32,6 +32,7 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
       mode,
       role: isTarget(vm) ? 'Target' : 'Source',
       order: migration.phase === 'Aborting' ? 'Abort' : undefined,
+      isLastLiveAttempt: isLastLiveAttempt(migration) || undefined,
       peer: toPeer(instance.peer, id),
     },
   };

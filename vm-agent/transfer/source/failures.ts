@@ -4,7 +4,7 @@ import type { Cause } from '../../failure.ts';
 import { HELPER_ID } from '../helper.ts';
 import type { SourceAttempt, SourceObservation, SourceQemu } from './types.ts';
 
-const MAX_PAUSE_MS = 5000;
+const MAX_PAUSE_MS = { usual: 5000, beforeReboot: 60_000 };
 /** How long a guest may take to start or stop before an attempt begins. */
 const SETTLE_MS = 300_000;
 
@@ -29,17 +29,18 @@ export function findFailure(attempt: SourceAttempt, observation: SourceObservati
 }
 
 function findLongPause({ pausedAtMs }: SourceAttempt, observation: SourceObservation): Cause | undefined {
-  const { nowMs, qemu, fastestRate = Infinity } = observation;
+  const { nowMs, qemu, request, fastestRate = Infinity } = observation;
   if (pausedAtMs === undefined) return undefined;
-  const limit = `${MAX_PAUSE_MS / 1000} s`;
+  const limitMs = request?.isLastLiveAttempt ? MAX_PAUSE_MS.beforeReboot : MAX_PAUSE_MS.usual;
+  const limit = `${limitMs / 1000} s`;
   // A pause lets through all writes that wait for the limit, and only then does their size show.
   const backlog = qemu?.jobs.reduce((sum, job) => sum + job.remainingBytes, 0) ?? 0;
-  if (backlog / fastestRate > MAX_PAUSE_MS / 1000)
+  if (backlog / fastestRate > limitMs / 1000)
     return cause(
       'PauseTooLong',
       `The guest had ${Math.ceil(backlog / 2 ** 20)} MiB of writes waiting, which the network cannot send in a pause of ${limit}. Try again when it is less busy`,
     );
-  if (nowMs - pausedAtMs <= MAX_PAUSE_MS) return undefined;
+  if (nowMs - pausedAtMs <= limitMs) return undefined;
   return cause(
     'PauseTooLong',
     `The switch took more than ${limit}, so the guest was resumed. Check the network and the target's storage`,

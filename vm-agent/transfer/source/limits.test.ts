@@ -62,13 +62,15 @@ test('a guest that outwrites the copy is shut down for a move with a reboot, at 
 });
 
 test('a pause ends at once if the link cannot send its backlog in time', () => {
-  const reasonFor = (backlog: number) =>
+  const reasonFor = (backlog: number, isLastLiveAttempt = false) =>
     findFailure(attemptIn('finishing', { pausedAtMs: 2000 }), {
       ...RUNNING,
+      request: { isLastLiveAttempt },
       qemu: { ...qemuWith(1, backlog), migration: { status: 'pre-switchover' } },
       fastestRate: 100,
     })?.reason;
   expect([reasonFor(500), reasonFor(501)]).toEqual([undefined, 'PauseTooLong']);
+  expect([reasonFor(6000, true), reasonFor(6001, true)]).toEqual([undefined, 'PauseTooLong']);
 });
 
 test('the pause may grow only while the CPUs are throttled, and to seconds only at the highest throttle', () => {
@@ -137,4 +139,13 @@ test.each([
 ])('%i more of 1000 bytes after %i ms are reported: %s', (diskBytes, ageMs, expected) => {
   const last = { diskBytes: 0, diskTotalBytes: 1000 };
   expect(isWorthReporting(last, { ...last, diskBytes }, ageMs)).toBe(expected);
+});
+
+test('the end of a copy, which is all that a new agent may see, does not pass for the speed of the link', () => {
+  const pacer = new Pacer();
+  pacer.observe(attemptIn('mirroring'), qemuWith(1e9, 8192), 0);
+  const caughtUp = qemuWith(1e9 + 8192, 0);
+  caughtUp.jobs[0]!.state = 'ready';
+  expect(pacer.observe(attemptIn('mirroring'), caughtUp, 100)).toEqual({});
+  expect(pacer.fastestRate).toBeUndefined();
 });

@@ -14,6 +14,8 @@ const DISK_STAGE_SHARE = 1 / 2;
 const MEMORY_STAGE_SHARE = 1 / 4;
 /** The pause includes the time that the disk's backlog takes. */
 const MAX_BACKLOG_SECONDS = 0.25;
+/** Less says nothing about the link, as when a new agent sees only the end of a copy. */
+const MIN_SAMPLE_BYTES = 4 * 2 ** 20;
 const RECOVERY_FACTOR = 1.25;
 /** qemu forgives a guest's excess at each change of the limit, so small changes are left out. */
 const MIN_CHANGE = 0.2;
@@ -34,6 +36,7 @@ interface Period {
 
 /** Rates are in bytes a second. */
 interface Measurement {
+  copiedBytes: number;
   copyRate: number;
   /** Of the guest's writes that added to the backlog. */
   dirtyRate: number;
@@ -46,11 +49,8 @@ export class Pacer {
   #period?: Period;
   /** Of the periods in which the disk was first copied. */
   readonly #copyRates: number[] = [];
-
-  /** The most that the link is known to carry. */
-  get fastestRate(): number | undefined {
-    return this.#copyRates.length > 0 ? this.#copyRates.reduce((most, rate) => Math.max(most, rate)) : undefined;
-  }
+  /** The most that the link has carried in a period in which the copy never waited for the guest. */
+  fastestRate?: number;
 
   /** Returns the pace that the guest should have now. */
   observe({ mode, stage, pace = {} }: SourceAttempt, qemu: SourceQemu, nowMs: number): Pace {
@@ -60,11 +60,17 @@ export class Pacer {
     const isCaughtUp = stage === 'mirroring' && qemu.jobs.every(({ state }) => state === 'ready');
     // A disk can be copied in less than a period.
     const measured = this.#measure(qemu, nowMs, isCaughtUp && this.#copyRates.length === 0);
-    if (measured && measured.copyRate > 0 && stage === 'mirroring') this.#copyRates.push(measured.copyRate);
+    if (measured && stage === 'mirroring') this.#recordRate(measured);
     if (stage === 'migrating') return measured ? this.#paceMemoryStage(pace, measured, qemu) : pace;
     if (!isCaughtUp) return measured ? paceDiskStage(pace, measured) : pace;
     // qemu chooses when to pause the guest, so from here on no burst of writes may build up a backlog.
     return mode === 'Live' ? withWriteLimit(pace, Math.min(pace.writeBytesPerSecond ?? Infinity, this.#ceiling)) : pace;
+  }
+
+  #recordRate({ copiedBytes, copyRate, isBehind }: Measurement): void {
+    if (isBehind && copyRate > 0) this.fastestRate = Math.max(this.fastestRate ?? 0, copyRate);
+    const isTelling = isBehind ? copyRate > 0 : this.#copyRates.length === 0 && copiedBytes >= MIN_SAMPLE_BYTES;
+    if (isTelling) this.#copyRates.push(copyRate);
   }
 
   /** From the median, because a run of zeros passes for a very fast copy. */
@@ -101,11 +107,14 @@ export class Pacer {
     const elapsedMs = nowMs - period.startMs;
     if (elapsedMs < (mayBeShort ? 1 : PERIOD_MS)) return undefined;
     this.#period = next;
-    const copyRate = ((doneBytes - period.doneBytes) * 1000) / elapsedMs;
+    const copiedBytes = doneBytes - period.doneBytes;
+    const copyRate = (copiedBytes * 1000) / elapsedMs;
     return {
+      copiedBytes,
       copyRate,
       dirtyRate: copyRate + ((remainingBytes - period.remainingBytes) * 1000) / elapsedMs,
-      isBehind: period.leastRemainingBytes > 0 && remainingBytes > copyRate * MAX_BACKLOG_SECONDS,
+      isBehind:
+        elapsedMs >= PERIOD_MS && period.leastRemainingBytes > 0 && remainingBytes > copyRate * MAX_BACKLOG_SECONDS,
       hasNewMemoryPass: memoryPasses !== period.memoryPasses,
     };
   }

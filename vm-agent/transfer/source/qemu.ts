@@ -145,7 +145,9 @@ export async function limitWrites(
   await qmp.execute('block_set_io_throttle', { id, ...none, ...(pieces && { iops_wr: pieces, iops_size: size }) });
 }
 
+/** For a guest whose CPUs qemu throttles. It may get too little time to answer its watchdog, whose clock keeps running. */
 export async function allowDowntime(qmp: QmpClient, downtimeMs: number): Promise<void> {
+  await qmp.execute('set-action', { watchdog: 'none' });
   await qmp.execute('migrate-set-parameters', { 'downtime-limit': downtimeMs });
 }
 

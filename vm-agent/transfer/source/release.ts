@@ -30,6 +30,7 @@ export async function release({ machine, power, savePower }: Context): Promise<b
   }
   // An agent may have set a limit and died before it recorded that. qemu ends the CPUs' throttle with the migration.
   await limitWrites(qmp);
+  await qmp.execute('set-action', { watchdog: 'reset' });
   if (!(await removeMirrors(qmp, DRIVES))) return false;
   await qmp.execute('object-del', { id: TLS_ID }).catch(ignoreRefusal);
   return true;

@@ -11,7 +11,7 @@ import { callTarget, isNbdServerAlive } from '../peer-call.ts';
 import type { Answer, Context, Decision, TransferResult } from '../types.ts';
 import { decideSource, enter, hasEnded, rollBack } from './decide.ts';
 import { unreachable } from './failures.ts';
-import { DOWNTIME_MS, Pacer } from './pace.ts';
+import { Pacer } from './pace.ts';
 import { chooseProcess, connect, makeOffer, meetTarget } from './prepare.ts';
 import { finalProgress, isWorthReporting, measureProgress, type TransferProgress } from './progress.ts';
 import { allowDowntime, continueMigration, finishMirrors, limitWrites, querySource, startMigration } from './qemu.ts';
@@ -34,10 +34,10 @@ function observeGuest(power: PowerState, request: PowerRequest | undefined): Sou
 }
 
 async function setPace(attempt: SourceAttempt, pace: Pace, qmp: QmpClient): Promise<SourceAttempt> {
-  const { writeBytesPerSecond: bytesPerSecond, downtimeMs = DOWNTIME_MS.usual } = pace;
+  const { writeBytesPerSecond: bytesPerSecond, downtimeMs } = pace;
   if (bytesPerSecond !== attempt.pace?.writeBytesPerSecond)
     await limitWrites(qmp, bytesPerSecond ? { bytesPerSecond, diskBytes: attempt.diskBytes! } : undefined);
-  await allowDowntime(qmp, downtimeMs);
+  if (downtimeMs !== undefined) await allowDowntime(qmp, downtimeMs);
   return { ...attempt, pace };
 }
 

@@ -75,7 +75,7 @@ export interface SourceQemu {
 export interface SourceObservation {
   nowMs: number;
   /** Absent unless it names this attempt. */
-  request?: Pick<TransferRequest, 'order' | 'peer' | 'isMemoryStale'>;
+  request?: Pick<TransferRequest, 'order' | 'peer' | 'isMemoryStale' | 'isLastLiveAttempt'>;
   gracePeriodSeconds: number;
   disk: SourceRecord;
   /** `changing` if the guest is starting or stopping, or has been asked to. */
