@@ -163,7 +163,7 @@ export function summarizeRecovery(
 }
 
 const describeWaitForPeer = (node: string): string =>
-  `Waiting for node ${node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
+  `Waiting for node ${node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force. If it is back, remove that taint`;
 
 export const describeShutdown = ({ cause, backup }: Recovery): string =>
   `Shutting down, to return to ${cause === 'Undo' ? 'the disks from before the restore' : `ComputeNodeBackup ${backup}`}`;

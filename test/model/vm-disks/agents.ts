@@ -99,7 +99,9 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
   if (isRunning && before?.state !== 'running') {
     const { phase, cause, message } = vm.status?.recovery ?? {};
     if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
-    checkBoot(world, guest, volume);
+    // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
+    const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
+    if (!isOvertaken) checkBoot(world, guest, volume);
     volume.bootCount++;
     world.write(volume);
   }

@@ -68,7 +68,9 @@ const isRestoring = ({ status: { restore, recovery } = {} }: ComputeNode) =>
 /** These are all the reasons to stay that the documentation gives. */
 function needsPerson(cluster: Cluster, vm: ComputeNode) {
   const { migration } = vm.status!;
-  const isInDoubt = migration?.peer && cluster.machines.get(migration.peer.node)!.isDead;
+  const peer = migration?.peer && cluster.machines.get(migration.peer.node)!;
+  // A node that has returned runs no pod until a person removes its taint.
+  const isInDoubt = peer && (peer.isDead || peer.isFenced);
   return vm.spec.recoveryPolicy === 'Manual' || hasLocalDisk(cluster, vm) || isRestoring(vm) || isInDoubt;
 }
 

@@ -1,4 +1,5 @@
 /** Judges each copy that goes, and each disk that a guest boots from. Nothing here asks the product what is allowed. */
+import { hasNoDiskYet } from '../../../core/compute-node/disks/disk.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
 import { erasePodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
@@ -44,7 +45,10 @@ export function destroy(cluster: Cluster, volume: Volume, loss?: Loss) {
   if (cause === undefined) return world.violate(`the last copy of ${describe(volume)} was erased`);
   world.log(`lost ${describe(volume)}: ${cause}`);
   world.seen.push(cause);
-  const reasons: readonly string[] = LOSSES[cause];
+  const owner = cluster.api.list(computeNodes).find((vm) => world.guestOf(vm) === volume.guest);
+  // A VM that is deleted in the moment of its first boot has no disk that the controller knows of.
+  const isUnknown = cause === 'deleted with its VM' && owner !== undefined && hasNoDiskYet(owner);
+  const reasons: readonly string[] = isUnknown ? [] : LOSSES[cause];
   world.finalChecks.push(() => {
     // The target of a migration may have had all the data.
     if (reasons.length === 0 || !isLastCopy(world, volume) || hasEvent(world, volume, reasons)) return undefined;

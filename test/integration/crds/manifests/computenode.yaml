@@ -96,7 +96,7 @@ status:
       memoryMiB: 4096
       networkMode: Bridge
       cpuModel: EPYC-Rome
-      dataDisks: [{ name: logs, claimName: database-logs, volumeMode: Filesystem, sizeMiB: 948 }]
+      dataDisks: [{ name: logs, claimName: database-logs, volumeMode: Filesystem, sizeMiB: 948, isShared: true }]
       readinessProbe:
         tcpSocket: { port: 5432 }
         httpGet: { port: 8443, path: /healthz, scheme: HTTPS }
