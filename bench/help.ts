@@ -36,7 +36,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        players    asking 5,000 servers for their players                   2 minutes
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        migration  a VM migration against bare qemu; needs root too          3 minutes
-                       busy-vm    the same with fio and a slow link; needs root too        14 minutes
+                       busy-vm    the same with fio and a slow link; needs root too        19 minutes
                        backup     a backup of a VM against bare restic                      8 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
                        real-nodes  a real game's rollouts, against native; needs root       3 minutes

@@ -3,13 +3,7 @@ import { formatTable } from '../../cli/table.ts';
 import type { Log } from '../../devstack/build.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { nodeAddresses } from '../../devstack/real-nodes/addresses.ts';
-import {
-  checkWritesScript,
-  startWritesScript,
-  WRITE_LOADS,
-  WRITTEN_BYTES_SCRIPT,
-  type WriteLoad,
-} from '../../devstack/vm/busy-guest.ts';
+import { checkWritesScript, startWritesScript, WRITE_LOADS, type WriteLoad } from '../../devstack/vm/busy-guest.ts';
 import { runInGuest } from '../../devstack/vm/guest.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { BUSY_GUEST_IMAGE, publishBusyGuest } from '../../devstack/vm/images.ts';
@@ -21,15 +15,10 @@ import { type LiveMove, readDataBytes } from './instruments.ts';
 import { DISK_GIB, prepareBaseline } from './measure.ts';
 import { moveVmLive } from './vm-move.ts';
 
-export interface BusyMove extends LiveMove {
-  /** By the guest, from the request until the source is removed. */
-  writtenBytes: number;
-}
-
 export interface BusyResult {
   /** On the disk, with fio's file. */
   dataBytes: number;
-  loads: { name: string; bare: BusyMove; vm: BusyMove }[];
+  loads: { name: string; bare: LiveMove; vm: LiveMove }[];
 }
 
 type RunScript = (script: string) => Promise<string>;
@@ -58,67 +47,42 @@ export async function measureBusyMigration(operator: Operator, log: Log): Promis
   }
 }
 
-/** Starts the writes. The result ends them, and returns how much was written. @throws Error if the data is damaged. */
-async function startWrites(run: RunScript, load: WriteLoad): Promise<(run: RunScript) => Promise<number>> {
-  const before = Number(await run(`${startWritesScript(load)} && ${WRITTEN_BYTES_SCRIPT}`));
-  return async (runAfter) => {
-    const [written, ...check] = (await runAfter(`${WRITTEN_BYTES_SCRIPT}; echo; ${checkWritesScript(load)}`)).split(
-      '\n',
-    );
-    if (check.join() !== 'intact') throw new Error(`fio's file is damaged:\n${check.join('\n')}`);
-    return Number(written) - before;
-  };
+async function checkWrites(run: RunScript, load: WriteLoad): Promise<void> {
+  const result = await run(checkWritesScript(load));
+  if (result !== 'intact') throw new Error(`fio's file is damaged:\n${result}`);
 }
 
-async function moveBare(baseline: Baseline, load: WriteLoad): Promise<BusyMove> {
+function moveBare(baseline: Baseline, load: WriteLoad): Promise<LiveMove> {
   const runOn =
     (node: string): RunScript =>
     (script) =>
       runInGuest({ host: BARE_GUEST_ADDRESS, enter: [enterNode(baseline.stack, node)] }, script);
-  let finish: Awaited<ReturnType<typeof startWrites>>;
-  let writtenBytes = 0;
-  const move = await moveBareLive(baseline, {
-    async begin(node) {
-      finish = await startWrites(runOn(node), load);
-    },
-    async end(node) {
-      writtenBytes = await finish(runOn(node));
-    },
+  return moveBareLive(baseline, {
+    begin: async (node) => void (await runOn(node)(startWritesScript(load))),
+    end: (node) => checkWrites(runOn(node), load),
   });
-  return { ...move, writtenBytes };
 }
 
-async function moveVm(operator: Operator, vm: GuestVm, load: WriteLoad): Promise<BusyMove> {
+async function moveVm(operator: Operator, vm: GuestVm, load: WriteLoad): Promise<LiveMove> {
   await vm.patchSpec({ powerState: 'Running' });
   await vm.waitForBoot();
-  const run: RunScript = (script) => vm.run(script);
-  const finish = await startWrites(run, load);
-  let writtenBytes = 0;
-  const move = await moveVmLive(operator, vm, async () => {
-    writtenBytes = await finish(run);
-  });
-  return { ...move, writtenBytes };
+  await vm.run(startWritesScript(load));
+  return moveVmLive(operator, vm, () => checkWrites((script) => vm.run(script), load));
 }
 
 export function formatBusyReport({ dataBytes, loads }: BusyResult): string {
   const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(0)} MiB`;
-  const row = (
-    name: string,
-    mover: string,
-    { pauseMs, resumedSeconds, sentBytes, writtenBytes }: BusyMove,
-  ): string[] => [
+  const row = (name: string, mover: string, { pauseMs, resumedSeconds, sentBytes }: LiveMove): string[] => [
     name,
     mover,
     `${pauseMs.toFixed(0)} ms`,
     `${resumedSeconds.toFixed(0)} s`,
     mib(sentBytes),
-    mib(writtenBytes),
-    (sentBytes / (dataBytes + writtenBytes)).toFixed(2),
   ];
   return [
-    `A guest under TCG with ${mib(dataBytes)} of data runs fio, and migrates at ${SLOW_LINK_MBIT} Mbit/s. The aims are a pause under 1 s, and a ratio of at most 2.`,
+    `A guest under TCG with ${mib(dataBytes)} of data runs fio, and migrates at ${SLOW_LINK_MBIT} Mbit/s.`,
     formatTable(
-      ['LOAD', 'MOVER', 'PAUSE', 'UNTIL IT RUNS', 'SENT', 'WRITTEN', 'SENT / (DATA + WRITTEN)'],
+      ['LOAD', 'MOVER', 'PAUSE', 'UNTIL IT RUNS ON THE TARGET', 'SENT'],
       loads.flatMap(({ name, bare, vm }) => [row(name, 'bare', bare), row(name, 'VM', vm)]),
     ),
   ].join('\n\n');

@@ -51,7 +51,7 @@ export function startWritesScript(load: WriteLoad): string {
 }
 
 /** Prints what the guest has written to its root disk since it booted. */
-export const WRITTEN_BYTES_SCRIPT = `awk '{ printf "%.0f", $7 * 512 }' /sys/block/vda/stat`;
+const WRITTEN_BYTES_SCRIPT = `awk '{ printf "%.0f", $7 * 512 }' /sys/block/vda/stat`;
 
 /** Ends the writes, and prints `intact` if fio was still running and every block is whole. */
 export const checkWritesScript = (load: WriteLoad): string =>
