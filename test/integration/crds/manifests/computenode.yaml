@@ -239,7 +239,8 @@ metadata:
 spec:
   resources: { vcpus: 1, memoryMiB: 512 }
   root: { storage: NodeLocal, disk: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13 }
-  livenessProbe: { tcpSocket: { port: 22 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, startupSeconds: 600 }
+  livenessProbe:
+    { tcpSocket: { port: 22 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, startupSeconds: 600 }
   readinessProbe: { tcpSocket: { port: 22 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
   network: { mode: Bridge, addressing: DHCP }
   numa: { policy: None, pinCPUs: false }
