@@ -21,6 +21,8 @@ export function objectWorkflowId(kind: string, namespace: string, name: string):
   return id.slice(0, maxLength - hash.length) + hash;
 }
 
+export const isShortenedName = (name: string): boolean => name.includes(HASH_SEPARATOR);
+
 /**
  * Returns the object name for the `name` part of a workflow ID. If the object is gone, returns the shortened name,
  * which names no object and yields the same ID.
@@ -29,7 +31,7 @@ export function restoreName(
   { kind, namespace, name }: { kind: string; namespace: string; name: string },
   objects: { list(): readonly { metadata: { namespace?: string; name: string } }[] },
 ): string {
-  if (!name.includes(HASH_SEPARATOR)) return name;
+  if (!isShortenedName(name)) return name;
   const id = objectWorkflowId(kind, namespace, name);
   const found = objects
     .list()

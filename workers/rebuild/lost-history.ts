@@ -5,11 +5,12 @@ import { warnOnWorkflowObject } from '../temporal/workflow-events.ts';
 
 export type LostHistoryPorts = Pick<RecorderPorts, 'client' | 'recorder' | 'log'>;
 
-/** `objectId` is the ID with the object's full name, if `workflowId` has a shortened one. Only logs a failure. */
-export function reportLostHistory(ports: LostHistoryPorts, workflowId: string, objectId: string = workflowId): void {
+/** Only logs a failure. */
+export function reportLostHistory(ports: LostHistoryPorts, workflowId: string): void {
   ports.log.warn({ workflowId }, 'restarting a workflow whose history is gone');
   const message = `Temporal has no history of workflow ${workflowId}, as after its deletion or a lost database. A new run continues from this object's status`;
-  warnOnWorkflowObject(ports, objectId, 'Rebuild', { reason: 'WorkflowHistoryLost', message }).catch((error: unknown) =>
-    ports.log.warn({ workflowId, problem: formatErrorLine(error) }, 'failed to report a lost history'),
+  warnOnWorkflowObject(ports, workflowId, 'Rebuild', { reason: 'WorkflowHistoryLost', message }).catch(
+    (error: unknown) =>
+      ports.log.warn({ workflowId, problem: formatErrorLine(error) }, 'failed to report a lost history'),
   );
 }

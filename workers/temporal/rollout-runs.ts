@@ -19,8 +19,7 @@ export function createRolloutRuns(
 ): RolloutRuns {
   return {
     beginChangeRead,
-    reportLostHistory: (key) =>
-      reportLostHistory(ports, rolloutId(key), `${key.kind.toLowerCase()}/${key.namespace}/${key.name}`),
+    reportLostHistory: (key) => reportLostHistory(ports, rolloutId(key)),
     async newest(key) {
       const description = await ignoreNotFound(workflow.getHandle(rolloutId(key)).describe());
       if (description === null) return null;

@@ -2,6 +2,7 @@
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
+import { isShortenedName, objectWorkflowId } from '../../core/util/workflow-id.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
@@ -29,10 +30,14 @@ export async function warnOnWorkflowObject(
   action: string,
   { reason, message }: { reason: string; message: string },
 ): Promise<void> {
-  const [kind, namespace, name = ''] = workflowId.split('/');
+  const [kind = '', namespace = '', idName = ''] = workflowId.split('/');
   const type = TYPES.find((each) => each.kind.toLowerCase() === kind);
-  const object = type && (await findObject(client, type, { namespace, name }));
-  if (type === undefined || object === undefined) return;
+  if (type === undefined) return;
+  const names = isShortenedName(idName) ? await client.listNames(type, { namespace }) : [idName];
+  const id = objectWorkflowId(kind, namespace, idName);
+  const name = names.find((each) => objectWorkflowId(kind, namespace, each) === id);
+  const object = name === undefined ? undefined : await findObject(client, type, { namespace, name });
+  if (object === undefined) return;
   recordWarning(recorder, { ...object, apiVersion: apiVersionOf(type), kind: type.kind }, action, {
     reason,
     message: formatStatusMessage(message),
