@@ -6,8 +6,16 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
-/** The cached HookRuns that precede a stop of the pod: that of its mark, and that of the admission server. */
+/** Two HookRuns can precede a stop of the pod: that of its mark, and that of the admission server. */
+const stopRunNames = (pod: Pod, workload: GameWorkload): string[] => [
+  getMoveMark(pod)?.hookRun ?? '',
+  removalRunName(pod, workload),
+];
+
+export const isStopRun = ({ metadata }: HookRun, pod: Pod, workload: GameWorkload): boolean =>
+  metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid && stopRunNames(pod, workload).includes(metadata.name);
+
 export const listStopRuns = ({ hookRuns }: Stores, pod: Pod, workload: GameWorkload): HookRun[] =>
-  [getMoveMark(pod)?.hookRun ?? '', removalRunName(pod, workload)]
+  stopRunNames(pod, workload)
     .flatMap((name) => hookRuns.get({ namespace: pod.metadata.namespace, name }) ?? [])
-    .filter(({ metadata }) => metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid);
+    .filter((run) => isStopRun(run, pod, workload));
