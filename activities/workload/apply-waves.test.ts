@@ -4,6 +4,7 @@ import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { makeView, paused } from '../../test/support/fixtures/status.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { applyWaves, TIME_SLICE_MS } from './apply-waves.ts';
 import { hashTriggerAnnotations } from './observation.ts';
@@ -170,5 +171,48 @@ describe('applyWaves', () => {
     const rollout = new Rollout();
     rollout.cluster.fail({ verb: 'replaceStatus', error: apiError('forbidden'), times: 9 });
     expect((await rollout.run({ shown: { key: '', againAtMs: 0 } })).observation?.reached).toBe(true);
+  });
+});
+
+describe('a status that is not due', () => {
+  const STEP = 'PausedByCanaryPauseStep';
+  const pausedAt = (currentStepIndex: number) => ({ currentStepIndex, pauseConditions: [{ reason: STEP }] });
+  const stalled = (reason: string) => ({ conditions: [{ type: 'Stalled', status: 'True', reason }] });
+
+  function run(rollout: Rollout, stored: object, view: ApplyWavesRequest['status']['view']) {
+    rollout.cluster.put('gamedeployments', { ...rollout.workload, status: stored });
+    const status = { generation: 1, updateRevision: 'r2', stableRevision: 'r1', view, consumedResume: [] };
+    return rollout.run({ status, shown: { key: '', againAtMs: rollout.nowMs + 80_000 } });
+  }
+
+  it.each([
+    ['a resume', pausedAt(1), makeView({ stepIndex: 2 })],
+    ['a resume that leads to the next pause', pausedAt(0), paused(STEP)],
+    ['an abort', {}, makeView({ phase: 'Aborted' })],
+    ['the retry of an aborted rollout', stalled('RolloutAborted'), makeView()],
+    ["the retry of a pod's hook", stalled('GateFailed'), null],
+  ])('is written once before any pod after %s', async (_, stored, view) => {
+    const rollout = new Rollout();
+    const { reported } = await run(rollout, stored, view);
+    const writes = rollout.cluster.requests.filter((request) => /^(create|delete|replaceStatus) /.test(request));
+    expect(writes.findLastIndex((write) => write.startsWith('replaceStatus'))).toBe(0);
+    expect(reported?.count).toBe(0);
+  });
+
+  it('is written after a resume even if no pod can move', async () => {
+    const rollout = new Rollout();
+    for (const id of 'ab') {
+      const pod = aPod('r2', `lobby-${id}`).build();
+      rollout.adopt({ ...pod, status: { phase: 'Pending' } });
+    }
+    rollout.cluster.stores.gameDeployments.onChange(({ object }) => {
+      if (object.status?.currentStepIndex === 2) rollout.canceled.abort();
+    });
+    await run(rollout, pausedAt(1), makeView({ stepIndex: 2 }));
+    expect([rollout.canceled.signal.aborted, rollout.podWrites]).toEqual([true, []]);
+  });
+
+  it('stays while its pause lasts', async () => {
+    expect((await run(new Rollout(), pausedAt(1), paused(STEP))).reported).toBeUndefined();
   });
 });

@@ -3,10 +3,9 @@
  * is stored as a checkpoint before it is sent, so that its writes count as unresolved after a crash (docs/adr/0006).
  */
 
-import { isAborted } from '../../core/reasons.ts';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
-import type { Move } from '../../core/workload/plan/types.ts';
+import type { Blocker, Move } from '../../core/workload/plan/types.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import { addPodChanges } from '../../core/workload/pod-changes.ts';
 import { progressScore } from '../../core/workload/progress.ts';
@@ -21,6 +20,7 @@ import {
   unknownOutcome,
   withMovesInFlight,
 } from '../../core/workload/state-updates.ts';
+import { isStatusMisleading } from '../../core/workload/status/misleading.ts';
 import {
   addMovedPods,
   findAppliedMoves,
@@ -53,6 +53,8 @@ const MOVES_PER_SLICE = 1_000;
 const EVENT_INTERVAL_MS = 15_000;
 /** Claims never end, so the growing intervals of a rollout would leave a fleet's numbers a minute old. */
 const FLEET_STATUS_INTERVAL_MS = 5_000;
+/** Makes an observation return without waiting for pods. */
+const STATUS_DUE = { key: '', againAtMs: 0 };
 
 /** Never throws, because the workflow needs the outcome of every write. */
 export const applyWaves = (
@@ -107,16 +109,17 @@ class WaveLoop {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
-      const request = this.#observeRequest();
+      const request = { ...this.#observeRequest(), ...(this.#needsCorrection() && { shown: STATUS_DUE }) };
       const planning = { pacer: this.#pacer, sampler: this.#sampler };
       const observation = await waitForObservation(this.#ports, request, signal, planning);
       const hasMoves = observation.moves.length > 0;
-      const hasWork = hasMoves || this.#needsOnlyStatus(observation);
+      const needsCorrection = !observation.isQuiet && this.#needsCorrection(observation.blockers);
+      const hasWork = hasMoves || needsCorrection || this.#needsOnlyStatus(observation);
       if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;
       this.#state.needsConsistentRead = false;
       recordObservedWrites(this.#state, observation);
       resetBackoffs(this.#state, observation);
-      await this.#reportAbort();
+      if (needsCorrection) await this.#correctStatus();
       if (hasMoves) await this.#applyWave(observation);
       await this.#reportIfDue();
       if (observation.counts.fleet) this.#reportSoon();
@@ -178,37 +181,48 @@ class WaveLoop {
     });
   }
 
-  /** Only an abort in the status outlives Temporal's database, so it does not wait for the interval. */
-  async #reportAbort(): Promise<void> {
+  /** A command ends the activity, so one correction is enough. */
+  #needsCorrection(blockers?: Blocker[]): boolean {
+    if (this.#reported !== undefined) return false;
     const { key, status } = this.#request;
-    if (status.view?.phase !== 'Aborted' || this.#reported !== undefined) return;
-    if (!isAborted(workloadStoreOf(this.#ports.stores, key.kind).get(key)?.status)) await this.#report();
+    const stored = workloadStoreOf(this.#ports.stores, key.kind).get(key)?.status;
+    return isStatusMisleading(stored ?? {}, status.view, blockers);
+  }
+
+  /** This write has no progress to show yet, so it does not postpone the next one. */
+  async #correctStatus(): Promise<void> {
+    if (this.#attempt.signal.aborted) return;
+    const key = await this.#writeStatus();
+    this.#reported = { count: 0, key, atMs: this.#ports.nowMs() };
+    this.#shown &&= { ...this.#shown, key };
   }
 
   async #reportIfDue(): Promise<void> {
-    if (this.#isStatusDue()) await this.#report();
+    if (!this.#isStatusDue() || this.#attempt.signal.aborted) return;
+    const key = await this.#writeStatus();
+    const { statusIntervalsMs } = this.#request;
+    const count = (this.#reported?.count ?? 0) + 1;
+    const intervalMs = statusIntervalsMs[Math.min(count, statusIntervalsMs.length) - 1] ?? 0;
+    const atMs = this.#ports.nowMs();
+    this.#reported = { count, key, atMs };
+    this.#shown = { key, againAtMs: atMs + intervalMs };
+    this.#hasUnreportedWave = false;
   }
 
-  /** A failed write is only logged, so that it does not block pod updates. The next interval tries again. */
-  async #report(): Promise<void> {
+  /** Returns the status key. A failed write is only logged, so that it does not block pod updates. The next interval tries again. */
+  async #writeStatus(): Promise<string> {
     const { nowMs, log } = this.#ports;
-    if (this.#attempt.signal.aborted) return;
     if (nowMs() >= this.#eventsAtMs + EVENT_INTERVAL_MS) this.#queueEvents();
     const { key, uid = '', context, fence } = this.#observeRequest();
-    const { status, statusIntervalsMs } = this.#request;
-    const request = { key, uid, context, fence, moving: true, events: this.#state.events, ...status };
-    const count = (this.#reported?.count ?? 0) + 1;
-    let shownKey = '';
+    const request = { key, uid, context, fence, moving: true, events: this.#state.events, ...this.#request.status };
     try {
-      shownKey = (await report(this.#ports, request, this.#attempt))?.shown ?? '';
+      const written = await report(this.#ports, request, this.#attempt);
       this.#state.events = [];
+      return written?.shown ?? '';
     } catch (err) {
       if (!this.#attempt.signal.aborted) log.warn({ err, workload: key }, 'failed to write the status');
+      return '';
     }
-    const intervalMs = statusIntervalsMs[Math.min(count, statusIntervalsMs.length) - 1] ?? 0;
-    this.#reported = { count, key: shownKey, atMs: nowMs() };
-    this.#shown = { key: shownKey, againAtMs: nowMs() + intervalMs };
-    this.#hasUnreportedWave = false;
   }
 
   #queueEvents(): void {

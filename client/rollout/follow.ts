@@ -34,7 +34,7 @@ export interface FollowResult extends RolloutObservation {
   rollout?: RolloutLookup;
 }
 
-/** Longer than the 5 s that the controller may leave between two status writes after a command. */
+/** Time for the controller to write the status after a command. */
 const SETTLE_MS = 6_000;
 /** Reading the revisions also lists the pods. */
 const HISTORY_INTERVAL_MS = 5_000;
