@@ -45,12 +45,14 @@ export const autoscaler: RehearsalEvent = {
     const node = await findNodeOfDb(context);
     // The limit ends with the node.
     await slowDownMigrations(enterNode(context.stack, node));
-    await withMatchOn(context, node, async (match) => {
+    const remove = async (match: HeldMatch): Promise<void> => {
       const taint = `ToBeDeletedByClusterAutoscaler=${Math.floor(Date.now() / 1000)}:NoSchedule`;
       await context.admin.kubectl('taint', 'node', node, taint);
       await delay(TAINT_DELAY_MS);
-      await context.guests.whileWritingHard(() => drainAndDelete(context, [node], match));
-    });
+      await drainAndDelete(context, [node], match);
+    };
+    // The writes come first, because the taint already starts the move.
+    await withMatchOn(context, node, (match) => context.guests.whileWritingHard(() => remove(match)));
   },
 };
 
