@@ -40,6 +40,7 @@ const MAX_ATTEMPTS = 6;
 const MAX_THROTTLED_MS = 20_000;
 /** No retry follows this pause, and the cancellation of a wave has to wait for it. */
 const MAX_LAST_PAUSE_MS = 2_000;
+const STARTING_RETRY_MS = 500;
 
 export class RestClient {
   readonly #transport: Pick<Transport, 'send'>;
@@ -84,6 +85,10 @@ export class RestClient {
     query.set('timeout', `${Math.ceil(timeoutMs / 1000)}s`);
     const limits = { timeoutMs: timeoutMs + CLIENT_MARGIN_MS, signal: options.signal, pool: options.pool };
     const response = await this.#transport.send({ ...request, query }, limits);
+    if (response.status === 403 && response.mayBeStarting) {
+      await pause(STARTING_RETRY_MS, options.signal);
+      return await this.#attempt(request, options);
+    }
     if (options.onWarning) for (const text of parseWarnings(response.warnings ?? [])) options.onWarning(text);
     if (response.date !== undefined) options.onServerTime?.(Date.parse(response.date));
     if (response.status < 200 || response.status > 299) {

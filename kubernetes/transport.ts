@@ -11,6 +11,7 @@ import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 import { type ExecSession, type ExecSessionOptions, openSession } from './exec-session.ts';
 import { importKubeConfigLibrary } from './kubeconfig-library.ts';
 import { type ResponseLimits, readBody } from './response-limits.ts';
+import { RestartWindow } from './restart-window.ts';
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
@@ -41,6 +42,8 @@ export interface HttpResponse {
   warnings?: string[];
   /** The raw Date header. */
   date?: string;
+  /** See `RestartWindow`. */
+  mayBeStarting?: boolean;
 }
 
 type Pool = 'calls' | 'watches';
@@ -52,6 +55,7 @@ export class Transport {
   readonly #credentials: Credentials;
   readonly #pools: AgentPools;
   readonly #responseLimits: ResponseLimits | undefined;
+  readonly #restart = new RestartWindow();
 
   constructor(options: TransportOptions) {
     this.#userAgent = options.userAgent;
@@ -76,9 +80,10 @@ export class Transport {
       const warnings = [response.headers.warning ?? []].flat();
       const date = response.headers.date?.toString();
       const body = await readText(response, this.#responseLimits);
-      return { status: response.statusCode, body, retryAfter: retryAfter?.toString(), warnings, date };
+      const mayBeStarting = this.#restart.isOpen;
+      return { status: response.statusCode, body, retryAfter: retryAfter?.toString(), warnings, date, mayBeStarting };
     } catch (error) {
-      throw errorFromTransport(error, describe(request), deadline.ended());
+      throw this.#toApiError(error, request, deadline);
     } finally {
       deadline.release();
     }
@@ -104,7 +109,7 @@ export class Transport {
         yield chunk as Buffer;
       }
     } catch (error) {
-      throw errorFromTransport(error, describe(request), deadline.ended());
+      throw this.#toApiError(error, request, deadline);
     } finally {
       deadline.release();
     }
@@ -149,9 +154,16 @@ export class Transport {
     }
   }
 
+  #toApiError(cause: unknown, request: HttpRequest, deadline: Deadline): ApiError {
+    const error = errorFromTransport(cause, describe(request), deadline.ended());
+    this.#restart.recordFailure(error);
+    return error;
+  }
+
   async #roundTrip(request: HttpRequest, pool: Pool, deadline: Deadline): Promise<Dispatcher.ResponseData> {
     const config = await this.#loadConfig(deadline);
     const response = await this.#dispatch(config, request, pool, deadline.signal);
+    this.#restart.recordResponse();
     if (response.statusCode !== 401) return response;
     await response.body.dump();
     return this.#dispatch(await this.#loadConfig(deadline, config), request, pool, deadline.signal);
