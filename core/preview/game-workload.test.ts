@@ -384,7 +384,11 @@ describe('spec.players', () => {
     expect(totalsOf({ ...served(FLEET, { players: undefined, template }), mapPod })).toEqual({ recreate: 4 });
   });
 
-  test('any mix of servers is updated to the end', () => {
+  test('a fleet says that its silent server stays at the old revision', () => {
+    expect(preview(served(FLEET)).outdated).toEqual({ count: 1, reason: 'a fleet keeps its silent servers' });
+  });
+
+  test("any mix of servers is updated to the end, except a fleet's silent ones", () => {
     for (const seed of seeds(1_000)) {
       const random = new Random(seed);
       const kind = random.pick(['GameDeployment', 'GameStatefulSet'] as const);
@@ -402,7 +406,8 @@ describe('spec.players', () => {
       };
       const states = Array.from({ length: 4 }, () => random.pick(PLAYER_STATES)!);
       const edit = served(spec, { template, replicas: random.pick([2, 4, 5]) }, states);
-      expect(preview({ ...edit, kind }).outdated, `seed ${seed}`).toBeUndefined();
+      const kept = 'fleet' in spec ? states.filter((state) => state === 'silent').length : 0;
+      expect(preview({ ...edit, kind }).outdated?.count ?? 0, `seed ${seed}`).toBeOneOf([0, kept]);
     }
   });
 });

@@ -3,7 +3,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
-import { isClaimed } from '../claims/claim.ts';
+import { fleetOf, isClaimed } from '../claims/claim.ts';
 import { OFFER_ANNOTATION } from '../claims/spent.ts';
 import { hasConfig, withRevisionTemplate } from '../config-maps/template.ts';
 import { UserFacingError } from '../errors.ts';
@@ -11,6 +11,7 @@ import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import type { ReadyReader } from '../pods/in-place/gate-need.ts';
+import { playerStateOf } from '../pods/player-state.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
 import {
@@ -81,7 +82,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     .filter(hasContent);
   const { plan, allowance } = phases.at(-1)!;
   const stall = findStall(observed, plan!);
-  const outdated = unclaimedOf(simulation.pods).filter((pod) => revisionOf(pod) !== allowance?.revision).length;
+  const outdated = unclaimedOf(simulation.pods).filter((pod) => revisionOf(pod) !== allowance?.revision);
   const prewarm = outline.waits.includes('Prewarm') ? parsePrewarmSettings(workload) : undefined;
   const totals = countActions(steps);
   const touched = new Set(steps.flatMap((step) => step.pods).flatMap((group) => group.pods));
@@ -93,7 +94,10 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     totals,
     untouched: pods.length - touched.size,
     claimed: pods.filter((pod) => isClaimed(pod) && !touched.has(pod.metadata.name)).length || undefined,
-    outdated: outdated === 0 ? undefined : { count: outdated, reason: explainOutdated(workload, stall) },
+    outdated:
+      outdated.length === 0
+        ? undefined
+        : { count: outdated.length, reason: explainOutdated(workload, outdated, stall) },
     waitsForPlayers: findAwaitedServers(observed, steps),
     readinessGate: sumUpGates(phases.flatMap(({ events = [] }) => events)),
     steps,
@@ -196,9 +200,12 @@ function findStall({ workload, pods, nodes }: Input, { reached, blockers }: Plan
   throw new UserFacingError(`the rollout would stop before its end: ${blockers[0]?.message ?? 'the cause is unknown'}`);
 }
 
-function explainOutdated(workload: GameWorkload, stall: string[]): string {
+function explainOutdated(workload: GameWorkload, outdated: Pod[], stall: string[]): string {
   if (isOnDelete(workload)) return 'the update type is OnDelete';
-  return stall.length > 0 ? 'the rollout is blocked' : 'the partition keeps them';
+  if (stall.length > 0) return 'the rollout is blocked';
+  const silent = fleetOf(workload) ? outdated.filter((pod) => playerStateOf(pod) === 'silent').length : 0;
+  if (silent === 0) return 'the partition keeps them';
+  return `a fleet keeps its silent servers${silent < outdated.length ? ', and the partition keeps the others' : ''}`;
 }
 
 function describeResizeRisk({ spec }: GameWorkload): string {
