@@ -48,6 +48,8 @@ const calls = () => (existsSync(join(dir, 'calls')) ? readFileSync(join(dir, 'ca
 const build = () => buildBinaries(['etcd', 'kwok'], (line) => log.push(line));
 
 test('builds each missing program once and logs its position and duration', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
+  onTestFinished(() => void vi.useRealTimers());
   fakeGo('echo built > $out');
   const paths = await build();
   expect(readFileSync(paths.kwok, 'utf8')).toBe('built\n');
