@@ -48,7 +48,7 @@ async function expectWarning(name: string, workflowId: string): Promise<void> {
   const warnings = await eventually(`${name} has a Warning`, () => listWarnings(name), {
     until: ({ length }) => length > 0,
   });
-  expect(warnings).toEqual([expect.stringContaining(`${workflowId} `)]);
+  expect(warnings).toEqual([expect.stringContaining(`workflow ${workflowId},`)]);
 }
 
 async function pausedCanary(kind: Kind, label: string): Promise<Canary> {
