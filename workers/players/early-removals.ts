@@ -19,12 +19,12 @@ const KEEP_DELETED_RUN_MS = 3 * CACHE_LAG_MS;
 /** Returns the function that ends the leader's term. */
 export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => number | undefined): () => void {
   const deletedRuns = new Set<HookRun>();
-  const stopRuns = ports.stores.hookRuns.onChange(({ kind, object }) => {
+  const unwatchRuns = ports.stores.hookRuns.onChange(({ kind, object }) => {
     if (kind !== 'deleted') return;
     deletedRuns.add(object);
     setTimeout(() => deletedRuns.delete(object), KEEP_DELETED_RUN_MS).unref();
   });
-  const stopPods = ports.stores.pods.onChange((change) => {
+  const unwatchPods = ports.stores.pods.onChange((change) => {
     if (change.kind === 'added' || (change.kind === 'modified' && !isTerminating(change.object))) return;
     const pod = change.kind === 'modified' ? change.previous : change.object;
     const players = playersOf(pod);
@@ -32,8 +32,8 @@ export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => numbe
       setTimeout(() => report(ports, deletedRuns, pod, warning), CACHE_LAG_MS).unref();
   });
   return () => {
-    stopRuns();
-    stopPods();
+    unwatchRuns();
+    unwatchPods();
   };
 }
 
