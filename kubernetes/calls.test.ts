@@ -47,6 +47,12 @@ test('sets a server timeout that is shorter than the client timeout', async () =
 });
 
 describe('retries', () => {
+  test('reports a refusal even if the server always seems to be starting', async () => {
+    const { transport, sent } = fakeTransport({ ...ok, status: 403, mayBeStarting: true });
+    const { error } = await settle(new RestClient(transport, undefined).send(post, {}));
+    expect([error, sent.length]).toMatchObject([{ reason: 'forbidden' }, 11]);
+  });
+
   test.each<[string, HttpRequest, HttpResponse, number]>([
     ['retries a write after 429 with Retry-After', post, busy, 2],
     ['retries a read after 429 with Retry-After', get, busy, 2],

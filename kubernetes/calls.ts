@@ -41,6 +41,8 @@ const MAX_THROTTLED_MS = 20_000;
 /** No retry follows this pause, and the cancellation of a wave has to wait for it. */
 const MAX_LAST_PAUSE_MS = 2_000;
 const STARTING_RETRY_MS = 500;
+/** While one of several API servers is down, each connection to it looks like another restart. */
+const MAX_STARTING_RETRIES = 10;
 
 export class RestClient {
   readonly #transport: Pick<Transport, 'send'>;
@@ -78,16 +80,16 @@ export class RestClient {
     }
   }
 
-  async #attempt(request: HttpRequest, options: CallOptions): Promise<string | ApiError> {
+  async #attempt(request: HttpRequest, options: CallOptions, refusals = 0): Promise<string | ApiError> {
     await this.#throttle(request, options);
     const timeoutMs = options.timeoutMs ?? SERVER_TIMEOUT_MS;
     const query = new URLSearchParams(request.query);
     query.set('timeout', `${Math.ceil(timeoutMs / 1000)}s`);
     const limits = { timeoutMs: timeoutMs + CLIENT_MARGIN_MS, signal: options.signal, pool: options.pool };
     const response = await this.#transport.send({ ...request, query }, limits);
-    if (response.status === 403 && response.mayBeStarting) {
+    if (response.status === 403 && response.mayBeStarting && refusals < MAX_STARTING_RETRIES) {
       await pause(STARTING_RETRY_MS, options.signal);
-      return await this.#attempt(request, options);
+      return await this.#attempt(request, options, refusals + 1);
     }
     if (options.onWarning) for (const text of parseWarnings(response.warnings ?? [])) options.onWarning(text);
     if (response.date !== undefined) options.onServerTime?.(Date.parse(response.date));
