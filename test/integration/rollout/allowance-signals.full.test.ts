@@ -44,5 +44,5 @@ test('forwards a command for one pod with the pod name', async () => {
   const { commands } = await eventually('the command is forwarded', () => rollout.receivedSignals(), {
     until: (received) => received.commands.length > 0,
   });
-  expect(commands).toEqual([{ command: 'skip', pod: 'lobby-a', by: 'ana', reason: 'seen' }]);
+  expect(commands).toEqual([{ command: 'skip', pod: 'lobby-a', by: 'ana', reason: 'seen', isForwarded: true }]);
 });
