@@ -7,14 +7,15 @@ interface JobPodSpec {
   serviceAccountName: string;
   initContainers?: JobPodSpec['containers'];
   containers: { args: string[]; volumeMounts?: [{ mountPath: string }] }[];
-  volumes?: [{ secret: { secretName: string } }];
+  /** A stored pod also has the volume of its token. */
+  volumes?: [{ secret?: { secretName: string } }];
 }
 
 /** Does what the setup Job's pod would, with its arguments, its volume and its ServiceAccount. Only earlier charts have a volume. */
 export async function runSetupPod(stack: Devstack, namespace: string, spec: JobPodSpec) {
   const { get, kubectl, holdfast } = commandsFor(stack.env);
   const dir = mkdtempSync(join(stack.dir, 'offered-'));
-  const offer = spec.volumes?.[0].secret.secretName;
+  const offer = spec.volumes?.[0].secret?.secretName;
   const data = offer ? (await get(`secret/${offer}`, `--namespace=${namespace}`)).data : {};
   for (const [key, value] of Object.entries<string>(data)) writeFileSync(join(dir, key), value, 'base64');
   const kubeconfig = join(dir, 'kubeconfig');
