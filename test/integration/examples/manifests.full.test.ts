@@ -16,10 +16,21 @@ const EXAMPLES = readExamples();
 
 /** Fields that no example uses, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
+  'GameDeployment.spec.fleet.claimsPerPod': 'described in docs/guides/match-servers.md',
+  'GameDeployment.spec.fleet.agonesSdk': 'described in docs/guides/moving-from-agones.md',
+  'GameDeployment.spec.fleet.agonesHealth': 'described in docs/guides/moving-from-agones.md',
   'GameDeployment.spec.hostPorts[].with': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.players.path': 'only for HTTP, which the game in examples/ddnet does not speak',
   'GameDeployment.spec.players.jsonPath': 'only for HTTP, like path',
+  'GameDeployment.spec.players.headers': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.body': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.tls': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.command': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.passwordSecretRef': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.containers': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.maxWaitSeconds': 'described in docs/reference/players.md',
+  'GameDeployment.spec.players.leaveServices': 'described in docs/reference/players.md',
   'GameDeployment.spec.config[].rollback': 'written by holdfast rollback',
   'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests covers it',
   'GameStatefulSet.spec.players': 'examples/ddnet shows the same field of a GameDeployment',
