@@ -8,7 +8,7 @@ import { AGONES_SDK_PREFIX } from '../crds/api.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 
 /** For the keys and values of each field. A pod that is too large could no longer be claimed or retired. */
-export const MAX_METADATA_BYTES = 32_768;
+const MAX_METADATA_BYTES = 32_768;
 
 const FIELDS = ['labels', 'annotations'] as const;
 

@@ -19,7 +19,7 @@ import {
 type Test = (candidate: Candidate) => boolean;
 
 /** Each is tried on every free pod. */
-export const MAX_SELECTORS = 50;
+const MAX_SELECTORS = 50;
 /** By their numbers in the protocol. */
 const OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'] as const;
 

@@ -14,7 +14,7 @@ export interface Program {
 }
 
 /** Changes whenever the source would give a different program. It is the same in every checkout. */
-export function versionKey(source: BinarySource): string {
+function versionKey(source: BinarySource): string {
   if (source.kind !== 'go-build') return fingerprint(source);
   const { moduleDir, ...settings } = source;
   const files = readdirSync(moduleDir).filter((file) => /^go\.(mod|sum)$|\.go$/.test(file));

@@ -106,7 +106,7 @@ function buildSidecar(spec: PodSpec, { image, fleet, listName, health, claimsPer
 }
 
 /** Everything is appended, so that indexes in the API server's errors still match the template. */
-export function withAgonesSdk(pod: Pod, options: SdkOptions): Pod {
+function withAgonesSdk(pod: Pod, options: SdkOptions): Pod {
   const { spec } = pod;
   return {
     ...pod,

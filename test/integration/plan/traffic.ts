@@ -8,7 +8,7 @@ import { aDeployment } from '../../support/fixtures/deployments.ts';
 
 const GATEWAY_API = 'gateway.networking.k8s.io/v1';
 
-export const WEIGHTED_STEPS = [{ weight: 5, pause: {} }, { weight: 50 }];
+const WEIGHTED_STEPS = [{ weight: 5, pause: {} }, { weight: 50 }];
 
 export const aService = (name: string, spec: object = {}) => ({
   apiVersion: 'v1',

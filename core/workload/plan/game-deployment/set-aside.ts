@@ -42,7 +42,7 @@ export const isSetAside = (pod: Pod, { spent, dead, leaving, lost, silent }: Set
   isClaimed(pod) || spent.has(pod) || dead.has(pod) || leaving.has(pod) || lost.has(pod) || silent.has(pod);
 
 /** The room below `maxPods` that the claims leave. */
-export function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): number {
+function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): number {
   const { maxPods = Number.POSITIVE_INFINITY } = input.workload.spec.fleet ?? {};
   return Math.max(0, maxPods - countTotal(input, 'claimed', claimed));
 }
