@@ -1,18 +1,21 @@
-/** Makes the workflow of a Release or a VM continue as new. */
+/** Makes a workflow continue as new, by filling its history with signals that change nothing. */
 import type { WorkflowHandle } from '@temporalio/client';
 import { eventually } from './eventually.ts';
 
-const EVENTS_PER_RUN = 2_000;
+const SIGNALS_PER_BATCH = 100;
 
-/** Each signal adds an event. They stop at the limit, because Temporal closes no run while signals keep coming. */
-export async function forceContinueAsNew(workflow: WorkflowHandle) {
-  const { runId } = await workflow.describe();
-  const hasRoom = async () => {
+/**
+ * Returns the run that ended. Each batch waits until the worker has handled the last one. Temporal closes no run while
+ * signals keep coming, so a slow worker would otherwise fall behind until the run has reached its limit of signals.
+ */
+export async function forceContinueAsNew(workflow: WorkflowHandle, signal: string, ...args: unknown[]) {
+  const { workflowId, runId } = await workflow.describe();
+  await eventually(`${workflowId} continues as new`, async () => {
     const latest = await workflow.describe();
-    return latest.runId === runId && latest.historyLength <= EVENTS_PER_RUN;
-  };
-  while (await hasRoom()) await Promise.all(Array.from({ length: 50 }, () => workflow.signal('wake', {})));
-  // The workflow compares the length only when it wakes.
-  await workflow.signal('wake', {});
-  await eventually('the workflow continues as new', async () => (await workflow.describe()).runId !== runId);
+    if (latest.runId !== runId) return true;
+    if (latest.raw.pendingWorkflowTask) return false;
+    await Promise.all(Array.from({ length: SIGNALS_PER_BATCH }, () => workflow.signal(signal, ...args)));
+    return false;
+  });
+  return { workflowId, runId };
 }

@@ -136,7 +136,7 @@ test('a lost pod, a guest that shuts down, a bad signal and a new run are noted'
   await expectNotes('invalid signal `stop` by `ana` (not verified)', like('mode must be Soft or Hard'));
 
   const { runId } = await plane.workflow('web').describe();
-  await forceContinueAsNew(plane.workflow('web'));
+  await forceContinueAsNew(plane.workflow('web'), 'wake', {});
   await edit('web', { powerState: 'Stopped' });
   await followNotes('web')(
     like(`Continues run ${runId}: the VM is Stopped`),

@@ -68,7 +68,7 @@ test('a Release notes its commands, and neither loses nor repeats a note when it
   await untilRelease(cluster, 'shards', 'HookFailed');
 
   const first = await release().describe();
-  await forceContinueAsNew(release());
+  await forceContinueAsNew(release(), 'wake', {});
   await release().signal('promote', { step: 'one' });
   await expect(release().executeUpdate('resume', { args: [{ version: '7', by: 'ana' }] })).rejects.toThrow();
   await cluster.holdfast('skip', 'release/shards', '--reason=see [the ticket](http://example.com)');

@@ -1,12 +1,13 @@
 /** Deployments whose rollouts a release started finish under this code. */
 import { expect, test } from 'vitest';
 import { releasesWith } from '../../replay/releases.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts';
 import { STEPS, startCanary } from '../deployment/canaries.ts';
 import { observe } from '../deployment/fixture.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
+import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const OPTIONS = {
@@ -51,7 +52,7 @@ test.each(releasesWith('deployment'))('a canary paused by $version keeps its pod
     ]);
     await temporal.workflow.getHandle(rolloutId('finished')).signal('resume');
     await finished.isDone();
-    await forceContinueAsNew(temporal, syncId('continued'), 'wake');
+    await forceContinueAsNew(temporal.workflow.getHandle(syncId('continued')), 'wake');
     for (const id of [rolloutId('finished'), syncId('finished')]) await waitForStatus(temporal, id, 'COMPLETED');
     await waitForTimer(installation, 'continued');
     const syncing = await startStuckSync(installation, 'syncing');

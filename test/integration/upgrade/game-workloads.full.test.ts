@@ -6,9 +6,10 @@ import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import type { WorkloadVariant } from '../../chaos/manifests.ts';
 import type { ChaosWorkload } from '../../chaos/workload.ts';
 import { UPGRADED_RELEASES } from '../../replay/releases.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOut } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf } from './workflows.ts';
+import { exportHistories, runIdsOf } from './workflows.ts';
 
 async function startCanary(fixture: ChaosFixture, name: string, variant: WorkloadVariant = {}) {
   const workload = await fixture.startWorkload(variant, name);
@@ -74,8 +75,14 @@ test.each(UPGRADED_RELEASES)('rollouts of $version finish with each step and res
   const runs = {
     ...finishedRuns,
     'workload-settled': settled.workloadId,
-    'workload-continued': await forceContinueAsNew(fixture.client, continued.workload.workloadId, 'wake'),
-    'rollout-continued': await forceContinueAsNew(fixture.client, continued.workload.rolloutId, 'reached'),
+    'workload-continued': await forceContinueAsNew(
+      fixture.client.workflow.getHandle(continued.workload.workloadId),
+      'wake',
+    ),
+    'rollout-continued': await forceContinueAsNew(
+      fixture.client.workflow.getHandle(continued.workload.rolloutId),
+      'reached',
+    ),
     'hook-run-open-step': await waitForHook(stepHook.workload, 'Running'),
     'hook-run-open-pod': await waitForHook(podHook.workload, 'Running'),
   };

@@ -1,10 +1,11 @@
 /** Prewarms that a release started finish under this code. The tag `404` cannot be pulled. */
 import { expect, test } from 'vitest';
 import { releasesWith } from '../../replay/releases.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { imageLoader, OPT_IN, untilPullPods, untilReason } from '../prewarm/observe.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
+import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const OPTIONS = { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] } as const;
 const IDS = {
@@ -36,7 +37,7 @@ test.each(releasesWith('prewarm'))('prewarms started by $version finish in the s
     const { temporal, kubectl } = installation;
     await installation.apply(imageLoader('finished', { images: ['game:2'], nodeSelector: { names: ['node-1'] } }));
     await Promise.all(['paused', 'continued'].map((name) => startFailedPrewarm(installation, name)));
-    await forceContinueAsNew(temporal, IDS['prewarm-open-continued'], 'wake');
+    await forceContinueAsNew(temporal.workflow.getHandle(IDS['prewarm-open-continued']), 'wake');
     await waitForStatus(temporal, IDS['prewarm-finished'], 'COMPLETED');
     await startEndlessPull(installation, 'pulling');
     await exportHistories(release, installation.stack, IDS);

@@ -1,10 +1,11 @@
 /** Releases in the states that latest.test.ts leaves out go on under this code. */
 import { expect, test } from 'vitest';
 import { releasesSince, releasesWith } from '../../replay/releases.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
+import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const STAGES = [
   ringStage('test', { hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
@@ -40,7 +41,7 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
     await installation.kubectl('delete', 'release/deleted');
     await waitForStatus(temporal, idOf('deleted'), 'COMPLETED');
     await exportHistories(release, installation.stack, {
-      'release-continued': await forceContinueAsNew(temporal, idOf('continued'), 'wake'),
+      'release-continued': await forceContinueAsNew(temporal.workflow.getHandle(idOf('continued')), 'wake'),
       'release-deleted': idOf('deleted'),
       'release-open-aborted': idOf('aborted'),
       'release-open-continued': idOf('continued'),

@@ -6,19 +6,6 @@ import { saveReleaseHistory } from '../../replay/save-history.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 
-/** Returns the run that ended. Signals count toward its continue-as-new threshold, even if they change nothing. */
-export async function forceContinueAsNew(client: Client, workflowId: string, signal: string) {
-  const handle = client.workflow.getHandle(workflowId);
-  const { runId } = await handle.describe();
-  const probe = async () => {
-    if ((await handle.describe()).runId !== runId) return true;
-    await Promise.all(Array.from({ length: 100 }, () => handle.signal(signal)));
-    return false;
-  };
-  await eventually(`${workflowId} continues as new`, probe);
-  return { workflowId, runId };
-}
-
 export const runIdsOf = (client: Client, workflowIds: readonly string[]) =>
   Promise.all(workflowIds.map(async (id) => (await client.workflow.getHandle(id).describe()).runId));
 
