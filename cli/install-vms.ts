@@ -71,7 +71,7 @@ export function vmObjects(flags: VmInstallFlags): KubernetesObject[] {
 
 function parseImage(text: string): string {
   if (/^[\w[][!-~]*$/.test(text)) return text;
-  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.7.0.');
+  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.8.0.');
 }
 
 function parseLabels(text: string): Record<string, string> {

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamedeployments.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -1613,7 +1613,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamestatefulsets.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3192,7 +3192,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hooktemplates.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3896,7 +3896,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hookruns.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -4785,7 +4785,7 @@ kind: CustomResourceDefinition
 metadata:
   name: imageloaders.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -5170,7 +5170,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodes.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9079,7 +9079,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computeclusters.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9282,7 +9282,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computedisks.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9423,7 +9423,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10024,7 +10024,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackuprepositories.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10418,7 +10418,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackupschedules.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10690,7 +10690,7 @@ kind: CustomResourceDefinition
 metadata:
   name: commands.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -11016,7 +11016,7 @@ kind: CustomResourceDefinition
 metadata:
   name: releases.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -12022,7 +12022,7 @@ kind: CustomResourceDefinition
 metadata:
   name: notifiers.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
