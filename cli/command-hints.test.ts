@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { buildProgram } from './command.ts';
 import { rejectForeignCommand } from './command-hints.ts';
 
-const commands = buildProgram().commands.map((command) => command.name());
+const commands = (await buildProgram()).commands.map((command) => command.name());
 
 test.each([
   ['undo gd/lobby', "unknown command 'undo': use `holdfast rollback`"],

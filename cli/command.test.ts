@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { run } from '../devstack/run.ts';
 import { buildProgram } from './command.ts';
 
-const commands = buildProgram()
-  .commands.flatMap((command) => [command, ...command.commands])
+const commands = (await buildProgram()).commands
+  .flatMap((command) => [command, ...command.commands])
   .map((command) => [command.name(), command] as const);
 
 test.each(commands)('%s has a description for itself and for every argument and option', (_, command) => {

@@ -1,69 +1,59 @@
 /** Assembles the `holdfast` commands. */
 import type { Command } from 'commander';
-import { addAdmissionCertificateCommand, addAdmissionCommand } from './admission.ts';
-import { addAllocatorCommand } from './allocator.ts';
-import { addArgoCdConfigCommand, addArgoCdWatcherCommand } from './argocd.ts';
-import { addAuditCommand } from './audit/command.ts';
-import { addClaimCommands } from './claims.ts';
+import { CATALOG, type CommandModule, HELP_GROUP } from './catalog.ts';
 import { rejectForeignCommand } from './command-hints.ts';
-import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
-import { addVmCommand } from './compute-node/command.ts';
-import { addControllerCommand } from './controller.ts';
-import { addConvertCommand } from './convert.ts';
-import { addDashboardCommand } from './dashboard.ts';
-import { addDoctorCommand } from './doctor.ts';
-import { addGetCommand } from './get.ts';
-import { addHistoryCommand } from './history.ts';
-import { addInstallCommand } from './install.ts';
-import { addPlanCommand } from './plan/command.ts';
+import { COMPLETE_COMMAND } from './completion/scripts.ts';
 import { createProgram, reportingFailures } from './program.ts';
-import { addRollbackCommand } from './rollback.ts';
-import { addRolloutCommands } from './rollout-commands.ts';
-import { addSetupCommand } from './setup.ts';
-import { addStatusCommand } from './status.ts';
-import { addTemplateCommands } from './template-commands.ts';
 
-/** Builds the program with all commands, without parsing arguments or running anything. */
-export function buildProgram(): Command {
+/** Builds the program without running anything. A command that is not needed gets only its name and summary. */
+export async function buildProgram(isNeeded: (name: string) => boolean = () => true): Promise<Command> {
   const program = createProgram();
-  addControllerCommand(program);
-  addAdmissionCommand(program);
-  addAdmissionCertificateCommand(program);
-  addAllocatorCommand(program);
-  addSetupCommand(program);
-  addInstallCommand(program);
-  addDoctorCommand(program);
-  addGetCommand(program);
-  addStatusCommand(program);
-  addPlanCommand(program);
-  addTemplateCommands(program);
-  addRolloutCommands(program);
-  addHistoryCommand(program);
-  addAuditCommand(program);
-  addRollbackCommand(program);
-  addClaimCommands(program);
-  addConvertCommand(program);
-  addVmCommand(program);
-  addDashboardCommand(program);
-  addArgoCdConfigCommand(program);
-  addArgoCdWatcherCommand(program);
-  addCompletionCommand(program);
-  return program;
+  for (const [heading, modules] of Object.entries(CATALOG)) {
+    program.commandsGroup(heading);
+    for (const module of modules) await addCommands(program, module, isNeeded);
+  }
+  // Last, or the subcommands would inherit its group.
+  return program.commandsGroup(HELP_GROUP).helpCommand('help [command]', 'Show the help of a command');
 }
+
+async function addCommands(
+  program: Command,
+  module: CommandModule,
+  isNeeded: (name: string) => boolean,
+): Promise<void> {
+  if (Object.keys(module.summaries).some(isNeeded)) (await module.load())(program);
+  for (const [name, summary] of Object.entries(module.summaries)) {
+    const command = findCommand(program, name) ?? program.command(name, { hidden: summary === undefined });
+    command.summary(summary ?? '');
+  }
+}
+
+const findCommand = (program: Command, name: string | undefined): Command | undefined =>
+  program.commands.find((each) => each.name() === name);
+
+/** No option of the program itself takes a value. */
+const findCommandName = (args: readonly string[]): string | undefined =>
+  args.find((arg) => arg !== 'help' && !arg.startsWith('-'));
 
 /** Parses `argv`, runs the command and sets the exit code. */
 export function runCommand(argv: readonly string[]): Promise<void> {
   return reportingFailures(async () => {
-    const program = buildProgram();
+    const args = argv.slice(2);
+    // An unfinished command line must not be parsed, or its flags would take effect.
+    if (args[0] === COMPLETE_COMMAND) return await complete(args.slice(1));
+    const program = await buildProgram((name) => name === findCommandName(args));
     // Otherwise the program takes `--version` wherever it stands, prints its own version and exits with code 0.
-    const command = program.commands.find((each) => each.name() === argv[2]);
-    if (command?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
+    if (findCommand(program, args[0])?.options.some(({ long }) => long === '--version'))
+      program.enablePositionalOptions();
     rejectForeignCommand(
-      argv.slice(2),
+      args,
       program.commands.map((each) => each.name()),
     );
-    // An unfinished command line must not be parsed, or its flags would take effect.
-    if (argv[2] === COMPLETE_COMMAND) await printCandidates(program, argv.slice(3));
-    else await program.parseAsync(argv);
+    await program.parseAsync(argv);
   });
+}
+
+async function complete(words: readonly string[]): Promise<void> {
+  const { printCandidates } = await import('./completion/command.ts');
+  await printCandidates(await buildProgram((name) => name === findCommandName(words.slice(0, -1))), words);
 }

@@ -3,15 +3,7 @@ import type { Command } from 'commander';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { type Flags, readConfig, SETTINGS } from '../workers/config.ts';
 import { addClusterOptions, addTemporalOptions } from './options.ts';
-import { createProgram, reportingFailures } from './program.ts';
 import { addSettingOptions, toKebabCaseFlags, waitForStopSignal } from './server-process.ts';
-
-/** Like `runCommand`, but without loading the other commands, which would stay in the controller's memory. */
-export function runControllerCommand(argv: readonly string[]): Promise<void> {
-  const program = createProgram();
-  addControllerCommand(program);
-  return reportingFailures(() => program.parseAsync(argv));
-}
 
 export function addControllerCommand(program: Command): void {
   const command = program

@@ -15,8 +15,8 @@ export function createProgram(): Command {
       .description('Runs and manages durable rollouts of stateful workloads on Kubernetes.')
       .version(readVersion())
       .addHelpText('after', HELP_FOOTER)
-      // By default, commander does not wrap the list of commands at 80 columns.
-      .configureHelp({ minWidthToWrap: 30 })
+      // By default, commander does not wrap a list with long terms at 80 columns.
+      .configureHelp({ minWidthToWrap: 30, subcommandTerm: (command) => command.name() })
       .exitOverride()
   );
 }

@@ -5,7 +5,7 @@ test.each(['abort', 'retry', 'skip'])(
   '%s refuses an empty --pod instead of acting on the whole rollout',
   async (name) => {
     const args = [name, 'gamedeployment/lobby', '-n', 'games', '--pod', '', '--temporal-address', '127.0.0.1:1'];
-    await expect(buildProgram().parseAsync(args, { from: 'user' })).rejects.toMatchObject({
+    await expect((await buildProgram()).parseAsync(args, { from: 'user' })).rejects.toMatchObject({
       message: '--pod is "": must be the name of a pod',
       exitCode: 2,
     });
@@ -31,6 +31,6 @@ test.each([
     '--by cannot be used with --via kubernetes, which records your own name',
   ],
 ])('%s has invalid arguments', async (line, message) => {
-  const parsed = buildProgram().parseAsync([...line.split(' '), '-n', 'games'], { from: 'user' });
+  const parsed = (await buildProgram()).parseAsync([...line.split(' '), '-n', 'games'], { from: 'user' });
   await expect(parsed).rejects.toMatchObject({ message, exitCode: 2 });
 });

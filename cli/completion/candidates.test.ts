@@ -38,7 +38,7 @@ test.each([
   ['get pods/', []],
   ['get --kubeconfig ', []],
 ])('completes "%s"', async (line, want) => {
-  expect(await findCandidates(buildProgram(), line.split(' '), lookup)).toEqual(want);
+  expect(await findCandidates(await buildProgram(), line.split(' '), lookup)).toEqual(want);
 });
 
 /** bash passes only the text after the last = or : as the current word. */

@@ -8,7 +8,6 @@ import { parseWorkloadTarget } from '../targets.ts';
 import { findCandidates, type NameQuery } from './candidates.ts';
 import { SCRIPTS } from './scripts.ts';
 
-export const COMPLETE_COMMAND = '__complete';
 /** The shell is blocked until the command exits. */
 const TIMEOUT_MS = 5_000;
 

@@ -3,6 +3,8 @@
  * across upgrades. Without candidates, the shell completes file names. No space follows a candidate that ends in / or =.
  */
 
+export const COMPLETE_COMMAND = '__complete';
+
 /** Splits the line itself, because bash also breaks words at = and :, and then replaces only the last part. */
 const BASH = `_holdfast() {
   local line=\${COMP_LINE:0:COMP_POINT} words candidate

@@ -81,8 +81,8 @@ const findInvocations = (page: string) =>
     }),
   );
 
-test.each(PAGES)('%s uses only existing commands and flags', (path) => {
-  const known = new Map(buildProgram().commands.map((command) => [command.name(), flagsOf(command)]));
+test.each(PAGES)('%s uses only existing commands and flags', async (path) => {
+  const known = new Map((await buildProgram()).commands.map((command) => [command.name(), flagsOf(command)]));
   const invalid = findInvocations(read(path)).filter(
     ({ name, flags }) =>
       !known.has(name) || flags.some((flag) => flag !== '--help' && !known.get(name)?.includes(flag)),

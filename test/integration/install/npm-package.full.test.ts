@@ -99,7 +99,7 @@ describe.each([
     const html = await (await fetch(dashboard.url)).text();
     const script = await fetch(`${dashboard.origin}${/<script [^>]*src="([^"]+)"/.exec(html)?.[1]}`);
     expect([script.status, script.headers.get('content-type')]).toEqual([200, 'text/javascript; charset=utf-8']);
-    expect(existsSync(cache), 'no page is built at run time').toBe(false);
+    expect(existsSync(join(cache, 'holdfast', 'dashboard')), 'no page is built at run time').toBe(false);
     expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact)$/.test(name))).toEqual([]);
   });
 
