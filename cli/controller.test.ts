@@ -14,5 +14,7 @@ test('the controller loads no other commands, no features that are off and no ge
   expect([status, stderr]).toEqual([1, expect.stringContaining('missing.yaml')]);
   const find = (pattern: RegExp): string[] => stdout.split('\n').filter((url) => pattern.test(url));
   expect(find(/workers\/workload\/feature\.ts|client-node\/dist\/config\.js/)).toHaveLength(2);
-  expect(find(/cli\/command\.ts|(compute-node|deployment)\/feature\.ts|admission\/start\.ts|gen\/apis\//)).toEqual([]);
+  expect(
+    find(/cli\/(get|install)\.ts|(compute-node|deployment)\/feature\.ts|admission\/start\.ts|gen\/apis\//),
+  ).toEqual([]);
 });
