@@ -14,7 +14,7 @@ import { describePulls } from '../core/prewarm/progress.ts';
 import { factsOf, isAborted } from '../core/reasons.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { hasOpenRollout, isGateEntry } from '../core/rollout/release-gate.ts';
-import { describeChange, shiftsTraffic } from '../core/rollout/step-parts.ts';
+import { changesCanary, describeChange } from '../core/rollout/step-parts.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import { formatAge } from '../core/util/age.ts';
@@ -204,7 +204,7 @@ function describeStep(step: Step): string {
   const { partition, hook, pause } = step;
   const parts = [];
   if (partition !== undefined) parts.push(`partition ${partition} (pods left old)`);
-  if (shiftsTraffic(step)) parts.push(describeChange(step));
+  else if (changesCanary(step)) parts.push(describeChange(step));
   if (hook) parts.push(`hook ${hook.templateName}`);
   if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds}s`);
   return parts.join(', ');

@@ -17,6 +17,7 @@ const MAX_CACHED_TEXTS = 256;
 const MAX_REPORTED_FIELDS = 3;
 const COUNT_OR_PERCENT = 'must be a count or a percentage, such as 2 or 25%';
 const COUNT_OR_CAPPED_PERCENT = 'must be a count or a percentage up to 100%, such as 2 or 25%';
+const POSITIVE_COUNT_OR_PERCENT = 'must be a count or a percentage from 1 up to 100%, such as 2 or 25%';
 const HOOK = 'must be an object, such as {templateName: NAME}';
 
 /** For these fields, zod's message would be a regular expression or only the name of a type. */
@@ -25,7 +26,7 @@ const RULES: Readonly<Record<PropertyKey, string> & Record<Exclude<keyof Deploym
   maxUnavailable: COUNT_OR_CAPPED_PERCENT,
   maxSurge: COUNT_OR_PERCENT,
   weight: 'must be a whole number from 0 to 100, without %',
-  canaryReplicas: 'must be a count or a percentage from 1 up to 100%, such as 2 or 25%',
+  canaryReplicas: POSITIVE_COUNT_OR_PERCENT,
   settleSeconds: 'must be a whole number of seconds, up to 3600',
   traffic: 'must be an object, such as {stableService: web, canaryService: web-canary}',
   duration: 'must be a number of seconds or a duration in s, m or h, such as 300, 5m or 1h30m',
@@ -100,7 +101,7 @@ function parseSettings(text: string): CanarySettings | string {
   if (!parsed.success) return describeInvalidValue(parsed.error.issues[0]!);
   // The CRDs must accept an empty step, but nothing removes nulls from an annotation.
   const empty = parsed.data.steps.findIndex((step) => Object.keys(step).length === 0);
-  const fields = ['partition', ...TRAFFIC_FIELDS, 'pause'].join(', ');
+  const fields = ['canaryReplicas', 'partition', ...TRAFFIC_FIELDS, 'pause'].join(', ');
   if (empty >= 0) return `steps[${empty}]: A step needs at least one of ${fields} and hook.`;
   return findTrafficError(parsed.data) ?? parsed.data;
 }
@@ -113,7 +114,7 @@ function findTrafficError({ traffic, steps, maxSurge }: CanarySettings): string 
   if (traffic === undefined) {
     const field = TRAFFIC_FIELDS.map(find).find(Boolean);
     const choices =
-      'add "traffic: {stableService: NAME, canaryService: NAME}", or write partition, which counts the pods that stay old';
+      'add "traffic: {stableService: NAME, canaryService: NAME}", or write canaryReplicas, which counts the pods to update';
     return field && `${field} needs traffic: ${choices}`;
   }
   if (traffic.stableService === traffic.canaryService) return 'traffic.canaryService: must differ from stableService';
@@ -135,15 +136,17 @@ function describeSyntaxErrors(errors: YAMLError[]): string {
 
 /** Describes an invalid value in the canary annotation, and says what to write instead. `issue` must have its input. */
 function describeInvalidValue(issue: z.core.$ZodIssue): string {
-  if (issue.path.length === 0) return 'it must be a YAML object, such as {steps: [{partition: 80%, pause: {}}]}';
+  if (issue.path.length === 0) return 'it must be a YAML object, such as {steps: [{canaryReplicas: 20%, pause: {}}]}';
   return `${z.core.toDotPath(issue.path)}: ${describeRule(issue)}`;
 }
 
 function describeRule(issue: z.core.$ZodIssue): string {
   const { path, input, message } = issue;
+  // A step's own rules are about two of its fields, and their messages say so.
+  if (issue.code === 'custom' && typeof input === 'object' && path.at(-1) === 'partition') return message;
   const rule = RULES[path.at(-1)!];
   const isQuotedCount = typeof input === 'string' && /^\d{1,9}$/.test(input);
-  if (isQuotedCount && (rule === COUNT_OR_PERCENT || rule === COUNT_OR_CAPPED_PERCENT))
+  if (isQuotedCount && [COUNT_OR_PERCENT, COUNT_OR_CAPPED_PERCENT, POSITIVE_COUNT_OR_PERCENT].includes(rule ?? ''))
     return `write ${input} without quotes for a number of pods, or add % for a percentage`;
   if (rule !== undefined) return rule;
   if (issue.code === 'invalid_value') return `must be ${issue.values.join(' or ')}`;

@@ -1,6 +1,5 @@
 /** What to write in the canary annotation in place of a field of Argo Rollouts, Flagger or a Deployment. */
 
-const COUNTS_OLD_PODS = 'because a partition counts the pods that stay old';
 const HOOK = '"hook: {templateName: NAME}"';
 
 const ADVICE: readonly [names: string[], advice: string][] = [
@@ -17,9 +16,9 @@ const ADVICE: readonly [names: string[], advice: string][] = [
   [['valueFrom'], 'write value, or use the built-in arguments CanaryRevision and StableRevision'],
   [
     ['stepWeight', 'stepWeights', 'maxWeight', 'stepWeightPromotion'],
-    `write a step for each weight: "weight: 20" with traffic, or else "partition: 80%", ${COUNTS_OLD_PODS}`,
+    'write a step for each weight: "weight: 20" with traffic, or else "canaryReplicas: 20%"',
   ],
-  [['setCanaryScale'], 'write canaryReplicas in a step, which needs traffic'],
+  [['setCanaryScale'], 'write canaryReplicas in a step'],
   [['skipAnalysis'], 'remove the steps, or run `holdfast promote`'],
   [['spec', 'strategy', 'updateStrategy', 'canary'], 'write steps at the top level of the annotation'],
   [
@@ -63,5 +62,6 @@ export function adviseOnForeignField(name: string, value: unknown): string | und
 function adviseOnWeight(value: unknown): string {
   const digits = typeof value === 'number' || typeof value === 'string' ? /^(\d\d?|100)%?$/.exec(`${value}`) : null;
   const weight = Number(digits?.[1] ?? 20);
-  return `write "weight: ${weight}" with traffic, or else "partition: ${100 - weight}%", ${COUNTS_OLD_PODS}`;
+  const pods = weight === 0 ? 'partition: 100%' : `canaryReplicas: ${weight}%`;
+  return `write "weight: ${weight}" with traffic, or else "${pods}"`;
 }

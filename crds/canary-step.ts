@@ -2,16 +2,22 @@
 
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
-import { count, intOrCappedPercentInList, secondsOrDuration } from './primitives.ts';
+import { count, intOrCappedPercentInList, positiveIntOrPercentInList, secondsOrDuration } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
+  canaryReplicas: positiveIntOrPercentInList
+    .optional()
+    .describe(
+      'Number or percentage (1% to 100%, rounded up) of `replicas` to update; a number above `replicas` updates ' +
+        'all. It stays in effect until a later step has `canaryReplicas` or `partition`.',
+    ),
   partition: intOrCappedPercentInList
     .optional()
     .describe(
       'Number or percentage (0% to 100%, rounded down) of `replicas` to keep at the old revision; a number ' +
-        'above `replicas` keeps all. Defaults to the partition of the previous step, or to all pods if no earlier ' +
-        'step has one.',
+        'above `replicas` keeps all. It is the opposite of `canaryReplicas`, and a step can have only one of them. ' +
+        'No pod is updated before the first step that has either.',
     ),
   pause: z
     .object({
@@ -24,12 +30,12 @@ const canaryStepShape = z.object({
     })
     .nullish()
     .describe(
-      "Pauses the rollout after the step's partition is reached and its hook has succeeded. `pause: {}` waits " +
+      "Pauses the rollout after the step's pods are updated and its hook has succeeded. `pause: {}` waits " +
         'for a manual resume. So does an empty step, because kubectl drops a `pause` that has no value.',
     ),
   hook: hookStepSchema
     .optional()
-    .describe("Hook that must succeed before the rollout continues. It runs after the step's partition is reached."),
+    .describe("Hook that must succeed before the rollout continues. It runs after the step's pods are updated."),
   onFailure: z
     .enum(['pause', 'abort'])
     .optional()
@@ -39,7 +45,15 @@ const canaryStepShape = z.object({
     ),
 });
 
-const stepRules: Rule<{ onFailure?: unknown; hook?: unknown }>[] = [
+const stepRules: Rule<z.infer<typeof canaryStepShape>>[] = [
+  {
+    cel: '!has(self.canaryReplicas) || !has(self.partition)',
+    message:
+      'A step cannot have both canaryReplicas, which counts the pods to update, and partition, which counts the pods that stay old.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.partition',
+    isValid: (step) => step.canaryReplicas === undefined || step.partition === undefined,
+  },
   {
     cel: '!has(self.onFailure) || has(self.hook)',
     message: 'onFailure needs a hook in the same step.',
@@ -53,13 +67,12 @@ const stepRules: Rule<{ onFailure?: unknown; hook?: unknown }>[] = [
 export const canaryStepSchema = withRules(canaryStepShape, stepRules);
 
 /** Only a Deployment's steps can shift traffic. */
-const trafficShape = z.object({
-  weight: count.max(100).optional(),
-  canaryReplicas: intOrCappedPercentInList.refine((value) => Number.parseInt(String(value), 10) > 0).optional(),
-});
+const trafficShape = z.object({ weight: count.max(100).optional() });
 
 export const TRAFFIC_FIELDS = trafficShape.keyof().options;
-export type TrafficField = (typeof TRAFFIC_FIELDS)[number];
+
+/** With traffic, `canaryReplicas` counts pods that run in addition to the stable ones. */
+export type TrafficField = (typeof TRAFFIC_FIELDS)[number] | 'canaryReplicas';
 
 export const deploymentStepSchema = withRules(canaryStepShape.extend(trafficShape.shape), stepRules);
 

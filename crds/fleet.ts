@@ -48,7 +48,7 @@ export const fleetSchema = z
   .optional()
   .describe(
     'Lets a matchmaker claim pods. A claimed pod is not updated or scaled in, and does not count toward `replicas`, ' +
-      'the partition or `maxUnavailable`. Partitions must be percentages.',
+      'the partition or `maxUnavailable`. Partitions must be percentages, but `canaryReplicas` can be a number.',
   );
 
 const podCounts = {

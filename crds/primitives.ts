@@ -91,6 +91,15 @@ export const intOrCappedPercentInList: z.ZodType<IntOrString, IntOrString> = z.u
   z.string().max(12).regex(new RegExp(CAPPED_PERCENT)),
 ]);
 
+/** The same without 0 and 0%. */
+export const positiveIntOrPercentInList: z.ZodType<IntOrString, IntOrString> = z.union([
+  z.int32().min(1),
+  z
+    .string()
+    .max(12)
+    .regex(/^0*([1-9][0-9]?|100)%$/),
+]);
+
 function intOrString(
   pattern: string,
   message: string,

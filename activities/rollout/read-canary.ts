@@ -2,7 +2,7 @@
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { Canary } from '../../crds/canary.ts';
-import { readCanarySettings } from '../../crds/canary-annotation.ts';
+import { type CanarySettings, readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -14,10 +14,10 @@ import type { RolloutKey } from './types.ts';
 
 export type StepOwner = GameWorkload | Deployment;
 
-interface OwnedCanary {
+export interface OwnedCanary {
   /** Absent if the object does not exist. */
   workload?: StepOwner;
-  canary: Canary;
+  canary: Canary & Pick<CanarySettings, 'traffic'>;
 }
 
 type ObjectName = Omit<RolloutKey, 'kind'>;

@@ -6,7 +6,6 @@ import type { Finished } from '../../core/rollout/messages.ts';
 import { hashHook } from '../../core/rollout/safeguards.ts';
 import { hashSteps } from '../../core/rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
-import type { Canary } from '../../crds/canary.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -16,7 +15,7 @@ import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { assertRolloutIsCurrent, isRolloutOver, RolloutBehindError } from './behind.ts';
 import { blocked, type CreateRunParams, createHookRun, explainResult, type StepHookPorts } from './create-hook-run.ts';
-import { readCanary } from './read-canary.ts';
+import { type OwnedCanary, readCanary } from './read-canary.ts';
 import type { BackgroundHookRequest, StepHookRequest, StepHookResult } from './types.ts';
 
 /** How many activity attempts to wait for the rollout to receive an edit. */
@@ -29,7 +28,7 @@ interface HookSource extends Pick<CreateRunParams, 'path' | 'purpose' | 'request
   /** The field path of what the rollout has a hash of. */
   hashedPath: string;
   /** Returns undefined if the spec no longer has that hash. */
-  find(canary: Canary): HookStep | undefined;
+  find(canary: OwnedCanary['canary']): HookStep | undefined;
 }
 
 /** Idempotent. @throws ApiError, StaleSpecError or RolloutBehindError, all retryable. */
@@ -45,7 +44,8 @@ export function createStepHookRun(
     hashedPath,
     path: `${hashedPath}[${stepIndex}].hook`,
     purpose: { type: 'canary', revision, stepIndex, attempt: request.attempt },
-    find: ({ steps = [] }) => (hashSteps(steps) === stepsHash ? steps[stepIndex]?.hook : undefined),
+    find: ({ steps = [], traffic }) =>
+      hashSteps(steps, { traffic }) === stepsHash ? steps[stepIndex]?.hook : undefined,
   });
 }
 

@@ -1,4 +1,5 @@
 /** Resolves the partition of a Deployment's allowance to pod counts. */
+import { partitionAt } from '../rollout/allowance.ts';
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import type { Budget } from './budget.ts';
 import type { Form } from './forms.ts';
@@ -22,7 +23,7 @@ interface PartitionInput {
 /** A percentage between 0 and 100 asks for both revisions, so rounding leaves each at least one pod. */
 export function resolvePartition({ form, budget, last, hasSteps }: PartitionInput): Split {
   const { replicas, maxTotal } = budget;
-  const written = last?.allowance.partition ?? (hasSteps ? '100%' : 0);
+  const written = last ? partitionAt(last.allowance, replicas) : hasSteps ? '100%' : 0;
   const partition = resolveIntOrPercent(written, replicas, 'down') ?? 0;
   if (form === 'paused') return { partition: keepStablePod(partition, last), minUpdated: 0 };
   const isRoundedAway = partition === 0 && Number.parseInt(String(written), 10) > 0;

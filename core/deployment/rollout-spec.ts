@@ -37,8 +37,8 @@ export function buildRolloutSpec(
   const steps = record?.from === record?.to ? [] : (settings?.steps ?? []);
   const changeCause = readChangeCause(deployment);
   return {
-    steps: steps.map(toStep),
-    stepsHash: hashSteps(steps),
+    steps: steps.map((step) => toStep(step, settings)),
+    stepsHash: hashSteps(steps, settings),
     pausedByUser: isPausedByUser(deployment),
     resumeToken: deployment.metadata.annotations?.[RESUME_ANNOTATION],
     ...toSafeguards(settings, deployment.metadata),

@@ -120,7 +120,8 @@ function outlineRollout(state: DeploymentState, snapshot: Snapshot, isPaused: bo
   const { record, rolloutSpec, deployment, prewarmHold, newSet } = snapshot;
   const rollout = describeRollout(snapshot);
   const { steps } = rolloutSpec;
-  const before = typeof state.settings.live === 'object' ? (state.settings.live.steps ?? []).map(toStep) : [];
+  const { live } = state.settings;
+  const before = typeof live === 'object' ? live.steps.map((step) => toStep(step, live)) : [];
   const view = record?.last?.view;
   const isStillReturning = view?.release?.isReturning === true && !isAborted(record);
   const isMember = hasCanaryAnnotation(deployment) && hasReleaseLabel(deployment);

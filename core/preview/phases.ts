@@ -1,5 +1,5 @@
 /** Lays out a rollout as the allowances that it will give, if every hook passes and every wait ends. */
-import { ALL_OLD, effectivePartition } from '../rollout/allowance.ts';
+import { ALL_OLD, effectiveSplit } from '../rollout/allowance.ts';
 import { firstDifference } from '../rollout/spec-changes.ts';
 import type { Allowance, Step } from '../rollout/types.ts';
 import type { PreviewStep, RolloutPreview, WaitReason } from './types.ts';
@@ -39,12 +39,11 @@ function getWaitingAllowance(
   { rollout, waits, followsAbort, stableRevision }: RolloutOutline,
   first: Allowance,
 ): Allowance {
+  const allOld = { revision: first.revision, partition: ALL_OLD, paused: true };
   if (waits.includes('Release') && rollout?.state !== 'rollsBack')
-    return followsAbort
-      ? { revision: stableRevision, partition: 0, paused: waits.includes('Paused') }
-      : { ...first, partition: ALL_OLD, paused: true };
+    return followsAbort ? { revision: stableRevision, partition: 0, paused: waits.includes('Paused') } : allOld;
   // During a prewarm, all new pods get the stable revision.
-  return { ...first, paused: true, ...(waits.includes('Prewarm') && { partition: ALL_OLD }) };
+  return waits.includes('Prewarm') ? allOld : { ...first, paused: true };
 }
 
 function listUpdatePhases({ rollout, stableRevision, steps, stepIndex }: RolloutOutline): Phase[] {
@@ -52,7 +51,7 @@ function listUpdatePhases({ rollout, stableRevision, steps, stepIndex }: Rollout
     return [{ allowance: { revision: stableRevision, partition: 0, paused: false }, step: {} }];
   const allowanceAt = (index: number): Allowance => ({
     revision: rollout.toRevision,
-    partition: effectivePartition(steps, index),
+    ...effectiveSplit(steps, index),
     paused: false,
   });
   const canary = steps.map(

@@ -11,16 +11,33 @@ import type { Allowance, Step } from './types.ts';
 /** Keeps every pod at the old revision, whatever `replicas` becomes. */
 export const ALL_OLD = '100%';
 
+/** How an allowance divides the pods between the revisions. */
+export type PodSplit = Pick<Allowance, 'partition' | 'canaryPods'>;
+
+/** The nearest step at or before `index` that says how many pods to update or to keep. */
+export const findSplitStep = (steps: Step[], index: number): Step | undefined =>
+  steps.slice(0, index + 1).findLast((step) => (step.partition ?? step.canaryPods) !== undefined);
+
 /**
- * The partition of the nearest step at or before `index`. Before the first such step no pod is updated, and after the
- * last step all are. A rollout without steps uses the partition in the spec.
+ * Before the first step that divides the pods, none is updated. After the last step, all are. A rollout without steps
+ * uses the partition in the spec.
  */
-export function effectivePartition(steps: Step[], index: number): Allowance['partition'] {
-  if (steps.length === 0) return 'spec';
-  if (index >= steps.length) return 0;
-  const nearest = steps.slice(0, index + 1).findLast((step) => step.partition !== undefined);
-  return nearest?.partition ?? ALL_OLD;
+export function effectiveSplit(steps: Step[], index: number): PodSplit {
+  if (steps.length === 0) return { partition: 'spec' };
+  if (index >= steps.length) return { partition: 0 };
+  const { partition = ALL_OLD, canaryPods } = findSplitStep(steps, index) ?? {};
+  if (canaryPods === undefined) return { partition };
+  if (typeof canaryPods === 'number') return { partition: ALL_OLD, canaryPods };
+  // A partition rounds down, so the remaining pods are rounded up.
+  return { partition: `${100 - Number.parseInt(canaryPods, 10)}%` };
 }
+
+/** Turns a number of canary pods into the partition that has the same effect at these replicas. */
+export const partitionAt = ({ partition, canaryPods }: PodSplit, replicas: number): PodSplit['partition'] =>
+  canaryPods === undefined ? partition : Math.max(0, replicas - canaryPods);
+
+export const keepsAllOld = ({ partition, canaryPods }: PodSplit): boolean =>
+  partition === ALL_OLD && canaryPods === undefined;
 
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
@@ -31,9 +48,9 @@ export function allowanceOf(state: RolloutState): Allowance {
   if (isWaiting && !state.release?.isWithdrawn)
     return { revision: state.toRevision, partition: isMemberReturn(state) ? 0 : ALL_OLD, paused: true };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
-  const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
+  const split = isUnlimited ? { partition: 0 } : effectiveSplit(state.steps, state.stepIndex);
   const traffic = isUnlimited ? undefined : effectiveTraffic(state.steps, state.stepIndex);
-  return { revision: state.toRevision, partition, paused: isWaiting || isPaused(state), ...(traffic && { traffic }) };
+  return { revision: state.toRevision, ...split, paused: isWaiting || isPaused(state), ...(traffic && { traffic }) };
 }
 
 /** A weight stays in effect for the following steps, and `canaryReplicas` until the next weight. */
@@ -50,6 +67,7 @@ export function effectiveTraffic(steps: Step[], index: number): Allowance['traff
 export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.revision === right.revision &&
   left.partition === right.partition &&
+  left.canaryPods === right.canaryPods &&
   left.paused === right.paused &&
   canonicalJson(left.traffic) === canonicalJson(right.traffic);
 

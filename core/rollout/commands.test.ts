@@ -32,7 +32,7 @@ const TABLE: [string, () => RolloutScenario, Record<RolloutCommand, string>][] =
     updating,
     {
       pause: '0 partition held',
-      resume: 'rejected: Nothing to resume. Step 0 is updating pods',
+      resume: 'rejected: Nothing to resume. Step 0 is updating all but 3 pods to lobby-new',
       skip: 'rejected: Nothing to skip',
       retry: '0 partition',
       abort: 'aborted',

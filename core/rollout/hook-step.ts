@@ -1,6 +1,6 @@
 /** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
 import { truncateText } from '../util/truncate.ts';
-import { ALL_OLD, resetReached } from './allowance.ts';
+import { keepsAllOld, resetReached } from './allowance.ts';
 import type { Finished } from './messages.ts';
 import { noteHookResult } from './notes.ts';
 import type { RolloutState, StepHook } from './state.ts';
@@ -27,7 +27,7 @@ export function hookEntry(state: RolloutState, attempt: number): string {
 
 /** A hook that runs while every pod is meant to be old has no canary to wait for. */
 const needsCanary = ({ rulesVersion, allowance }: RolloutState): boolean =>
-  rulesVersion >= 7 && (allowance.partition !== ALL_OLD || allowance.traffic !== undefined);
+  rulesVersion >= 7 && (!keepsAllOld(allowance) || allowance.traffic !== undefined);
 
 /** Whether the HookRun is held back until the canary pods are available. It would judge the old pods alone. */
 export const isHookWaitingForPods = (state: RolloutState): boolean =>

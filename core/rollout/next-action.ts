@@ -1,6 +1,7 @@
 /** Derives from the state the next action that the rollout workflow has to perform. */
 
 import { quote } from '../audit/text.ts';
+import { findSplitStep } from './allowance.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
@@ -129,6 +130,8 @@ const secondsOf = (state: RolloutState) => currentStep(state)?.pause?.durationSe
 function describePartition(state: RolloutState): string {
   const { partition, traffic } = state.allowance;
   if (traffic) return describeChange(traffic);
+  const step = currentStep(state) && findSplitStep(state.steps, state.stepIndex);
+  if (step?.canaryPods !== undefined) return describeChange(step);
   if (partition === 'spec') return `as far as ${targetOf(state).paths.partition} allows`;
   return partition === 0 ? 'all pods' : `partition ${partition}`;
 }

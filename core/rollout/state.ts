@@ -23,9 +23,9 @@ import type {
  * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
  * oldest released version. Since 7, a hook step waits for the canary pods. 8 adds `safeguards`, `skipReason` and
  * `release`, which an older worker would ignore. Since 9, a member's return to its stable revision can wait too,
- * and steps can have weights. 10 writes notes.
+ * and steps can have weights. 10 writes notes. Since 11, steps can have `canaryPods`.
  */
-export const ROLLOUT_VERSION = 10;
+export const ROLLOUT_VERSION = 11;
 
 /** The parts of a step, in execution order. Only a step with traffic has `check`. After the last step there is only `partition`. */
 export type StepPart = 'partition' | 'hook' | 'pause' | 'check';

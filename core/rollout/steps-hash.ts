@@ -12,7 +12,12 @@ import type { Step } from './types.ts';
 
 const MAX_PAUSE_SECONDS = 2 ** 31 - 1;
 
-type NormalizedStep = Omit<DeploymentStep, 'pause'> & { pause?: { duration?: number } };
+type NormalizedStep = Omit<DeploymentStep, 'pause'> & Pick<Step, 'canaryPods'> & { pause?: { duration?: number } };
+
+/** Only a Deployment can have `traffic`, which changes the meaning of `canaryReplicas`. */
+interface StepSettings {
+  traffic?: unknown;
+}
 
 export const stepsOf = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): CanaryStep[] =>
   spec.updateStrategy?.canary?.steps ?? [];
@@ -21,24 +26,28 @@ export const stepsOf = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): Can
  * Includes hook arguments. Key order, unset fields and the way a pause is written do not affect the hash, so it is
  * stable across releases.
  */
-export const hashSteps = (steps: DeploymentStep[]): string => shortHash(canonicalJson(steps.map(normalize)));
+export const hashSteps = (steps: DeploymentStep[], settings: StepSettings = {}): string =>
+  shortHash(canonicalJson(steps.map((step) => normalize(step, settings))));
 
 /** Drops hook arguments, which may contain secrets and must not enter a workflow history. */
-export const toSteps = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): Step[] => stepsOf(spec).map(toStep);
+export const toSteps = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): Step[] =>
+  stepsOf(spec).map((step) => toStep(step));
 
-export function toStep(step: DeploymentStep): Step {
-  const { partition, weight, canaryReplicas, pause, hook, onFailure } = normalize(step);
+export function toStep(step: DeploymentStep, settings: StepSettings = {}): Step {
+  const { partition, canaryPods, weight, canaryReplicas, pause, hook, onFailure } = normalize(step, settings);
   return withoutUndefined({
     partition,
+    canaryPods,
     weight,
     canaryReplicas,
     pause: pause && (pause.duration === undefined ? {} : { durationSeconds: pause.duration }),
     hook: hook && { templateName: hook.templateName },
     onFailure,
-  } satisfies { [Field in keyof Required<DeploymentStep>]: Step[Field] });
+  } satisfies { [Field in keyof Required<NormalizedStep>]: Step[Field] });
 }
 
-function normalize({ pause, ...rest }: DeploymentStep): NormalizedStep {
+function normalize({ pause, canaryReplicas, ...others }: DeploymentStep, { traffic }: StepSettings): NormalizedStep {
+  const rest = traffic === undefined ? { ...others, canaryPods: canaryReplicas } : { ...others, canaryReplicas };
   if (pause !== undefined) return { ...rest, pause: { ...pause, duration: toSeconds(pause?.duration) } };
   // Client-side apply and merge patches remove nulls, which leaves nothing of `- pause:`.
   return !changesCanary(rest) && rest.hook === undefined ? { ...rest, pause: {} } : rest;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
-import { effectivePartition } from './allowance.ts';
+import { effectiveSplit } from './allowance.ts';
 import type { Step } from './types.ts';
 
 const hook = { templateName: 'check' };
@@ -23,7 +23,7 @@ describe('effective partition', () => {
     { title: 'leaves a percentage unresolved', steps: [{ partition: '30%' }, { pause: {} }], index: 1, want: '30%' },
     { title: 'carries over to a step without a partition', steps: EXAMPLE_STEPS, index: 4, want: 2 },
   ] satisfies { title: string; steps: Step[]; index: number; want: unknown }[])('$title', ({ steps, index, want }) => {
-    expect(effectivePartition(steps, index)).toBe(want);
+    expect(effectiveSplit(steps, index)).toEqual({ partition: want });
   });
 });
 

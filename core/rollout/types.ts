@@ -7,6 +7,8 @@ import type { ReleaseGate } from '../../crds/workload-status.ts';
 /** A canary step without its hook arguments, which may contain secrets. */
 export interface Step {
   partition?: IntOrString;
+  /** `canaryReplicas` without `traffic`: the pods to update. It has its own name, because these pods replace stable ones. */
+  canaryPods?: IntOrString;
   /** These two take the place of `partition` in a Deployment with `traffic`. */
   weight?: number;
   canaryReplicas?: IntOrString;
@@ -189,6 +191,8 @@ export interface RolloutResult {
 export interface Allowance {
   revision: string;
   partition: IntOrString | 'spec';
+  /** This many pods are updated, whatever `replicas` is. The partition is then 100%, so that an older worker updates none. */
+  canaryPods?: number;
   paused: boolean;
   /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */
   traffic?: Pick<Step, TrafficField> & { weight: number };

@@ -1,9 +1,11 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
+import { findSplitStep, keepsAllOld } from './allowance.ts';
 import { formatAbortHint, nonDefaultNamespace, resumeToken, rolloutCommand, rolloutSignal } from './command-text.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
 import { type BackgroundRun, currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
+import { describeSplit } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { BackgroundRunView, RolloutPhase, RolloutText, RolloutView } from './types.ts';
 
@@ -160,9 +162,8 @@ function describeWait(state: RolloutState): string {
   if (state.part === 'hook') return `${at} is waiting for hook ${step.hook?.templateName}${hookRunOf(state)}`;
   if (state.allowance.traffic)
     return `${at} is waiting for the pods at ${state.toRevision}, and for weight ${state.allowance.traffic.weight} to settle`;
-  if (state.allowance.partition === '100%')
-    return `${at} is waiting for all pods to be available at ${state.fromRevision}`;
-  return `${at} is updating pods to ${state.toRevision} until at most ${state.allowance.partition} are at an older revision`;
+  if (keepsAllOld(state.allowance)) return `${at} is waiting for all pods to be available at ${state.fromRevision}`;
+  return `${at} is updating ${describeSplit(findSplitStep(state.steps, state.stepIndex) ?? {})} to ${state.toRevision}`;
 }
 
 function describeFinalUpdate(state: RolloutState): string {

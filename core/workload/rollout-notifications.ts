@@ -87,6 +87,7 @@ export function isAllowanceStricter({ rollout }: WorkloadState, basis: PlanBasis
   if (planned === null || current === null) return current?.paused === true;
   if (current.revision !== planned.revision) return true;
   if (current.paused !== planned.paused) return current.paused;
+  if ((current.canaryPods ?? 0) < (planned.canaryPods ?? 0)) return true;
   const areNumbers = typeof current.partition === 'number' && typeof planned.partition === 'number';
   return areNumbers ? current.partition > planned.partition : current.partition !== planned.partition;
 }

@@ -695,27 +695,38 @@ spec:
                           fieldPath: .backgroundHook.fromStep
                       properties:
                         steps:
-                          description: Steps to run in order, after which all remaining pods are updated. A step has one or more of `partition`, `hook` and `pause`, which run in that order. If the steps are edited during a rollout, it continues from the current or the first changed step, whichever is earlier.
+                          description: Steps to run in order, after which all remaining pods are updated. A step has one or more of `canaryReplicas` or `partition`, `hook` and `pause`, which run in that order. If the steps are edited during a rollout, it continues from the current or the first changed step, whichever is earlier.
                           maxItems: 256
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
                             x-kubernetes-validations:
+                              - rule: "!has(self.canaryReplicas) || !has(self.partition)"
+                                message: A step cannot have both canaryReplicas, which counts the pods to update, and partition, which counts the pods that stay old.
+                                reason: FieldValueInvalid
+                                fieldPath: .partition
                               - rule: "!has(self.onFailure) || has(self.hook)"
                                 message: onFailure needs a hook in the same step.
                                 reason: FieldValueInvalid
                                 fieldPath: .onFailure
                             properties:
+                              canaryReplicas:
+                                description: Number or percentage (1% to 100%, rounded up) of `replicas` to update; a number above `replicas` updates all. It stays in effect until a later step has `canaryReplicas` or `partition`.
+                                minimum: 1
+                                maximum: 2147483647
+                                maxLength: 12
+                                pattern: ^0*([1-9][0-9]?|100)%$
+                                x-kubernetes-int-or-string: true
                               partition:
-                                description: Number or percentage (0% to 100%, rounded down) of `replicas` to keep at the old revision; a number above `replicas` keeps all. Defaults to the partition of the previous step, or to all pods if no earlier step has one.
+                                description: Number or percentage (0% to 100%, rounded down) of `replicas` to keep at the old revision; a number above `replicas` keeps all. It is the opposite of `canaryReplicas`, and a step can have only one of them. No pod is updated before the first step that has either.
                                 minimum: 0
                                 maximum: 2147483647
                                 maxLength: 12
                                 pattern: ^0*([0-9]{1,2}|100)%$
                                 x-kubernetes-int-or-string: true
                               pause:
-                                description: "Pauses the rollout after the step's partition is reached and its hook has succeeded. `pause: {}` waits for a manual resume. So does an empty step, because kubectl drops a `pause` that has no value."
+                                description: "Pauses the rollout after the step's pods are updated and its hook has succeeded. `pause: {}` waits for a manual resume. So does an empty step, because kubectl drops a `pause` that has no value."
                                 nullable: true
                                 type: object
                                 properties:
@@ -729,7 +740,7 @@ spec:
                                     maxLength: 64
                                     x-kubernetes-int-or-string: true
                               hook:
-                                description: Hook that must succeed before the rollout continues. It runs after the step's partition is reached.
+                                description: Hook that must succeed before the rollout continues. It runs after the step's pods are updated.
                                 type: object
                                 required:
                                   - templateName

@@ -77,7 +77,7 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   /** The kind-specific values that the checker needs from the spec. */
   protected abstract getLimits(): Omit<
     SpecAt,
-    'sinceMs' | 'partition' | 'target' | 'stable' | 'isOnDelete' | 'isPercentPartition' | 'isPaused' | 'createBatch'
+    'sinceMs' | 'partition' | 'target' | 'stable' | 'isOnDelete' | 'splitsWhilePaused' | 'isPaused' | 'createBatch'
   >;
 
   get object(): W {
@@ -136,13 +136,13 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     const { target, stable, allowance, workload } = this;
     const partition = allowance?.partition ?? 0;
     const isOnDelete = this.spec.updateStrategy?.type === 'OnDelete';
-    const isPercentPartition = isPercent(getActivePartition({ allowance, workload }) ?? 0);
+    const splitsWhilePaused = isPercent(getActivePartition({ allowance, workload }) ?? 0);
     const rollout = {
       partition: this.countKeptOld(partition),
       target,
       stable,
       isOnDelete,
-      isPercentPartition,
+      splitsWhilePaused,
     };
     const isPaused = this.isPaused();
     checker.recordSpec({ sinceMs: api.nowMs, ...this.getLimits(), ...rollout, isPaused, ...this.#batch() });

@@ -38,7 +38,7 @@ export interface SpecAt {
   stable: string;
   isPaused: boolean;
   /** A percentage partition applies to new pods even while updates are paused. */
-  isPercentPartition?: boolean;
+  splitsWhilePaused?: boolean;
   /** GameStatefulSet only. `isIncomplete` means an OrderedReady StatefulSet that has never had all of its pods. */
   ordering?: { isOrdered: boolean; reserved: readonly number[]; isIncomplete?: boolean };
 }

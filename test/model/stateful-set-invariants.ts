@@ -85,7 +85,7 @@ export class StatefulSetChecker extends InvariantChecker {
    */
   #allowedRevisions(spec: SpecAt, ordinal: number): string[] {
     if (spec.ordering?.isIncomplete && !spec.isPaused) return [spec.stable, spec.target];
-    if (!isPastPartition(spec, ordinal) || (spec.isPaused && !spec.isPercentPartition)) return [spec.stable];
+    if (!isPastPartition(spec, ordinal) || (spec.isPaused && !spec.splitsWhilePaused)) return [spec.stable];
     const isNewBelow = (pod: Pod) => !isPastPartition(spec, podOrdinal(pod)) && revisionOf(pod) === spec.target;
     return this.active().some(isNewBelow) ? [spec.stable, spec.target] : [spec.target];
   }

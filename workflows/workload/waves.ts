@@ -143,6 +143,8 @@ function restore(state: WorkloadState, { state: saved, pods }: WavesCheckpoint):
 /** For the Timeline: `move pods to lobby-7d4f, partition 2`. */
 function summaryOf({ context: { allowance }, status }: ApplyWavesRequest): string {
   if (allowance === null || allowance.paused || status.view?.phase === 'Completed') return 'scale and replace pods';
+  if (allowance.canaryPods !== undefined)
+    return `move pods to ${allowance.revision}, canaryReplicas ${allowance.canaryPods}`;
   const isLimited = allowance.partition !== 0 && allowance.partition !== 'spec';
   return `move pods to ${allowance.revision}${isLimited ? `, partition ${allowance.partition}` : ''}`;
 }

@@ -1,13 +1,12 @@
 /** Runs the planner in outage mode, where the last status stands in for the state of the workflows (docs/adr/0031). */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
 import { isAborted } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
-import { effectivePartition } from '../../rollout/allowance.ts';
+import { effectiveSplit, type PodSplit, partitionAt } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
@@ -53,20 +52,25 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
   const isUnadmitted = isMember && gate === 'Waiting' && status.updateRevision !== status.currentRevision;
   if (hasFailed || isUnadmitted) return { partition: 0, maxUpdated: 0 };
   // The status has the partition for the replica count of that time, so a scale-out needs the value as it was written.
-  const written = findWrittenPartition(workload);
-  const partition = Math.max(status.updateStrategy?.partition ?? 0, resolvePartition(written, resolveReplicas(spec)));
+  const written = findWrittenSplit(workload);
+  const replicas = resolveReplicas(spec);
+  const resolved = resolvePartition(written && partitionAt(written, replicas), replicas);
+  const partition = Math.max(status.updateStrategy?.partition ?? 0, resolved);
   const isPaused = pauses.length > 0 || spec.updateStrategy?.paused === true || reasonOf('Paused') === 'PausedByUser';
-  // As in the workflow, a paused canary grows with a scale-out only if its partition is a percentage.
-  const mayGrow = written !== undefined && (!isPaused || isPercent(written));
+  // As in the workflow, a paused canary grows with a scale-out only if its partition is a percentage. That of a
+  // number of canary pods is 100%, and `partition` limits it.
+  const mayGrow = written !== undefined && (!isPaused || isPercent(written.partition));
   return { partition, maxUpdated: mayGrow ? Number.POSITIVE_INFINITY : (status.updatedReplicas ?? 0) };
 }
 
 /** Returns undefined if the steps have been edited since the status was written. */
-function findWrittenPartition(workload: GameWorkload): IntOrString | undefined {
+function findWrittenSplit(workload: GameWorkload): PodSplit | undefined {
   const { spec, status: { currentStepHash, currentStepIndex = 0 } = {} } = workload;
   const steps = stepsOf(spec);
   if (currentStepHash !== (steps.length === 0 ? undefined : hashSteps(steps))) return undefined;
-  return steps.length === 0 ? (getSpecPartition(workload) ?? 0) : effectivePartition(toSteps(spec), currentStepIndex);
+  return steps.length === 0
+    ? { partition: getSpecPartition(workload) ?? 0 }
+    : effectiveSplit(toSteps(spec), currentStepIndex);
 }
 
 /** A pause would make the planner replace a canary pod with a stable one. `maxUpdated` takes its place. */

@@ -5,6 +5,7 @@ import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
+import { partitionAt } from '../../rollout/allowance.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { PlanInput } from './types.ts';
 
@@ -30,7 +31,11 @@ type PartitionInput = Pick<PlanInput<GameWorkload>, 'allowance' | 'workload'>;
 
 /** Returns the allowance's partition, or the spec's if the allowance defers to it. */
 export const getActivePartition = ({ allowance, workload }: PartitionInput): IntOrString | undefined =>
-  allowance?.partition === 'spec' ? getSpecPartition(workload) : allowance?.partition;
+  allowance?.partition === 'spec'
+    ? getSpecPartition(workload)
+    : allowance
+      ? partitionAt(allowance, resolveReplicas(workload.spec))
+      : undefined;
 
 /** Returns the spec's partition if it is in effect and above zero. */
 export function getActiveSpecPartition({ allowance, workload }: PartitionInput): IntOrString | undefined {

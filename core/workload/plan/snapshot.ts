@@ -40,10 +40,10 @@ export interface PlanSnapshot extends PodGroups {
   /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
   isOnDelete: boolean;
   /**
-   * While paused, a percentage partition splits new pods between revisions. An integer one creates them all at
-   * `stable`. So does a prewarm, because the target's images may not exist.
+   * While paused, a percentage or a number of canary pods splits new pods between revisions. An integer partition creates
+   * them all at `stable`. So does a prewarm, because the target's images may not exist.
    */
-  isPercentPartition: boolean;
+  splitsWhilePaused: boolean;
   /** The workload is suspended or being deleted, so no pod is created, deleted or updated. */
   isFrozen: boolean;
   revisions: Map<string, Revision>;
@@ -119,7 +119,7 @@ export function buildPlanSnapshot(
     prewarm,
     hold: assessRolloutHold(input, views, target),
     isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
-    isPercentPartition: partition !== undefined && isPercent(partition) && !prewarm.isHolding,
+    splitsWhilePaused: (isPercent(partition ?? 0) || input.allowance?.canaryPods !== undefined) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
     hookRunsByPodUid: Map.groupBy(input.hookRuns, ({ metadata }) => metadata.labels?.[POD_UID_LABEL]),

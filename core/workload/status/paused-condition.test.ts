@@ -9,8 +9,9 @@ describe('the Paused condition', () => {
     const message = messageOf(makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') }));
     expect(message).toBe(
       'Step 1 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
-        '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"revision":"lobby-new","step":1}\'`, ' +
-        '`holdfast resume gamedeployment/lobby -n games --revision lobby-new --step 1` or the annotation holdfast.dev/resume: lobby-new/1.',
+        '`holdfast resume gamedeployment/lobby -n games --revision lobby-new --step 1`, ' +
+        '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"revision":"lobby-new","step":1}\'` ' +
+        'or the annotation holdfast.dev/resume: lobby-new/1.',
     );
   });
 
@@ -49,10 +50,10 @@ describe('the Paused condition', () => {
     const view = { ...paused('PausedByStepBasedHook'), message: 'Step 1 is paused because 32 is not above 40.' };
     const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
     expect(message).toMatch(
-      /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"revision":"lobby-new","step":1\}'` or `holdfast retry gamedeployment\/lobby -n games --revision lobby-new --step 1`, or skip it with/,
+      /^Step 1 is paused because 32 is not above 40; run the hook again with `holdfast retry gamedeployment\/lobby -n games --revision lobby-new --step 1` or `.* --name retry --input '\{"revision":"lobby-new","step":1\}'`, or skip it with/,
     );
     const inStaging = messageOf(makeInput(ROLLOUT_DUE, { view: { ...view, temporalNamespace: 'staging' } }));
-    expect(inStaging).toMatch(/run the hook again with `[^`]*\/rollout --namespace staging --name retry /);
+    expect(inStaging).toMatch(/run the hook again with `[^`]*` or `[^`]*\/rollout --namespace staging --name retry /);
   });
 
   it.each(['', '; resume with holdfast resume, or with the annotation holdfast.dev/resume: r2/1'])(
@@ -60,7 +61,7 @@ describe('the Paused condition', () => {
     (hint) => {
       const view = { ...paused('PausedByUser'), message: `Paused by ada while at step 1${hint}` };
       const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
-      expect(message).toMatch(/^Paused by ada while at step 1; resume with `temporal/);
+      expect(message).toMatch(/^Paused by ada while at step 1; resume with `holdfast resume/);
       expect(message?.match(/resume with/g)).toHaveLength(1);
     },
   );

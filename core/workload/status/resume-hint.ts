@@ -24,10 +24,10 @@ const rolloutIdOf = ({ kind, metadata: { namespace, name } }: WorkloadRef) =>
 export const signalCommand = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
   temporalSignalCommand(rolloutIdOf(workload), command, options);
 
-/** The equivalent `temporal` and `holdfast` command lines, in backticks. */
+/** The equivalent `holdfast` and `temporal` command lines, in backticks. */
 const formatCommandLines = (workload: WorkloadRef, command: string, options: SignalOptions): string[] => [
-  `\`${signalCommand(workload, command, options)}\``,
   `\`${boundCommand(command, workload, options, ...temporalNamespaceFlags(options.temporalNamespace))}\``,
+  `\`${signalCommand(workload, command, options)}\``,
 ];
 
 /** Offers both command lines as alternatives. */

@@ -3,6 +3,7 @@
 import type { Rollout } from '../../../client/overview/rollout.ts';
 import { findSince } from '../../../client/overview/verdict.ts';
 import { revisionLabelValue } from '../../../core/hooks/names.ts';
+import { describeSplit } from '../../../core/rollout/step-parts.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import { CANARY_STEP_LABEL, WORKLOAD_REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Command } from '../../../crds/command.ts';
@@ -51,21 +52,15 @@ const findLastRun = (runs: readonly HookRun[], revision: string, step: number): 
     .toSorted((a, b) => (a.status?.startedAt ?? '').localeCompare(b.status?.startedAt ?? ''))
     .at(-1);
 
-function describeStep({ partition, weight, canaryReplicas, hook, pause, onFailure }: Step): string[] {
+function describeStep({ partition, canaryPods, weight, canaryReplicas, hook, pause, onFailure }: Step): string[] {
   const seconds = pause?.durationSeconds;
   const parts: Record<Exclude<keyof Step, 'onFailure'>, string | false | undefined> = {
-    partition: partition !== undefined && describePartition(partition),
+    partition: partition !== undefined && `Update ${describeSplit({ partition })}`,
+    canaryPods: canaryPods !== undefined && `Update ${describeSplit({ canaryPods })}`,
     canaryReplicas: canaryReplicas !== undefined && `Scale the canary to ${canaryReplicas}`,
     weight: weight !== undefined && `Send ${weight}% of the traffic`,
     hook: hook && `Run hook \`${hook.templateName}\`${onFailure === 'abort' ? ', abort if it fails' : ''}`,
     pause: pause && (seconds === undefined ? 'Wait for resume' : `Wait ${formatDuration(1000 * seconds)}`),
   };
   return Object.values(parts).filter((part) => typeof part === 'string');
-}
-
-function describePartition(partition: number | string): string {
-  if (partition === 0 || partition === '0%') return 'Update all pods';
-  if (typeof partition === 'string' && partition.endsWith('%'))
-    return `Update ${100 - Number.parseInt(partition, 10)}% of the pods`;
-  return `Update all but ${partition} ${partition === 1 ? 'pod' : 'pods'}`;
 }

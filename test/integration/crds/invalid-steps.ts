@@ -26,6 +26,14 @@ export const INVALID_STEPS: readonly InvalidCase[] = [
   invalidStep('a step whose partition is not a percentage', { partition: 'half' }, '.partition', '100)%'),
   invalidStep('a step whose partition is above 100%', { partition: '101%' }, '.partition', '100)%'),
   invalidStep('a step whose partition is negative', { partition: -1 }, '.partition'),
+  invalidStep('a step with 0 canaryReplicas', { canaryReplicas: 0 }, '.canaryReplicas'),
+  invalidStep('a step with 0% canaryReplicas', { canaryReplicas: '0%' }, '.canaryReplicas', '100)%'),
+  invalidStep(
+    'a step with canaryReplicas and partition',
+    { canaryReplicas: 1, partition: 4 },
+    '.partition',
+    'cannot have both',
+  ),
   invalidStep('a negative pause duration', { pause: { duration: -1 } }, '.pause.duration'),
   ...['1d', '-5m', '-5', '1.5', ''].map((duration) =>
     invalidStep(`the pause duration "${duration}"`, { pause: { duration } }, '.pause.duration', 'such as 300, 5m'),

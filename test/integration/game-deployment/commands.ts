@@ -96,7 +96,7 @@ export const commands: WorkloadScenarios = {
     await ns.untilReady('lobby');
     await ns.setImage('lobby', 'game:2');
     const message = await ns.untilReason('lobby', 'Paused', 'PausedByStepBasedHook');
-    expect(message).toMatch(/Step 1 is paused since .*; run the hook again with `temporal .*--name retry/);
+    expect(message).toMatch(/Step 1 is paused since .*; run the hook again with `holdfast retry .*--name retry/);
     await ns.untilReason('lobby', 'Degraded', 'GateFailed');
     setResponse(10);
     await ns.signal(ns.rolloutId('lobby'), 'retry', { step: 1, by: 'ana' });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_FULL, IS_UNSAMPLED, variants } from '../../support/tier.ts';
 import { backgroundHooks } from './background-hooks.ts';
 import { bcsCanary } from './bcs-canary.ts';
+import { canaryReplicas } from './canary-replicas.ts';
 import { commands } from './commands.ts';
 import { costs } from './costs.ts';
 import { creation } from './creation.ts';
@@ -32,7 +33,17 @@ beforeAll(async () => {
 afterAll(() => fixture?.close());
 
 /** The first scenario of each is a feature's main path. The slowest suites come first. */
-const FEATURES = { bcsCanary, preDeleteHooks, inPlaceHooks, updates, scaling, backgroundHooks, rollbacks, jobHooks };
+const FEATURES = {
+  bcsCanary,
+  canaryReplicas,
+  preDeleteHooks,
+  inPlaceHooks,
+  updates,
+  scaling,
+  backgroundHooks,
+  rollbacks,
+  jobHooks,
+};
 const DETAILS = {
   ...{ podReplacement, pauses, commands, rollouts, manualUpdates, creation, writePaused, providers, inPlaceCompletion },
   ...{ invalidInput, specWarnings, rejectedFirstTemplate, lifecycle, kubectlOutput, costs },

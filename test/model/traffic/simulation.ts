@@ -69,7 +69,12 @@ export class Simulation {
     this.#lagRate = random.pick([0, 0.5])!;
     this.gateway = new Gateway(this.cluster);
     this.controller = new Controller(this.cluster);
-    this.invariants = new Invariants(this.cluster, this.gateway, steps.map(toStep), this.autoscaler);
+    this.invariants = new Invariants(
+      this.cluster,
+      this.gateway,
+      steps.map((step) => toStep(step, { traffic: true })),
+      this.autoscaler,
+    );
     if (random.chance(0.25)) this.cluster.deployment.metadata.labels = { [RELEASE_LABEL]: 'shards' };
     this.log.push(
       JSON.stringify({

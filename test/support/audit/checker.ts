@@ -3,7 +3,6 @@
  * docs/write-protocol.md. The only controller output it trusts is the rollout progress in the status.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { IntOrString } from '../../../crds/kubernetes.ts';
 import type { AuditEvent, CommittedWrite } from './audit-log.ts';
 import { orderWrites, readAuditLog } from './audit-log.ts';
 import { HookHistory } from './hook-history.ts';
@@ -18,7 +17,7 @@ import {
   getNewRevision,
   type WriteContext,
 } from './invariants.ts';
-import { getMinReadySeconds } from './limits.ts';
+import { getMinReadySeconds, type Split } from './limits.ts';
 import { NodeHistory } from './node-history.ts';
 import { checkOnDelete } from './on-delete.ts';
 import { owningWorkload, revisionOf } from './pod-predicates.ts';
@@ -42,7 +41,7 @@ export interface AuditOptions {
   /** How long after a step's first move the status may still show the previous step. Defaults to 10 s. */
   statusLagMs?: number;
   /** Overrides the partition derived from the status, unless it returns undefined. */
-  partitionOf?: (at: { workload: string; revision: string; atMs: number }) => IntOrString | undefined;
+  partitionOf?: (at: { workload: string; revision: string; atMs: number }) => Split | undefined;
   /** The commands that the test sent to workflows. */
   commands?: readonly SentCommand[];
 }

@@ -3,10 +3,17 @@
  * returns a violation message, or undefined if the invariant holds.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { isStartedFrom } from '../container-images.ts';
 import type { HookHistory, TrackedRun } from './hook-history.ts';
-import { countsTowardMaxPods, getLimits, getMinReadySeconds, getPartitionAtStep, resolvePartition } from './limits.ts';
+import {
+  countsTowardMaxPods,
+  getLimits,
+  getMinReadySeconds,
+  getPartitionAtStep,
+  resolvePartition,
+  type Split,
+} from './limits.ts';
 import { checkOrdinalPartition } from './ordinals.ts';
 import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
 import { countsAsAvailable, hasPendingHook, type TrackedPod } from './pod-replay.ts';
@@ -41,7 +48,7 @@ export interface WriteContext {
   /** Whether the pod's node was unreachable at any time in the last `graceMs`. */
   isNodeUnreachable: boolean;
   /** A partition supplied by the test. Overrides the one derived from the status. */
-  knownPartition: IntOrString | undefined;
+  knownPartition: Split | undefined;
 }
 
 /** How a write can reduce availability. `gate` is the readiness-gate-off patch. */

@@ -75,13 +75,19 @@ export function getPartitionAtStep(workload: GameWorkload, stepIndex: number): n
   const { spec } = workload;
   const steps = spec.updateStrategy?.canary?.steps ?? [];
   if (steps.length > 0 && stepIndex >= steps.length) return 0;
-  const stepPartition = steps.slice(0, stepIndex + 1).findLast((step) => step.partition !== undefined)?.partition;
-  const effective = steps.length > 0 ? (stepPartition ?? '100%') : (partitionOf(workload) ?? 0);
+  const step = steps.slice(0, stepIndex + 1).findLast((each) => (each.partition ?? each.canaryReplicas) !== undefined);
+  if (step?.canaryReplicas !== undefined) return resolvePartition({ canaryReplicas: step.canaryReplicas }, workload);
+  const effective = steps.length > 0 ? (step?.partition ?? '100%') : (partitionOf(workload) ?? 0);
   return resolvePartition(effective, workload);
 }
 
-export function resolvePartition(partition: IntOrString, { spec: { replicas = 1 } }: GameWorkload): number {
-  return Math.min(replicas, resolveIntOrPercent(partition, replicas, 'down'));
+/** A partition, or the pods to update. */
+export type Split = IntOrString | { canaryReplicas: IntOrString };
+
+export function resolvePartition(split: Split, { spec: { replicas = 1 } }: GameWorkload): number {
+  if (typeof split === 'object')
+    return Math.max(0, replicas - resolveIntOrPercent(split.canaryReplicas, replicas, 'up'));
+  return Math.min(replicas, resolveIntOrPercent(split, replicas, 'down'));
 }
 
 const partitionOf = (workload: GameWorkload): IntOrString | undefined =>

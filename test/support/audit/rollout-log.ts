@@ -3,7 +3,7 @@
  * minutes. A step is logged before its first move, so its start time is exact.
  */
 import type { RolloutResult } from '../../../core/rollout/types.ts';
-import type { IntOrString } from '../../../crds/kubernetes.ts';
+import type { Split } from './limits.ts';
 
 export interface EndedRollout {
   /** `<namespace>/<name>` of the workload. */
@@ -28,7 +28,7 @@ export function findRolloutPartition(rollouts: readonly EndedRollout[], { worklo
 }
 
 /** The partition of the latest started step that sets one, or 0 after a promote. */
-function partitionAt({ steps }: RolloutResult, atMs: number): IntOrString | undefined {
+function partitionAt({ steps }: RolloutResult, atMs: number): Split | undefined {
   const entered = steps.filter(({ startedAt }) => Date.parse(startedAt) <= atMs);
   const isPromoted = entered.some(
     ({ outcome, endedAt }) => outcome === 'promoted' && endedAt !== undefined && Date.parse(endedAt) <= atMs,
@@ -38,9 +38,10 @@ function partitionAt({ steps }: RolloutResult, atMs: number): IntOrString | unde
 }
 
 /** Parses the step description that the rollout stores in its step log. */
-function parsePartition(what: string): IntOrString | undefined {
+function parsePartition(what: string): Split | undefined {
   if (what === 'all pods') return 0;
-  const [, partition] = /^partition (\d+%?)$/.exec(what) ?? [];
-  if (partition === undefined) return undefined;
-  return partition.endsWith('%') ? partition : Number(partition);
+  const [, field, value] = /^(partition|canaryReplicas) (\d+%?)$/.exec(what) ?? [];
+  if (value === undefined) return undefined;
+  const pods = value.endsWith('%') ? value : Number(value);
+  return field === 'partition' ? pods : { canaryReplicas: pods };
 }

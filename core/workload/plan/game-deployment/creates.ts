@@ -37,9 +37,9 @@ function countMissingPods(snapshot: DeploymentSnapshot): number {
 
 /** Counts the new pods that get the stable revision, either to refill the partition or because updates are paused. */
 function countStableCreates(snapshot: DeploymentSnapshot, wanted: number): number {
-  const { target, stable, limits, input, isPaused, isPercentPartition } = snapshot;
+  const { target, stable, limits, input, isPaused, splitsWhilePaused } = snapshot;
   if (target === stable) return 0;
-  if ((isPaused && !isPercentPartition) || isContained(snapshot)) return wanted;
+  if ((isPaused && !splitsWhilePaused) || isContained(snapshot)) return wanted;
   const leaving = getPodsToReplace(snapshot);
   const old = snapshot.old.filter((view) => !leaving.has(view));
   const issuedOld = input.issued.filter(({ revision }) => revision !== target).length;
@@ -140,12 +140,12 @@ export function reportIndexWait(snapshot: DeploymentSnapshot): Extras {
   return { ...NO_EXTRAS, blockers: [{ reason: 'WaitsForIndex', message, pod }], isWaiting: true };
 }
 
-/** Pausing also stops retries of creates at the target revision, unless the partition is a percentage. */
+/** Pausing also stops retries of creates at the target revision, unless new pods are split between the revisions. */
 function isRevisionWanted(
-  { target, stable, isPaused, isPercentPartition }: DeploymentSnapshot,
+  { target, stable, isPaused, splitsWhilePaused }: DeploymentSnapshot,
   revision: string,
 ): boolean {
-  return revision === stable || (revision === target && (!isPaused || isPercentPartition));
+  return revision === stable || (revision === target && (!isPaused || splitsWhilePaused));
 }
 
 /**

@@ -113,13 +113,13 @@ function countStableShortfall(snapshot: StatefulSetSnapshot, missing: readonly S
 }
 
 /**
- * Returns the missing slots that get the stable revision. While paused that is all of them, unless the partition is a
- * percentage.
+ * Returns the missing slots that get the stable revision. While paused that is all of them, unless new pods are split
+ * between the revisions.
  */
 function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[]): ReadonlySet<Slot> {
   if (missing.length === 0) return new Set();
-  const { isPaused, isPercentPartition, limits, target, stable } = snapshot;
-  if (target === stable || (isPaused && !isPercentPartition)) return new Set(missing);
+  const { isPaused, splitsWhilePaused, limits, target, stable } = snapshot;
+  if (target === stable || (isPaused && !splitsWhilePaused)) return new Set(missing);
   const beyond = missing.filter((slot) => slot.isBeyondPartition && slot.position < limits.replicas);
   const offsetting = beyond.sort((a, b) => a.position - b.position).slice(0, countStableShortfall(snapshot, missing));
   return new Set([...missing.filter((slot) => !slot.isBeyondPartition), ...offsetting]);

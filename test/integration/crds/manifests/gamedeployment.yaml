@@ -43,6 +43,7 @@ spec:
       rollbackWindow: { revisions: 3 }
       skipStepsOnRestart: true
       steps:
+        - canaryReplicas: 5%
         - partition: 90%
         - pause: {}
         - pause: { duration: 60 }

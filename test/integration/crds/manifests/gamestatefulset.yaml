@@ -47,6 +47,7 @@ spec:
       rollbackWindow: { revisions: 3 }
       skipStepsOnRestart: true
       steps:
+        - canaryReplicas: 1
         - partition: 2
         - pause: { duration: 0 }
         - hook: &hook
