@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { findOtherCluster } from '../client/commands/other-cluster.ts';
 import { type CommandRequest, NoApiServerError, NotSubmittedError, submitCommand } from '../client/commands/submit.ts';
 import type { WithTemporal } from '../client/connections.ts';
-import { isWorkloadKind } from '../client/workload/adapters.ts';
+import { isWorkloadKind } from '../client/kinds.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { resumeToken } from '../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';

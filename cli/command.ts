@@ -1,5 +1,7 @@
 /** Assembles the `holdfast` commands. */
+
 import type { Command } from 'commander';
+import { UserFacingError } from '../core/errors.ts';
 import { CATALOG, type CommandModule, HELP_GROUP } from './catalog.ts';
 import { rejectForeignCommand } from './command-hints.ts';
 import { COMPLETE_COMMAND } from './completion/scripts.ts';
@@ -49,7 +51,18 @@ export function runCommand(argv: readonly string[]): Promise<void> {
       args,
       program.commands.map((each) => each.name()),
     );
-    await program.parseAsync(argv);
+    await parse(program, argv);
+  });
+}
+
+async function parse(program: Command, argv: readonly string[]): Promise<void> {
+  let running = program;
+  program.hook('preAction', (_, command) => {
+    running = command;
+  });
+  await program.parseAsync(argv).catch(async (error: unknown) => {
+    if (!(error instanceof UserFacingError) || running.args.length === 0) throw error;
+    throw await (await import('./object-hints.ts')).withObjectHint(error, running);
   });
 }
 

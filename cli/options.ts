@@ -36,6 +36,9 @@ export function addTemporalOptions(command: Command): Command {
     );
 }
 
+/** Of `--output`. */
+export const FORMATS = ['table', 'json', 'yaml'] as const;
+
 export const WORKLOAD_HELP =
   'the workload, as gamedeployment/<name> (gd/<name>), gamestatefulset/<name> (gsts/<name>) or deployment/<name> (deploy/<name>)';
 

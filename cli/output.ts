@@ -1,9 +1,11 @@
 /** The `-o` option: prints the output of a command as a table, JSON or YAML. */
+
 import type { Command } from 'commander';
 import { toYaml } from '../client/yaml.ts';
 import { UserFacingError } from '../core/errors.ts';
+import { isFields } from '../core/util/plain-json.ts';
+import { FORMATS } from './options.ts';
 
-export const FORMATS = ['table', 'json', 'yaml'] as const;
 export type Format = (typeof FORMATS)[number];
 
 export interface OutputFlags {
@@ -32,10 +34,18 @@ export function formatOutput({ text, data }: CliOutput, format: Format): string 
     case 'json':
       return `${JSON.stringify(data, null, 2)}\n`;
     case 'yaml':
-      return toYaml(data);
+      return toYaml(withoutManagedFields(data));
     case 'table':
       return `${text}\n`;
   }
+}
+
+/** As kubectl does, because they bury the rest. `data` may be an object or a list of them. */
+function withoutManagedFields(data: unknown): unknown {
+  if (Array.isArray(data)) return data.map(withoutManagedFields);
+  if (!isFields(data) || !isFields(data.metadata)) return data;
+  const { managedFields: _, ...metadata } = data.metadata;
+  return { ...data, metadata };
 }
 
 export function printWarnings(warnings: readonly string[]): void {

@@ -19,6 +19,8 @@ test.each([
   ['resume release/shards --revision a-b', '--revision does not apply to a Release: use --version'],
   ['status gd/lobby --stage test', '--version and --stage apply only to a Release: use --revision'],
   ['status gd/lobby --revision 3', expect.stringContaining('must be the full name of a revision')],
+  ['plan lobby.yaml', 'plan takes no arguments. Put -f before each manifest: -f lobby.yaml'],
+  ['plan -f a.yaml b.yaml $c', expect.stringMatching(/: -f b.yaml -f '\$c'$/)],
   ['status release', 'Missing name: use release/<name>'],
   ['history release/shards --revision 2', expect.stringMatching(/^--revision does not apply to a Release/)],
   ['history release/shards --diff', expect.stringMatching(/^--diff does not apply to a Release/)],

@@ -1,6 +1,8 @@
 /** `holdfast status`: follows a rollout or a release, and reports its outcome as an exit code. */
+
 import type { Command } from 'commander';
-import { type BackupKind, isBackupKind, waitForReadiness } from '../client/compute-node/backup-readiness.ts';
+import { waitForReadiness } from '../client/compute-node/backup-readiness.ts';
+import { type BackupKind, isBackupKind } from '../client/kinds.ts';
 import { type ReleaseGoal, waitForRelease } from '../client/release/follow.ts';
 import type { ReleaseOutcome } from '../client/release/outcome.ts';
 import { waitForRollout } from '../client/rollout/follow.ts';

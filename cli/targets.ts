@@ -1,9 +1,7 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
-import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
-import type { ObjectKind } from '../client/objects.ts';
+import { type BackupKind, isBackupKind, isWorkloadKind, type ObjectKind } from '../client/kinds.ts';
 import { TARGET_KINDS, type TargetKind } from '../client/overview/types.ts';
-import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import {
@@ -48,14 +46,24 @@ export const KIND_ALIASES: readonly { kind: ObjectKind; aliases: readonly string
   { kind: RELEASE.kind, aliases: [RELEASE.singular, RELEASE.plural] },
 ];
 
+export class UnknownKindError extends UserFacingError {
+  readonly word: string;
+  /** No name follows the word, so it may be one itself. */
+  readonly isAlone: boolean;
+
+  constructor(word: string, isAlone: boolean) {
+    const kinds = KIND_ALIASES.map((entry) => entry.aliases[0]).join(', ');
+    super(`Unknown kind "${word}": must be one of ${kinds}`, { exitCode: 2 });
+    this.word = word;
+    this.isAlone = isAlone;
+  }
+}
+
 /** Parses `<kind>/<name>`, `<kind> <name>` or `<kind>`. @throws UserFacingError with exit code 2 for other input. */
 export function parseTarget(args: readonly string[]): Target {
   const [kindArg = '', name, ...rest] = args.length === 1 ? (args[0] ?? '').split('/') : args;
   const known = KIND_ALIASES.find((entry) => entry.aliases.includes(kindArg.toLowerCase()));
-  if (known === undefined) {
-    const kinds = KIND_ALIASES.map((entry) => entry.aliases[0]).join(', ');
-    throw new UserFacingError(`Unknown kind "${kindArg}": must be one of ${kinds}`, { exitCode: 2 });
-  }
+  if (known === undefined) throw new UnknownKindError(kindArg, name === undefined);
   const isMalformed = rest.length > 0 || name === '' || name?.includes('/') === true;
   if (isMalformed)
     throw new UserFacingError(`"${args.join(' ')}" is not a valid object reference: use ${kindArg}/<name>`, {

@@ -20,3 +20,20 @@ export class OperationError extends UserFacingError {
     this.reason = reason;
   }
 }
+
+/** Nothing was found under this name, which may be mistyped. */
+export class NoObjectError extends UserFacingError {
+  readonly key: ObjectName;
+
+  constructor(key: ObjectName, { message, cause }: { message?: string; cause?: unknown } = {}) {
+    const scope = key.namespace === undefined ? 'any namespace' : `namespace ${key.namespace}`;
+    super(message ?? `There is no ${key.kind.toLowerCase()}/${key.name} in ${scope}`, { cause });
+    this.key = key;
+  }
+}
+
+interface ObjectName {
+  kind: string;
+  name: string;
+  namespace?: string;
+}

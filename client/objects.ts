@@ -1,36 +1,10 @@
-/** Lists objects of any kind that Holdfast manages. */
-import { UserFacingError } from '../core/errors.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import {
-  computeBackupRepositories,
-  computeBackupSchedules,
-  computeDisks,
-  computeNodeBackups,
-  computeNodes,
-  hookRuns,
-  imageLoaders,
-  namespaces,
-  type ResourceType,
-  releases,
-} from '../kubernetes/resource-types.ts';
-import { adapterOf, isWorkloadKind } from './workload/adapters.ts';
-import type { WorkloadKind } from './workload/view.ts';
-
-const OTHER_TYPES = {
-  HookRun: hookRuns,
-  ComputeNode: computeNodes,
-  ComputeNodeBackup: computeNodeBackups,
-  ComputeBackupRepository: computeBackupRepositories,
-  ComputeBackupSchedule: computeBackupSchedules,
-  ComputeDisk: computeDisks,
-  ImageLoader: imageLoaders,
-  Release: releases,
-};
-
-export type ObjectKind = WorkloadKind | keyof typeof OTHER_TYPES;
+import { hookRuns, imageLoaders, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
+import { NoObjectError } from './errors.ts';
+import { type ObjectKind, typeOf } from './kinds.ts';
 
 /** Without `namespace`, selects all namespaces. Without `name`, selects all objects. */
 export interface ObjectQuery {
@@ -47,10 +21,7 @@ export async function listObjects<T extends KubernetesObject>(
 ): Promise<T[]> {
   const fieldSelector = name ? `metadata.name=${name}` : undefined;
   const { items } = await client.list(type, { namespace, labelSelector, fieldSelector });
-  const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
-  if (items.length === 0 && name !== undefined) {
-    throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
-  }
+  if (items.length === 0 && name !== undefined) throw new NoObjectError({ kind: type.kind, name, namespace });
   return items;
 }
 
@@ -59,8 +30,6 @@ export const listHookRuns = (client: KubernetesClient, query: ObjectQuery): Prom
 
 export const listImageLoaders = (client: KubernetesClient, query: ObjectQuery): Promise<ImageLoader[]> =>
   listObjects(client, imageLoaders, query);
-
-const typeOf = (kind: ObjectKind): ResourceType => (isWorkloadKind(kind) ? adapterOf(kind).type : OTHER_TYPES[kind]);
 
 export const listNames = async (client: KubernetesClient, kind: ObjectKind, namespace: string): Promise<string[]> =>
   namesOf(await listObjects(client, typeOf(kind), { namespace }));

@@ -1,4 +1,5 @@
 /** `holdfast audit`: lists what the histories in Temporal record, in order of time. */
+
 import { once } from 'node:events';
 import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
@@ -13,6 +14,7 @@ import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } 
 import { CHECK_SETTINGS } from '../command-path.ts';
 import { addClusterOptions, addNamespaceOption, addTemporalOptions, type TemporalFlags } from '../options.ts';
 import { addOutputOption, type Format, type OutputFlags, readFormat } from '../output.ts';
+import { toShellWord } from '../shell-word.ts';
 import { parseTarget } from '../targets.ts';
 import { temporalConnector } from '../temporal.ts';
 import { type AuditHeader, choosePrinter, describeRetention, type NextPage, type Printer } from './printers.ts';
@@ -154,9 +156,6 @@ async function printPage(
   await flush(printer.end(next, isEmpty));
   return { next, isEmpty };
 }
-
-const toShellWord = (word: string): string =>
-  /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** `--after` replaces `--since`. A duration in `--until` becomes a time, so that the end does not move. */
 function toNextCommand({ flags, scope, format }: Request, { until }: AuditHeader, after: string): string {

@@ -1,11 +1,11 @@
 /** Finds the completions of a command line in the program's own definition, so that a new command or flag needs none. */
+
 import type { Command, Option } from 'commander';
-import { isAuditedKind } from '../../client/audit/scope.ts';
-import type { ObjectKind } from '../../client/objects.ts';
-import { isWorkloadKind } from '../../client/workload/adapters.ts';
+import type { ObjectKind } from '../../client/kinds.ts';
+import { findKindFilter, type KindFilter } from '../argument-kinds.ts';
 import type { NamespaceFlags } from '../cluster.ts';
-import { FORMATS } from '../output.ts';
-import { isWorkloadOrRelease, KIND_ALIASES, parseTarget, type Target } from '../targets.ts';
+import { FORMATS } from '../options.ts';
+import { KIND_ALIASES, parseTarget, type Target } from '../targets.ts';
 
 /** What must be read from the kubeconfig or the cluster. */
 export type NameQuery =
@@ -73,25 +73,13 @@ async function listValues(option: Option | undefined, lookup: Lookup): Promise<s
   return option?.long === '--output' ? [...FORMATS] : (option?.argChoices ?? []);
 }
 
-type KindFilter = (kind: ObjectKind) => boolean;
-
-/** The kinds that an argument accepts, by its name. */
-const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
-  'kind[/name]': () => true,
-  'audited-kind[/name]': isAuditedKind,
-  'kind/name': isWorkloadOrRelease,
-  'workload/name': isWorkloadKind,
-  'gd/name': (kind) => kind === 'GameDeployment',
-  'deploy/name': (kind) => kind === 'Deployment',
-};
-
 async function listArguments({ command, args }: ParsedLine, current: string, lookup: Lookup): Promise<string[]> {
   const [first, second] = command.registeredArguments;
   if (command.parent?.name() === 'vm') {
     const kind = first?.name() === 'backup' ? 'ComputeNodeBackup' : 'ComputeNode';
     return first !== undefined && args.length === 0 ? await lookup({ of: 'objects', kind }) : [];
   }
-  const accepts = KIND_FILTERS[first?.name() ?? ''];
+  const accepts = findKindFilter(command);
   if (accepts === undefined) return args.length === 0 ? (first?.argChoices ?? []) : [];
   const objectsOf = ({ kind }: Target): Promise<string[]> => lookup({ of: 'objects', kind });
   const [typed] = args;

@@ -1,8 +1,6 @@
 /** `holdfast completion`, and the hidden `holdfast __complete` that its scripts call. */
 import { Argument, type Command } from 'commander';
 import { listNames, listNamespaceNames } from '../../client/objects.ts';
-import { readWorkload } from '../../client/workload/adapters.ts';
-import { listContainers } from '../../client/workload/template-edits.ts';
 import { loadKubeConfig, type NamespaceFlags, withCluster } from '../cluster.ts';
 import { parseWorkloadTarget } from '../targets.ts';
 import { findCandidates, type NameQuery } from './candidates.ts';
@@ -37,6 +35,9 @@ async function lookUpNames(query: NameQuery, flags: NamespaceFlags): Promise<str
   if (query.of === 'contexts') return (await loadKubeConfig(flags)).getContexts().map(({ name }) => name);
   return await withCluster(flags, async (client, namespace) => {
     if (query.of === 'containers') {
+      // Only this query needs the adapters, which are slow to load.
+      const { readWorkload } = await import('../../client/workload/adapters.ts');
+      const { listContainers } = await import('../../client/workload/template-edits.ts');
       const { workload } = await readWorkload(client, { ...parseWorkloadTarget(query.workload), namespace });
       return listContainers(workload).map(({ name }) => name);
     }

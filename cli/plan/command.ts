@@ -1,4 +1,5 @@
 /** `holdfast plan`: shows what an apply would do to pods and VMs. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DryRunOptions } from '../../client/plan/dry-run.ts';
 import type { ApplyPlan, Deletion, ObjectPlan } from '../../client/plan/types.ts';
@@ -8,6 +9,7 @@ import { truncateList } from '../../core/util/truncate.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption } from '../options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, printWarnings, readFormat } from '../output.ts';
+import { toShellWord } from '../shell-word.ts';
 import { listWidth } from '../terminal.ts';
 import { formatPlan } from './page.ts';
 import { objectName } from './text.ts';
@@ -86,11 +88,22 @@ export function addPlanCommand(program: Command): void {
         .choices(FAIL_CONDITIONS)
         .argParser(parseConditions),
     )
+    // For `rejectArguments`, which has a better message than commander.
+    .allowExcessArguments()
     .addHelpText('after', HELP);
   addClusterOptions(addNamespaceOption(addOutputOption(command))).action(plan);
 }
 
-async function plan(flags: PlanFlags): Promise<void> {
+function rejectArguments({ args }: Command): void {
+  if (args.length === 0) return;
+  const flags = args.map((arg) => `-f ${toShellWord(arg)}`);
+  throw new UserFacingError(`plan takes no arguments. Put -f before each manifest: ${flags.join(' ')}`, {
+    exitCode: 2,
+  });
+}
+
+async function plan(flags: PlanFlags, command: Command): Promise<void> {
+  rejectArguments(command);
   const format = readFormat(flags);
   const { filename = [], kustomize, failOn = [] } = flags;
   if (filename.length === 0 && kustomize === undefined)

@@ -1,4 +1,5 @@
 /** Claims and releases for a command that runs once. It lists the fleet once, and explains why a claim has failed. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isClaimed } from '../../core/claims/claim.ts';
 import { countRoom, findOpenClaim } from '../../core/claims/matches.ts';
@@ -15,6 +16,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { gameDeployments, type ObjectRef, pods as podType } from '../../kubernetes/resource-types.ts';
 import { canI } from '../../kubernetes/self-review.ts';
 import { describeCause } from '../compute-node/status-text.ts';
+import { NoObjectError } from '../errors.ts';
 import { formatWorkloadName } from '../workload/view.ts';
 import { Claimant, ClaimError, type Grant } from './claimant.ts';
 import { FREE_OR_CLAIMED, readHolders } from './holders.ts';
@@ -98,7 +100,7 @@ const lacksRole = (cause: unknown): Error =>
 async function readGameDeployment(client: KubernetesClient, ref: ObjectRef): Promise<GameDeployment> {
   return await client.get(gameDeployments, ref).catch((cause: unknown) => {
     if (!isApiError(cause, 'notFound')) throwIfForbidden(cause);
-    throw new UserFacingError(`There is no gamedeployment/${ref.name} in namespace ${ref.namespace}`, { cause });
+    throw new NoObjectError({ ...ref, kind: gameDeployments.kind }, { cause });
   });
 }
 

@@ -1,7 +1,7 @@
 /** Sends a command through Kubernetes: creates a Command and waits for its result. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { DELIVERY_TIMEOUT_MS, isFinished, NOT_VERIFIED } from '../../core/commands/lifetime.ts';
+import { DELIVERY_TIMEOUT_MS, isFinished, NO_TARGET, NOT_VERIFIED } from '../../core/commands/lifetime.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { printable } from '../../core/util/printable.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../crds/api.ts';
@@ -10,6 +10,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError, isApiServerOutage, isOutcomeUnknown } from '../../kubernetes/errors.ts';
 import { commands } from '../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../kubernetes/self-review.ts';
+import { NoObjectError } from '../errors.ts';
 
 export type CommandRequest = Omit<CommandSpec, 'user' | 'notAfter'> & { namespace: string };
 
@@ -59,6 +60,8 @@ export async function submitCommand(
   const { status = {} } = command ?? {};
   if (status.phase === 'Applied') return status;
   if (status.reason === NOT_VERIFIED) throw new NotSubmittedError(printable(status.message));
+  if (status.reason === NO_TARGET)
+    throw new NoObjectError({ ...request.target, namespace }, { message: printable(status.message) });
   throw new (command && isFinished(command) ? UserFacingError : NoResultError)(
     printable(status.message) ||
       `No result for ${request.verb} yet, and it may still take effect: see \`kubectl get commands.holdfast.dev ${name} -n ${namespace} -o wide\``,

@@ -1,32 +1,19 @@
 /** Follows a backup, a repository or a schedule until it is Ready or has failed. */
+
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import {
-  computeBackupRepositories,
-  computeBackupSchedules,
-  computeNodeBackups,
-  type ObjectRef,
-  type ResourceType,
-} from '../../kubernetes/resource-types.ts';
+import type { ObjectRef } from '../../kubernetes/resource-types.ts';
 import { type Followed, follow, unreadableOutcome } from '../follow.ts';
+import { BACKUP_TYPES, type BackupKind } from '../kinds.ts';
 import { readExisting } from './read.ts';
 
-export type BackupKind = 'ComputeNodeBackup' | 'ComputeBackupRepository' | 'ComputeBackupSchedule';
 type Readiness = Pick<RolloutOutcome, 'state' | 'reason' | 'message'>;
 
 interface Subject extends KubernetesObject {
   status?: { observedGeneration?: number; conditions?: Condition[] };
 }
-
-const TYPES: Readonly<Record<BackupKind, ResourceType<Subject>>> = {
-  ComputeNodeBackup: computeNodeBackups,
-  ComputeBackupRepository: computeBackupRepositories,
-  ComputeBackupSchedule: computeBackupSchedules,
-};
-
-export const isBackupKind = (kind: string): kind is BackupKind => Object.hasOwn(TYPES, kind);
 
 function readinessOf({ metadata, status }: Subject): Readiness {
   const ready = findCondition(status?.conditions, 'Ready');
@@ -44,7 +31,7 @@ export async function waitForReadiness(
   { timeoutMs, onProgress }: { timeoutMs: number; onProgress: (message: string) => void },
 ): Promise<Readiness> {
   const followed: Followed<{ outcome: Readiness }> = {
-    read: async () => ({ outcome: readinessOf(await readExisting(client, TYPES[key.kind], key)) }),
+    read: async () => ({ outcome: readinessOf(await readExisting<Subject>(client, BACKUP_TYPES[key.kind], key)) }),
     whenUnreadable: (_, problem) => ({ outcome: unreadableOutcome(problem) }),
     onProgress: ({ outcome }) => onProgress(outcome.message),
   };

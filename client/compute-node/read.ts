@@ -19,6 +19,7 @@ import {
   type ObjectRef,
   type ResourceType,
 } from '../../kubernetes/resource-types.ts';
+import { NoObjectError } from '../errors.ts';
 import { listObjects, type ObjectQuery } from '../objects.ts';
 
 /** @throws UserFacingError if the object does not exist. */
@@ -29,7 +30,7 @@ export async function readExisting<T extends KubernetesObject>(
 ): Promise<T> {
   const object = await findObject(client, type, ref);
   if (object !== undefined) return object;
-  throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${ref.name} in namespace ${ref.namespace}`);
+  throw new NoObjectError({ ...ref, kind: type.kind });
 }
 
 export const readVm = (client: KubernetesClient, ref: ObjectRef): Promise<ComputeNode> =>

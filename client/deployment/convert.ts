@@ -1,4 +1,5 @@
 /** Converts a Deployment from the deprecated paused form to the annotation alone. The template stays, so no pod restarts. */
+
 import { conditionsOf } from '../../core/deployment/conditions.ts';
 import { hasCanaryAnnotation, isPausedForm, isRecreate } from '../../core/deployment/forms.ts';
 import { findNewReplicaSet, isActive } from '../../core/deployment/replica-sets.ts';
@@ -13,6 +14,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { admissionPolicies, deployments, type ObjectRef } from '../../kubernetes/resource-types.ts';
+import { NoObjectError } from '../errors.ts';
 import { findStableSet, listOwnedSets } from '../workload/deployment-sets.ts';
 import { warnAboutGitOps } from '../workload/gitops.ts';
 import { releaseFields } from '../workload/release-fields.ts';
@@ -35,8 +37,7 @@ export async function convertDeployment(client: KubernetesClient, ref: ObjectRef
     new UserFacingError(`deployment/${ref.name} was not converted: ${why}`, { cause });
   for (let attempt = 1; ; attempt++) {
     const before = await findObject(client, deployments, ref);
-    if (before === undefined)
-      throw new UserFacingError(`There is no deployment/${ref.name} in namespace ${ref.namespace}`);
+    if (before === undefined) throw new NoObjectError({ ...ref, kind: deployments.kind });
     if (hasCanaryAnnotation(before) && !isRecreate(before)) return { isChanged: false, warnings: [] };
     const obstacle = findObstacle(before, await listOwnedSets(client, before)) ?? (await findMissingPolicy(client));
     if (obstacle !== undefined) throw refuse(obstacle);

@@ -11,6 +11,7 @@ import { hookRuns, type ObjectRef, pods } from '../../kubernetes/resource-types.
 import { type Channel, COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 import { readMemo } from '../commands/other-cluster.ts';
 import { type Connections, requireTemporal, type WithCluster } from '../connections.ts';
+import { NoObjectError } from '../errors.ts';
 import { sendUpdate } from '../send-update.ts';
 import { deleteFailedLoader } from '../workload/deployment.ts';
 import type { WorkloadKey } from '../workload/view.ts';
@@ -42,11 +43,12 @@ export function sendRolloutCommand(
     const applied = await route.deliver(channel, key, command, input);
     if (applied !== undefined) return applied.message;
     // Unlike the controller, the CLI may have looked in the wrong Temporal namespace.
-    throw new UserFacingError(
-      key.kind === 'Release'
-        ? `release/${key.name} has no workflow in Temporal namespace ${namespace}: check that it exists in namespace ${key.namespace}`
-        : route.describeMissing(key, namespace),
-    );
+    throw new NoObjectError(key, {
+      message:
+        key.kind === 'Release'
+          ? `release/${key.name} has no workflow in Temporal namespace ${namespace}: check that it exists in namespace ${key.namespace}`
+          : route.describeMissing(key, namespace),
+    });
   });
 }
 

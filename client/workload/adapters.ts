@@ -1,10 +1,10 @@
 /** The adapter of each workload kind, and the reads that go through it. */
 
-import { UserFacingError } from '../../core/errors.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { gameDeployments, gameStatefulSets } from '../../kubernetes/resource-types.ts';
+import { NoObjectError } from '../errors.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
 import { deploymentAdapter } from './deployment.ts';
 import { createGameWorkloadAdapter } from './game-workload.ts';
@@ -18,8 +18,6 @@ const ADAPTERS: Readonly<Record<WorkloadKind, WorkloadAdapter>> = {
 
 export const adapterOf = (kind: WorkloadKind): WorkloadAdapter => ADAPTERS[kind];
 
-export const isWorkloadKind = (kind: string): kind is WorkloadKind => Object.hasOwn(ADAPTERS, kind);
-
 export const pausedPathOf = ({ kind }: WorkloadView): string => ROLLOUT_TARGETS[kind].paths.paused;
 
 export const listWorkloads = (
@@ -30,11 +28,10 @@ export const listWorkloads = (
 
 /** @throws UserFacingError if the workload does not exist. */
 export async function readWorkload(client: KubernetesClient, key: WorkloadKey): Promise<LoadedWorkload> {
-  const { kind, namespace, name } = key;
   try {
-    return await adapterOf(kind).read(client, key);
+    return await adapterOf(key.kind).read(client, key);
   } catch (cause) {
     if (!isApiError(cause, 'notFound')) throw cause;
-    throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
+    throw new NoObjectError(key, { cause });
   }
 }

@@ -8,6 +8,8 @@ export const COMMAND_UID_ANNOTATION = 'holdfast.dev/command-uid';
 export const TARGET_UID_LABEL = 'holdfast.dev/target-uid';
 /** The `status.reason` of a Command that no admission policy has checked. */
 export const NOT_VERIFIED = 'NotVerified';
+/** The `status.reason` of a Command whose target does not exist. */
+export const NO_TARGET = 'NoTarget';
 /** The `status.reason` of an expired Command that may have taken effect. */
 export const OUTCOME_UNKNOWN = 'OutcomeUnknown';
 

@@ -5,6 +5,7 @@ import {
   expiresAtMs,
   isCopy,
   isFinished,
+  NO_TARGET,
   NOT_VERIFIED,
   OUTCOME_UNKNOWN,
   TARGET_UID_LABEL,
@@ -101,7 +102,7 @@ class Attempt implements StoredCommand {
     if (gap !== undefined) return rejected(NOT_VERIFIED, gap);
     // A target that is newer than the Command is not the one that the sender meant.
     if (target === undefined || Date.parse(target.metadata.creationTimestamp ?? '') > createdAtMs(this.current))
-      return rejected('NoTarget', describeNoRecipient(this.current, this.#ports.runs()?.namespace));
+      return rejected(NO_TARGET, describeNoRecipient(this.current, this.#ports.runs()?.namespace));
     await this.#adopt(type, target);
     return this.isExpired() ? NOT_DELIVERED : undefined;
   }

@@ -1,13 +1,14 @@
 /** `holdfast get` on objects that no controller has seen. */
 import { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
 import { runCommand } from '../../../cli/command.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { createAccount } from '../commands/accounts.ts';
-import { gameDeployment, Installation } from '../workers/installation.ts';
+import { type ExecResult, gameDeployment, Installation } from '../workers/installation.ts';
 
 const OTHER = `${NAMESPACE}-other`;
 /** Other files use the same API server, so the names must be unique there. */
@@ -76,6 +77,40 @@ describe('a name with --all-namespaces', () => {
     const { code, stderr } = await commands.tryHoldfast('vm', 'recover', 'db', '--node=node-1', '-A');
     expect([code, stderr]).toEqual([2, expect.stringContaining('several namespaces may have: use --namespace')]);
   });
+});
+
+describe('a mistyped object', () => {
+  const [typo, gd, deploy] = [`twcie-${NAMESPACE}`, `gamedeployment/${TWICE}`, `deployment/${TWICE}`];
+  const threeKinds = `${gd} or gamestatefulset/${TWICE} or ${deploy}`;
+  const hintOf = ({ code, stderr }: ExecResult) => [code, ...stderr.trimEnd().split('\n').slice(1)];
+
+  test.each([
+    [`get ${TWICE}`, 2, threeKinds],
+    [`get gd/${typo}`, 1, threeKinds],
+    [`get hook/${typo} -A`, 1, `hookrun/${TWICE} or ${gd} or gamestatefulset/${TWICE}`],
+    [`claim ${typo} --id=a`, 2, gd],
+    [`convert deploy ${typo}`, 1, deploy],
+    [`convert deploy/${ONCE}`, 1, `deployment/${ONCE} -n ${OTHER}`],
+    [`set image ${TWICE} game=game:2`, 2, threeKinds],
+    [`status gsst/${TWICE}`, 2, 'the kind gsts'],
+  ])('`%s` exits with %i and suggests %s', async (line, code, meant) => {
+    expect(hintOf(await commands.tryHoldfast(...line.split(' ')))).toEqual([code, `Did you mean ${meant}?`]);
+  });
+
+  test('a user who may not list gets only the objects of exactly that name, and no further error', async () => {
+    const rules = [{ apiGroups: ['apps'], resources: ['deployments'], verbs: ['get'] }];
+    const { holdfast } = await createAccount(new Installation(stack), 'getter', rules, NAMESPACE);
+    expect(hintOf(await holdfast(`get ${TWICE}`))).toEqual([2, `Did you mean ${deploy}?`]);
+    expect(hintOf(await holdfast(`get deploy/${typo}`))).toEqual([1]);
+    expect(hintOf(await holdfast(`get ${typo}`))).toEqual([2, expect.stringContaining('put its kind first')]);
+  });
+});
+
+test.each(['gd', 'deploy', 'release', 'hook', `hook/${TWICE}`])('%s has managedFields only in JSON', async (target) => {
+  const print = (format: string) => commands.holdfast('get', target, '-o', format);
+  const [yaml, json] = [await print('yaml'), await print('json')];
+  expect(json).toContain('managedFields');
+  expect(parse(yaml)).toEqual(JSON.parse(json, (key, value) => (key === 'managedFields' ? undefined : value)));
 });
 
 describe('without Temporal', () => {

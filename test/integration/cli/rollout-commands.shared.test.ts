@@ -77,6 +77,13 @@ describe.each(
     }
   });
 
+  test('suggests the workload for a mistyped name', async () => {
+    for (const via of ['kubernetes', 'temporal']) {
+      const { code, stderr } = await cluster.tryHoldfast('abort', `${kind}/lobyb`, '--via', via);
+      expect([code, stderr]).toEqual([1, expect.stringContaining(`\nDid you mean ${target}`)]);
+    }
+  });
+
   test('explains the rejection of a misdirected or unknown command', async () => {
     expect(await sendUpdate(workload, 'resume')).toContain(`send rollout commands to ${rollout}`);
     expect(await sendUpdate(workload, 'skip')).toContain('Nothing to skip: no lifecycle hook had failed');

@@ -1,0 +1,21 @@
+/** The kinds of object that a command takes, for completion and for suggestions. */
+import type { Command } from 'commander';
+import { isAuditedKind } from '../client/audit/scope.ts';
+import { isWorkloadKind, type ObjectKind } from '../client/kinds.ts';
+import { isWorkloadOrRelease } from './targets.ts';
+
+export type KindFilter = (kind: ObjectKind) => boolean;
+
+/** By the name of the first argument. */
+const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
+  'kind[/name]': () => true,
+  'audited-kind[/name]': isAuditedKind,
+  'kind/name': isWorkloadOrRelease,
+  'workload/name': isWorkloadKind,
+  'gd/name': (kind) => kind === 'GameDeployment',
+  'deploy/name': (kind) => kind === 'Deployment',
+};
+
+/** Undefined unless the first argument begins with a kind. */
+export const findKindFilter = ({ registeredArguments: [first] }: Command): KindFilter | undefined =>
+  KIND_FILTERS[first?.name() ?? ''];
