@@ -6,7 +6,8 @@ FROM ${BASE} AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
 COPY devstack/node devstack/node
-RUN npm ci --ignore-scripts --no-audit --no-fund
+COPY devstack/tools devstack/tools
+RUN npm ci --workspaces=false --ignore-scripts --no-audit --no-fund
 COPY . .
 RUN node devstack/images/install-package.ts /image
 

@@ -47,7 +47,7 @@ test('the newest Kubernetes gets containerd 2, but the default on x86-64 never c
 test('by default, Argo CD is the only program that arm64 cannot get', () => {
   stubArchitecture('arm64');
   const refused = Object.entries(binarySources(defaultKubernetesVersion())).filter(
-    ([name, source]) => prerequisiteOf({ name, source }).name === 'an x86-64 machine',
+    ([name, source]) => prerequisiteOf({ name, source }).name === 'Linux on x86-64',
   );
   expect(refused.map(([name]) => name)).toEqual(['argocd']);
 });

@@ -1,80 +1,153 @@
 /**
  * Runs a TypeScript entry point from a fresh clone. Installs the locked dependencies if they are missing or outdated,
  * then starts the entry point with the project's Node. This file is plain JavaScript because it must run on Node 18.
- * Usage: bootstrap.mjs [--needs-servers] ENTRY [ARGUMENT...]
+ *
+ * Usage: bootstrap.mjs [--tools] [--needs-servers | --demo] [ENTRY [ARGUMENT...]]
+ *   --tools          also installs the workspace devstack/tools
+ *   --needs-servers  first checks that this machine can get all of the devstack's programs
+ *   --demo           downloads the programs of the default demo beside npm; a named demo counts as --needs-servers
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canGetServers } from './toolchain.mjs';
+import { findDownloadedPrograms } from './downloads/sources.mjs';
+import { canGetServers, SERVER_TOOLS_ADVICE } from './toolchain.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const TOOLS = 'devstack/tools';
 
-/** Whether every required package of the lock file is installed at its version. */
-function isInstalled() {
-  const installed = join(root, 'node_modules', '.package-lock.json');
-  if (!existsSync(installed)) return false;
-  const have = JSON.parse(readFileSync(installed, 'utf8')).packages;
-  const want = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages;
-  const required = Object.entries(want).filter(([path, entry]) => path !== '' && !entry.optional);
-  return required.every(([path, entry]) => have[path]?.version === entry.version);
-}
+/** @type {Set<import('node:child_process').ChildProcess>} */
+const children = new Set();
+/** @type {number | undefined} The exit code that a signal or a failed step has decided. */
+let stopCode;
 
-function checkToolchain() {
-  if (canGetServers()) return;
-  console.error(`holdfast: this command runs real servers. To get them, put one of these on PATH:
-  - micromamba, which downloads most of them: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html
-  - Go 1.26 or newer and Python 3 with pip, which take much longer: https://go.dev/doc/install`);
+/**
+ * @param {string} message
+ * @returns {never}
+ */
+function fail(message) {
+  console.error(`holdfast: ${message}`);
   process.exit(1);
 }
 
-function install() {
-  console.error('holdfast: installing the locked npm packages into node_modules (a minute or two)');
+/** @param {NodeJS.Signals} signal */
+const exitCodeOf = (signal) => 128 + constants.signals[signal];
+
+/**
+ * @param {string} command
+ * @param {string[]} args
+ * @param {import('node:child_process').SpawnOptions} options
+ * @returns {Promise<number>} The exit code.
+ */
+function run(command, args, options) {
+  const child = spawn(command, args, options);
+  children.add(child);
+  return new Promise((resolve) => {
+    child.on('error', (error) => console.error(`holdfast: ${error.message}`));
+    child.on('close', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOf(signal)));
+  }).finally(() => children.delete(child));
+}
+
+function forwardSignals() {
+  // A terminal also sends Ctrl-C to the children. Forwarding it would count as a second one and force an immediate exit.
+  const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
+    process.on(signal, () => {
+      stopCode ??= exitCodeOf(signal);
+      if (signal === 'SIGTERM' || !hasTerminal) for (const child of children) child.kill(signal);
+    });
+  }
+}
+
+/**
+ * @param {string} file
+ * @returns {Record<string, { version?: string, optional?: boolean, dependencies?: object, devDependencies?: object }>}
+ */
+const readPackages = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).packages : {});
+
+/** @param {boolean} withTools */
+function isInstalled(withTools) {
+  const have = readPackages(join(root, 'node_modules', '.package-lock.json'));
+  const want = readPackages(join(root, 'package-lock.json'));
+  // The lock file does not say which workspace an indirect dependency is for.
+  const direct = Object.keys({ ...want['']?.dependencies, ...want['']?.devDependencies });
+  /** @param {string} path */
+  const isWanted = (path) => withTools || path in have || direct.includes(path.replace('node_modules/', ''));
+  const required = Object.entries(want).filter(([path, entry]) => path !== '' && !entry.optional && isWanted(path));
+  return required.every(([path, entry]) => path in have && have[path]?.version === entry.version);
+}
+
+/** @param {boolean} withTools */
+async function install(withTools) {
+  console.error('holdfast: installing the locked npm packages into node_modules (usually under a minute)');
+  // An update keeps the tools of a checkout that has them.
+  const keepsTools = withTools || TOOLS in readPackages(join(root, 'node_modules', '.package-lock.json'));
   // npm passes its flags on to scripts: `npm install --global` or `npm pack --dry-run` must not change this install.
   const scope = ['--global=false', '--dry-run=false', '--include=dev', `--prefix=${root}`];
+  if (!keepsTools) scope.push('--workspaces=false');
   // npm 9.0 to 9.4 would copy devstack/node, which the lock file has as a link.
-  const args = [
-    'ci',
-    ...scope,
-    '--install-links=false',
-    '--ignore-scripts',
-    '--no-audit',
-    '--no-fund',
-    '--loglevel=error',
-  ];
+  const flags = ['--install-links=false', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   // npm's own output would mix with what the entry point prints on stdout.
-  const { status } = spawnSync('npm', args, { cwd: root, stdio: ['ignore', 2, 2] });
-  if (status !== 0) process.exit(status ?? 1);
+  return await run('npm', ['ci', ...scope, ...flags], { cwd: root, stdio: ['ignore', 2, 2] });
+}
+
+function downloadPrograms() {
+  // Node ignores HTTPS_PROXY unless it is started with this. Before 22.21 it always does.
+  const env = { NODE_USE_ENV_PROXY: '1', NODE_NO_WARNINGS: '1', ...process.env };
+  return run(process.execPath, ['--', join(root, 'devstack/downloads/main.mjs')], { stdio: ['ignore', 2, 2], env });
+}
+
+/** A step that fails stops the others, and no step outlives this process. @param {Promise<number>[]} steps */
+async function finishSteps(steps) {
+  /** @param {number} code */
+  const stopOthers = (code) => {
+    if (code === 0 || stopCode !== undefined) return;
+    stopCode = code;
+    for (const child of children) child.kill();
+  };
+  await Promise.all(steps.map((step) => step.then(stopOthers)));
+  if (stopCode !== undefined) process.exit(stopCode);
 }
 
 /** Falls back to the system's Node, if recent enough, on platforms for which npm installs none. */
 function nodePath() {
   const own = join(root, 'node_modules', '.bin', 'node');
   if (existsSync(own)) return own;
-  const [major, minor] = process.versions.node.split('.').map(Number);
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major > 22 || (major === 22 && minor >= 19)) return process.execPath;
-  console.error(`holdfast: needs Node 22.19 or newer, this is ${process.versions.node}`);
-  process.exit(1);
+  return fail(`needs Node 22.19 or newer, this is ${process.versions.node}`);
 }
 
-function start([entry, ...args]) {
+/**
+ * @param {string} entry
+ * @param {string[]} args
+ */
+function start(entry, args) {
   // See cli/main.ts. Some Node versions start the thread pool before that file runs.
   const threads = { UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '64' };
   const env = { ...process.env, ...threads, PATH: `${join(root, 'node_modules', '.bin')}:${process.env.PATH ?? ''}` };
-  const child = spawn(nodePath(), ['--', join(root, entry), ...args], { stdio: 'inherit', env });
-  // A terminal also sends Ctrl-C to the child. Forwarding it would count as a second one and force an immediate exit.
-  const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
-    process.on(signal, () => {
-      if (signal === 'SIGTERM' || !hasTerminal) child.kill(signal);
-    });
-  }
-  child.on('exit', (code, signal) => process.exit(signal === null ? code : 128 + constants.signals[signal]));
+  return run(nodePath(), ['--', join(root, entry), ...args], { stdio: 'inherit', env });
 }
 
-const needsServers = process.argv[2] === '--needs-servers';
-if (needsServers && !process.argv.includes('--help')) checkToolchain();
-if (!isInstalled()) install();
-start(process.argv.slice(needsServers ? 3 : 2));
+const words = process.argv.slice(2);
+const flags = [];
+while (words[0]?.startsWith('--')) flags.push(words.shift());
+const [entry, ...args] = words;
+const startsServers = (flags.includes('--needs-servers') || flags.includes('--demo')) && !args.includes('--help');
+const isDefaultDemo = startsServers && flags.includes('--demo') && args.every((arg) => arg.startsWith('-'));
+const withTools = flags.includes('--tools');
+
+if (startsServers && process.platform === 'win32')
+  fail(
+    'this command needs Linux or macOS. On Windows, clone and run it in WSL: https://learn.microsoft.com/windows/wsl/install',
+  );
+if (startsServers && !isDefaultDemo && !canGetServers())
+  fail(`this command runs real servers. To get them, put one of these on PATH:\n${SERVER_TOOLS_ADVICE}`);
+forwardSignals();
+await finishSteps([
+  ...(isDefaultDemo && findDownloadedPrograms() === undefined ? [downloadPrograms()] : []),
+  ...(isInstalled(withTools) ? [] : [install(withTools)]),
+]);
+if (entry !== undefined) process.exit(await start(entry, args));

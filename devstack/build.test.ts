@@ -54,10 +54,10 @@ test('builds each missing program once and logs its position and duration', asyn
   const paths = await build();
   expect(readFileSync(paths.kwok, 'utf8')).toBe('built\n');
   expect(log).toEqual([
-    'building etcd (1 of 2)',
-    'built etcd (1 of 2) in 0 s',
-    'building kwok (2 of 2)',
-    'built kwok (2 of 2) in 0 s',
+    'compiling etcd (1 of 2); can take several minutes',
+    'compiled etcd (1 of 2) in 0 s',
+    'compiling kwok (2 of 2); can take several minutes',
+    'compiled kwok (2 of 2) in 0 s',
   ]);
   await build();
   expect(calls()).toHaveLength(2);
@@ -75,11 +75,11 @@ test('logs progress during a long build', async () => {
   await built;
   vi.advanceTimersByTime(60_000);
   expect(log.slice(0, 3)).toEqual([
-    'building etcd (1 of 1)',
-    'building etcd (1 of 1): 10 s so far',
-    'building etcd (1 of 1): 20 s so far',
+    'compiling etcd (1 of 1); can take several minutes',
+    'compiling etcd (1 of 1): 10 s so far',
+    'compiling etcd (1 of 1): 20 s so far',
   ]);
-  expect(log.slice(-2)).toEqual(['building etcd (1 of 1): 2 min 00 s so far', 'built etcd (1 of 1) in 2 min 05 s']);
+  expect(log.slice(-2)).toEqual(['compiling etcd (1 of 1): 2 min 00 s so far', 'compiled etcd (1 of 1) in 2 min 05 s']);
 });
 
 test('a failed build leaves no partial binary, and the next build resumes', async () => {
@@ -193,10 +193,10 @@ test("without Go, micromamba installs conda-forge's once, and only when somethin
   await buildBinaries(['etcd'], (line) => log.push(line));
   const { kwok } = await build();
   expect(readFileSync(kwok, 'utf8')).toBe('go-nocgo=1.26.3,,0\n');
-  expect(log.filter((line) => /^building .*\)$/.test(line))).toEqual([
-    'building go (1 of 2)',
-    'building etcd (2 of 2)',
-    'building kwok (1 of 1)',
+  expect(log.filter((line) => /\); /.test(line))).toEqual([
+    'downloading go (1 of 2); usually under a minute',
+    'compiling etcd (2 of 2); can take several minutes',
+    'compiling kwok (1 of 1); can take several minutes',
   ]);
 });
 
@@ -214,7 +214,7 @@ test('arm64 refuses an older Kubernetes before anything is fetched, even with mi
     buildBinaries(wanted, (line) => log.push(line), { kubernetes: '1.29' }),
   ).rejects.toThrow(`missing prerequisites:
   - Python 3 with pip (for kubectl)
-  - an x86-64 machine (for etcd=3.4.16, kubernetes-server=1.29.4)`);
+  - Linux on x86-64 (for etcd=3.4.16, kubernetes-server=1.29.4)`);
   expect(log).toEqual([]);
 });
 

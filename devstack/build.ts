@@ -72,20 +72,37 @@ async function buildMissing(
   const build = async () => {
     const all = missing();
     for (const [index, program] of all.entries()) {
-      await showProgress(`${program.name} (${index + 1} of ${all.length})`, log, () => fetchIntoCache(program, signal));
+      const label = `${program.name} (${index + 1} of ${all.length})`;
+      const fetch = () => fetchIntoCache(program, signal);
+      await showProgress(label, log, fetch, isCompiled(program) ? COMPILING : DOWNLOADING);
     }
   };
   await withLock(join(cache, 'lock'), onWait, build, signal);
 }
 
-export async function showProgress(label: string, log: Log, work: () => Promise<void>): Promise<void> {
+interface Activity {
+  doing: string;
+  done: string;
+  estimate?: string;
+}
+
+const BUILDING: Activity = { doing: 'building', done: 'built' };
+const COMPILING: Activity = { doing: 'compiling', done: 'compiled', estimate: 'can take several minutes' };
+const DOWNLOADING: Activity = { doing: 'downloading', done: 'downloaded', estimate: 'usually under a minute' };
+
+export async function showProgress(
+  label: string,
+  log: Log,
+  work: () => Promise<void>,
+  { doing, done, estimate }: Activity = BUILDING,
+): Promise<void> {
   const started = performance.now();
   const elapsed = () => formatElapsed(performance.now() - started);
-  log(`building ${label}`);
-  const timer = setInterval(() => log(`building ${label}: ${elapsed()} so far`), PROGRESS_MS);
+  log(`${doing} ${label}${estimate === undefined ? '' : `; ${estimate}`}`);
+  const timer = setInterval(() => log(`${doing} ${label}: ${elapsed()} so far`), PROGRESS_MS);
   try {
     await work();
-    log(`built ${label} in ${elapsed()}`);
+    log(`${done} ${label} in ${elapsed()}`);
   } finally {
     clearInterval(timer);
   }

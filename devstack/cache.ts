@@ -1,10 +1,7 @@
 /** Where downloads and build results are kept between runs, outside the checkout. */
 import { createHash } from 'node:crypto';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 
-export const cacheDirectory = (name: string): string =>
-  join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'holdfast', name);
+export { cacheDirectory } from './cache-directory.mjs';
 
 /** A short cache key for JSON values. */
 export const fingerprint = (...inputs: unknown[]): string =>

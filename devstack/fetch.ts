@@ -6,7 +6,7 @@ import { cacheDirectory, fingerprint } from './cache.ts';
 import { unpackDebianPackages } from './images/debian.ts';
 import { condaPackage, go, onPath, type Prerequisite, pip } from './prerequisites.ts';
 import { findProgram, type RunOptions, run } from './run.ts';
-import { findGoSource } from './toolchain.mjs';
+import { findGoSource, listCondaArguments } from './toolchain.mjs';
 
 export interface Program {
   name: string;
@@ -99,7 +99,5 @@ export async function fetchProgram({ name, source }: Program, scratch: string, s
 }
 
 async function createCondaEnvironment(spec: string, prefix: string, signal?: AbortSignal): Promise<void> {
-  const channel = ['--override-channels', '--channel', 'conda-forge'];
-  const folders = ['--root-prefix', cacheDirectory('conda'), '--prefix', prefix];
-  await run('micromamba', ['create', '--yes', '--quiet', ...channel, ...folders, spec], { signal });
+  await run('micromamba', listCondaArguments(cacheDirectory('conda'), prefix, [spec]), { signal });
 }

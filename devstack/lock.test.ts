@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { stubPlatform } from '../test/support/stub-architecture.ts';
 import { withLock } from './lock.ts';
 
 let dir: string;
@@ -14,7 +15,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-test('serializes two callers and reports the holder to the waiting one', async () => {
+test.each(['linux', 'darwin'] as const)('on %s, serializes two callers and reports the holder', async (platform) => {
+  stubPlatform(platform);
   const order: string[] = [];
   const waitedFor: number[] = [];
   const hold = Promise.withResolvers<void>();

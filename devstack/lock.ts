@@ -2,6 +2,7 @@
  * A lock file that allows one builder per cache directory. It records the owning process. If that process has exited,
  * the lock is taken over, so a killed build never blocks the next one.
  */
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { linkSync, mkdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,7 +12,7 @@ const STALE_GUARD_MS = 10_000;
 
 interface Owner {
   pid: number;
-  /** Process start time in ticks since boot, to detect PID reuse. */
+  /** The process's start time, to detect PID reuse. */
   startedAt: string;
 }
 
@@ -96,6 +97,18 @@ function isAlive(owner: Owner): boolean {
 
 /** Returns undefined if no process has this PID. */
 function startTime(pid: number): string | undefined {
+  return process.platform === 'linux' ? readStartTicks(pid) : askPs(pid);
+}
+
+function askPs(pid: number): string | undefined {
+  // Processes with different locales or time zones must get the same text.
+  const env = { PATH: '/bin:/usr/bin', LC_ALL: 'C', TZ: 'UTC' };
+  const { status, stdout } = spawnSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8', env });
+  return status === 0 ? stdout.trim() : undefined;
+}
+
+/** A slim container has no `ps`. */
+function readStartTicks(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The command name in parentheses may contain spaces. The start time is the 20th field after it.

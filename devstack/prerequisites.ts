@@ -16,9 +16,9 @@ export const onPath = (program: string, neededFor: string, name: string = progra
   isMet: () => findProgram(program) !== undefined,
 });
 
-const isX86 = (): boolean => process.arch === 'x64';
+const isX86 = (): boolean => process.platform === 'linux' && process.arch === 'x64';
 
-export const x86 = (neededFor: string): Prerequisite => ({ name: 'an x86-64 machine', neededFor, isMet: isX86 });
+export const x86 = (neededFor: string): Prerequisite => ({ name: 'Linux on x86-64', neededFor, isMet: isX86 });
 
 export const debianOnX86 = (neededFor: string): Prerequisite => ({
   name: 'Debian on x86-64',
@@ -26,7 +26,7 @@ export const debianOnX86 = (neededFor: string): Prerequisite => ({
   isMet: () => isX86() && spawnSync('grep', ['-qx', 'ID=debian', '/etc/os-release']).status === 0,
 });
 
-/** conda-forge does not build these for arm64 Linux. */
+/** conda-forge builds these only for Linux on x86-64. */
 const X86_ONLY_PACKAGES = ['kubernetes-client', 'kubernetes-server', 'etcd', 'prometheus', 'coredns', 'argocd-cli'];
 
 /** What it takes to install a package of conda-forge. `spec` is its name, with an optional `=version`. */

@@ -8,11 +8,11 @@ const NEEDED_GO = 26;
 /** From this version on, Go downloads the toolchain that a go.mod asks for, unless GOTOOLCHAIN forbids that. */
 const SELF_UPDATING_GO = 21;
 
-const hasMicromamba = () => spawnSync('micromamba', ['--version']).error === undefined;
+export const hasMicromamba = () => spawnSync('micromamba', ['--version']).error === undefined;
 
 export const hasPip = () => spawnSync('python3', ['-m', 'pip', '--version']).status === 0;
 
-/** Returns 'path', 'conda-forge', or undefined if this machine cannot get Go. */
+/** @returns {'path' | 'conda-forge' | undefined} Undefined if this machine cannot get Go. */
 export function findGoSource() {
   // Inside a module, `go version` would first download the toolchain of its go.mod.
   const { stdout } = spawnSync('go', ['version'], { env: { ...process.env, GOTOOLCHAIN: 'local' } });
@@ -23,3 +23,17 @@ export function findGoSource() {
 }
 
 export const canGetServers = () => hasMicromamba() || (findGoSource() !== undefined && hasPip());
+
+export const SERVER_TOOLS_ADVICE = `  - micromamba, which downloads most of them: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html
+  - Go 1.26 or newer and Python 3 with pip, which take much longer: https://go.dev/doc/install`;
+
+/**
+ * The arguments with which micromamba installs packages of conda-forge into `prefix`.
+ * @param {string} cache
+ * @param {string} prefix
+ * @param {string[]} packages
+ */
+export function listCondaArguments(cache, prefix, packages) {
+  const channel = ['--override-channels', '--channel', 'conda-forge'];
+  return ['create', '--yes', '--quiet', ...channel, '--root-prefix', cache, '--prefix', prefix, ...packages];
+}

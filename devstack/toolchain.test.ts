@@ -1,5 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -68,18 +67,4 @@ test('Go and pip get every program but those whose tests are skipped', () => {
     'traefik',
   ];
   expect(unavailablePrograms()).toEqual(skipped);
-});
-
-test.each(['demo', 'test'])('with neither, npm run %s says what to install, before it installs any package', (name) => {
-  for (const file of ['bootstrap.mjs', 'toolchain.mjs'])
-    cpSync(join(import.meta.dirname, file), join(path, 'clone', 'devstack', file));
-  symlinkSync(process.execPath, join(path, 'node'));
-  const { scripts } = JSON.parse(readFileSync(join(import.meta.dirname, '..', 'package.json'), 'utf8'));
-  const { status, stderr } = spawnSync('/bin/sh', ['-c', scripts[name]], {
-    cwd: join(path, 'clone'),
-    encoding: 'utf8',
-  });
-  expect(status).toBe(1);
-  expect(stderr).toMatch(/- micromamba.*\n.*- Go 1.26 or newer and Python 3 with pip/);
-  expect(stderr).not.toContain('installing');
 });

@@ -1,5 +1,5 @@
 /** Installs the npm package into an image's root file system. `npm run image` and the Dockerfile both use it. */
-import { copyFileSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { readVersion } from '../../workers/version.ts';
@@ -41,11 +41,11 @@ export async function installPackage(root: string, architecture: Architecture, s
 
 async function installDependencies(target: string, architecture: Architecture, signal?: AbortSignal): Promise<void> {
   // `npm ci` checks the lock file against every manifest, those of omitted packages included.
-  mkdirSync(join(target, 'devstack/node'), { recursive: true });
-  for (const file of ['package-lock.json', 'devstack/node/package.json'])
-    copyFileSync(join(CHECKOUT, file), join(target, file));
+  for (const file of ['package-lock.json', 'devstack/node/package.json', 'devstack/tools/package.json'])
+    cpSync(join(CHECKOUT, file), join(target, file));
   const flags = [
     '--omit=dev',
+    '--workspaces=false',
     `--cpu=${NPM_CPU[architecture]}`,
     '--install-links=false',
     '--ignore-scripts',

@@ -1,3 +1,0 @@
-export function hasPip(): boolean;
-export function findGoSource(): 'path' | 'conda-forge' | undefined;
-export function canGetServers(): boolean;
