@@ -65,7 +65,7 @@ async function markPodsNotReady(api: ApiCall, node: string): Promise<void> {
 }
 
 /** The current time in whole seconds, as Kubernetes stores it. */
-function timestamp(): string {
+export function timestamp(): string {
   return new Date().toISOString().replace(/\.\d+/, '');
 }
 

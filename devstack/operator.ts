@@ -2,10 +2,8 @@
  * Runs the operator on a devstack as a user would: `holdfast install`, then `holdfast controller` as a child process.
  * Used by the demo, the benchmarks and the tests on real nodes.
  */
-import { execFile } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Client } from '@temporalio/client';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { connectTemporal } from '../workers/temporal/connection.ts';
@@ -42,6 +40,7 @@ export interface OperatorOptions
   extends Pick<
     DevstackOptions,
     | 'components'
+    | 'programs'
     | 'nodes'
     | 'realNodes'
     | 'kubernetes'
@@ -110,6 +109,7 @@ async function startController(
     prepare,
     useServiceAccount,
     useClusterNetwork,
+    signal,
   }: OperatorOptions,
   cleanups: Cleanup[],
   onCrash: CrashListener,
@@ -119,7 +119,7 @@ async function startController(
   const flags = await prepare?.(stack);
   const install = ['install', '--kubeconfig', stack.kubeconfig, ...temporal, ...(flags?.install ?? [])];
   const env = childEnvironment(stack.env);
-  await promisify(execFile)(process.execPath, ['--', entryOf(checkout), ...install], { env });
+  await run(process.execPath, ['--', entryOf(checkout), ...install], { env, signal });
   const kubeconfig = useServiceAccount ? await writeControllerKubeconfig(stack) : stack.kubeconfig;
   const connection = ['--kubeconfig', kubeconfig, ...temporal];
   const { metrics } = await findPorts(['metrics']);

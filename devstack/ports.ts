@@ -8,6 +8,8 @@ import { createServer } from 'node:net';
 const MIN_PORT = 12_000;
 const MAX_PORT = 32_000;
 
+const chosenPorts = new Set<number>();
+
 /** Returns one port per name, each free on the loopback address at the time of the call. */
 export async function findPorts<Name extends string>(names: readonly Name[]): Promise<Record<Name, number>> {
   const pairs: [Name, number][] = [];
@@ -25,13 +27,25 @@ async function findPort(): Promise<number> {
 
 /**
  * A port looks free until its server has started, and while a test has stopped it. An abstract socket keeps other stacks
- * from choosing it for as long as this process lives.
+ * from choosing it for as long as this process lives. Only Linux has those: elsewhere, stacks rely on the random choice.
  */
 function reserve(port: number): Promise<boolean> {
+  if (chosenPorts.has(port)) return Promise.resolve(false);
+  chosenPorts.add(port);
+  if (process.platform !== 'linux') return Promise.resolve(true);
   return new Promise((resolve) => {
     const lock = createServer().once('error', () => resolve(false));
     lock.listen(`\0holdfast-port-${port}`, () => resolve(true)).unref();
   });
+}
+
+/** Returns the first of `count` free ports in a row: `preferred`, if they are free there. */
+export async function findFreeRange(preferred: number, count: number): Promise<number> {
+  for (let from = preferred; from + count <= MIN_PORT; from += count) {
+    const ports = Array.from({ length: count }, (_, index) => from + index);
+    if ((await reserve(from)) && (await Promise.all(ports.map(isFree))).every(Boolean)) return from;
+  }
+  throw new Error(`no ${count} free ports in a row between ${preferred} and ${MIN_PORT}`);
 }
 
 function isFree(port: number): Promise<boolean> {

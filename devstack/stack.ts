@@ -50,6 +50,8 @@ export interface DevstackOptions {
   postgres?: boolean;
   /** The servers to start, along with their dependencies. Defaults to all. */
   components?: readonly ComponentName[];
+  /** Paths of programs that the caller has already. The stack gets only the others. */
+  programs?: Partial<Binaries>;
   /** Directory for data and logs. Defaults to a temporary directory that `stop` removes. */
   dir?: string;
   /** Defaults to `bodies`. */
@@ -186,9 +188,10 @@ export async function buildStack(options: DevstackOptions): Promise<Binaries> {
   if (realNodes) wanted.push(...runtimeBinaries(kubernetes));
   if (options.postgres) wanted.push(...POSTGRES_BINARIES);
   const prerequisites = [...(realNodes ? REAL_NODE_PREREQUISITES : []), ...(kvmNodes ? KVM_NODE_PREREQUISITES : [])];
-  const binaries = await buildBinaries(wanted, log, { kubernetes, signal, prerequisites });
+  const missing = wanted.filter((name) => options.programs?.[name] === undefined);
+  const binaries = await buildBinaries(missing, log, { kubernetes, signal, prerequisites });
   if (kvmNodes) await buildNodeDisk(log, signal);
-  return binaries;
+  return { ...binaries, ...options.programs };
 }
 
 /** Links the cached programs under their plain names, in a folder that can be put on PATH. */

@@ -1,53 +1,29 @@
-/** The demo's environment: the operator on a devstack, the hook target, and a command runner. */
-import { execFile } from 'node:child_process';
+/** What every demo gets: the operator on a devstack, and ways to run a command in front of the user. */
 import { dirname, join } from 'node:path';
-import { promisify, stripVTControlCharacters } from 'node:util';
+import { stripVTControlCharacters } from 'node:util';
 import { childEnvironment } from '../child-environment.ts';
 import type { Dashboard } from '../dashboard.ts';
 import { quoteShellArg } from '../environment.ts';
 import type { Operator } from '../operator.ts';
 import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
-import type { AdminServer } from './admin-server.ts';
-import { startLobbyAdmin } from './lobby-admin.ts';
 
 export interface DemoOperator extends Operator {
   dashboard: Dashboard;
 }
 
-export interface DemoEnvironment extends DemoOperator {
-  admin: AdminServer;
-  workload: { namespace: string; name: string };
-  /** `performance.now()` when the operator became ready. */
-  startedAt: number;
-  /** Runs a command, and prints the command line and its output. @throws Error with its stderr if it fails. */
-  runCommand(program: 'kubectl' | 'temporal', ...args: string[]): Promise<void>;
-}
+/** Runs a command, and prints the command line and its output. @throws Error with its last lines if it fails. */
+export type CommandRunner = (program: 'kubectl' | 'temporal', ...args: string[]) => Promise<void>;
 
-const ROOT = dirname(dirname(import.meta.dirname));
+export const ROOT: string = dirname(dirname(import.meta.dirname));
 
-/** Starts the lobby's hook target, calls `use`, and always stops the hook target. */
-export async function withDemoEnvironment(
-  operator: DemoOperator,
-  use: (demo: DemoEnvironment) => Promise<void>,
-): Promise<void> {
-  const admin = await startLobbyAdmin();
-  const workload = { namespace: 'default', name: 'lobby' };
-  const runCommand = createCommandRunner(operator.stack);
-  try {
-    await use({ ...operator, admin, workload, startedAt: performance.now(), runCommand });
-  } finally {
-    admin.close();
-  }
-}
-
-export function createCommandRunner(stack: Devstack): DemoEnvironment['runCommand'] {
+export function createCommandRunner(stack: Devstack): CommandRunner {
   return async (program, ...args) => {
     console.log(`\n$ ${[program, ...args].map(quoteShellArg).join(' ')}`);
     const env = childEnvironment(stack.env);
     // Settings saved by `temporal env set` would override the environment variables.
     const extraArgs = program === 'temporal' ? ['--env-file', stack.env.TEMPORAL_CONFIG_FILE ?? ''] : [];
-    const { stdout } = await promisify(execFile)(stack.binaries[program], [...args, ...extraArgs], { cwd: ROOT, env });
+    const stdout = await run(stack.binaries[program], [...args, ...extraArgs], { cwd: ROOT, env });
     if (stdout !== '') process.stdout.write(stdout);
   };
 }

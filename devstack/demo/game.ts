@@ -1,20 +1,17 @@
 /** The game demo: Debian's DDNet servers get a new image on a real node, while a client plays on one of them. */
 import { playerStateOf } from '../../core/pods/player-state.ts';
-import { isReady } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { gameDeployments, pods } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { ddnetImage } from '../games/images.ts';
 import { DdnetPlayer } from '../games/player.ts';
 import { publishCachedImages } from '../images/cached.ts';
 import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
 import type { Devstack } from '../stack.ts';
-import { StopWaitingError, waitFor } from '../wait.ts';
 import { waitForEnter } from './dashboard.ts';
 import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
 import { formatHistoryLine } from './resume-prompt.ts';
+import { checkConnection, createServerLog, isServing, isWaitInStatus, listServers, SCOPE } from './server-log.ts';
 
-const SCOPE = { namespace: 'default' };
 const NAME = 'ddnet';
 const TARGET = `gd/${NAME}`;
 const NEW_IMAGE = ddnetImage(2);
@@ -48,7 +45,7 @@ export async function runGameDemo(operator: DemoOperator, isUnattended: boolean)
   console.log('\nOne empty server runs the new version, and the rollout waits for approval.');
   await runHoldfast(stack, ['resume', TARGET, '--reason', 'the canary works']);
   await showUntil('the update of the empty servers', (all) => all.filter(isUpdated).length === all.length - 1);
-  await showUntil('the wait for the player', () => isWaitInStatus(operator));
+  await showUntil('the wait for the player', () => isWaitInStatus(operator, NAME));
   await runHoldfast(stack, ['get', TARGET]);
   console.log(`\nThe empty servers are updated, and ${server.metadata.name} waits for its player.`);
   if (!isUnattended) await waitForEnter(dashboard, 'make the player leave');
@@ -71,38 +68,4 @@ async function join(stack: Devstack, server: Pod): Promise<DdnetPlayer> {
   return player;
 }
 
-function checkConnection({ cutOff }: DdnetPlayer): void {
-  if (cutOff !== undefined) throw new StopWaitingError(`the player was cut off: ${cutOff}`);
-}
-
-const listServers = async ({ cluster }: Operator): Promise<Pod[]> => (await cluster.list(pods, SCOPE)).items;
-
-const runningImageOf = ({ status }: Pod): string => status?.containerStatuses?.[0]?.image ?? '';
-const isUpdated = (pod: Pod): boolean => isReady(pod) && runningImageOf(pod).endsWith(NEW_IMAGE.name);
-
-/** During a rollout the status is written at growing intervals, so it follows the pods with a delay. */
-async function isWaitInStatus({ cluster }: Operator): Promise<boolean> {
-  const { status } = await cluster.get(gameDeployments, { ...SCOPE, name: NAME });
-  const isWaiting = status?.conditions?.some(({ reason }) => reason === 'GateWaiting') ?? false;
-  return isWaiting && status?.updatedReadyReplicas === (status?.replicas ?? 0) - 1;
-}
-
-const formatServer = (pod: Pod): string =>
-  `${pod.metadata.name} v${runningImageOf(pod).split(':').at(-1)} ${(playerStateOf(pod) ?? '').padEnd('occupied'.length)}`;
-
-type ShowUntil = (what: string, isDone: (servers: Pod[]) => boolean | Promise<boolean>) => Promise<unknown>;
-
-/** The result prints a line whenever a server changes its version or state. */
-function createServerLog(operator: Operator, player: DdnetPlayer): ShowUntil {
-  const startedAt = performance.now();
-  let lastLine = '';
-  const show = async (): Promise<Pod[]> => {
-    checkConnection(player);
-    const servers = await listServers(operator);
-    const line = servers.map(formatServer).join(' | ').trimEnd();
-    if (line !== lastLine) console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
-    lastLine = line;
-    return servers;
-  };
-  return (what, isDone) => waitFor(async () => isDone(await show()), { what, intervalMs: 500 });
-}
+const isUpdated = (pod: Pod): boolean => isServing(pod, NEW_IMAGE.name);

@@ -1,25 +1,30 @@
 /** npm run demo: runs one of `DEMOS` on a devstack. */
 import { parseArgs } from 'node:util';
+import { chosenKubernetesVersion } from '../binaries.ts';
+import { findDownloadedPrograms } from '../downloads/sources.mjs';
 import { abortOnInterrupt } from '../interruption.ts';
 import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
 import { withVmOperator } from '../vm/operator.ts';
 import { waitForEnter, withDashboard } from './dashboard.ts';
 import { runDeploymentDemo } from './deployment.ts';
+import { runEmptyCluster } from './empty-cluster.ts';
 import type { DemoOperator } from './environment.ts';
+import { runFirstCanaryDemo } from './first-canary.ts';
 import { runFleetDemo, withArenaOperator } from './fleet.ts';
 import { runGameDemo, withDdnetOperator } from './game.ts';
 import { runMigrationDemo } from './migration.ts';
 import { runRecoveryDemo } from './recovery.ts';
 import { runReleaseDemo } from './release/scenario.ts';
-import { runLobbyDemo } from './scenario.ts';
 import { runTrafficDemo, withShopOperator } from './traffic.ts';
 import { runVmDemo } from './vm.ts';
 
 const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | game | vm | migration | recovery] [options]
 
-Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
-waits for you to resume, in the dashboard or with a command. The first run downloads or builds the servers, which takes a few
-minutes. Every demo prints the address of its dashboard, and keeps it running at the end until you press Enter.
+Starts a real API server, Temporal and Holdfast, and gives four simulated game servers a new image. The canary pauses until
+you resume it, and the server that has a player waits for that player. It needs only Node, on Linux or macOS.
+Every demo prints the address of its dashboard, and keeps it running at the end until you press Enter.
+
+The named demos need Linux, and micromamba or Go. Their first run compiles programs for several minutes.
 
 With "deployment", the canary is that of a plain apps/v1 Deployment, next to the native controller.
 
@@ -46,8 +51,9 @@ has not rebooted and has lost no write. That has the same needs.
 With "recovery", it backs up a writing guest to a local S3 server, cuts the power of its node, and brings it back on another
 node. That has the same needs.
 
-  --yes    do not wait for you, and exit with 0 when the demo completes
-  --help   show this text
+  --cluster  start only Holdfast and the simulated node, for your own commands
+  --yes      do not wait for you, and exit with 0 when the demo completes
+  --help     show this text
 `;
 
 const log = (line: string) => console.error(`demo: ${line}`);
@@ -62,8 +68,14 @@ const optIn = async (): Promise<OperatorFlags> => ({ install: OPT_IN, controller
 
 const withTwoNodes: Demo['start'] = (options, use) => withVmOperator({ ...options, realNodes: 2 }, use);
 
+/** bootstrap.mjs has downloaded the programs. If it could not, the devstack gets them as it does for the tests. */
+const withoutNodes: Demo['start'] = (options, use) => {
+  const programs = chosenKubernetesVersion() === undefined ? findDownloadedPrograms() : undefined;
+  return withOperator({ ...options, programs, components: ['kube-apiserver', 'temporal'] }, use);
+};
+
 const DEMOS = new Map<string, Demo>([
-  ['', { start: withOperator, run: runLobbyDemo }],
+  ['', { start: withoutNodes, run: runFirstCanaryDemo }],
   [
     'deployment',
     { start: (options, use) => withOperator({ ...options, prepare: optIn }, use), run: runDeploymentDemo },
@@ -78,14 +90,16 @@ const DEMOS = new Map<string, Demo>([
 ]);
 
 async function main(): Promise<void> {
-  const options = { yes: { type: 'boolean', default: false }, help: { type: 'boolean', default: false } } as const;
+  const flag = { type: 'boolean', default: false } as const;
+  const options = { cluster: flag, yes: flag, help: flag };
   const { values, positionals } = parseArgs({ args: process.argv.slice(2), options, allowPositionals: true });
   if (values.help) {
     process.stdout.write(HELP);
     return;
   }
   const name = positionals.join(' ');
-  const demo = DEMOS.get(name);
+  if (values.cluster && name !== '') throw new Error(`--cluster cannot be used with the demo "${name}"`);
+  const demo = values.cluster ? { start: withoutNodes, run: runEmptyCluster } : DEMOS.get(name);
   if (demo === undefined)
     throw new Error(
       `there is no demo "${name}": use "deployment", "traffic", "release", "fleet", "game", "vm", "migration", "recovery", or no name for the rollout demo`,

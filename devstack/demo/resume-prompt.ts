@@ -8,13 +8,12 @@ import { releaseId, rolloutId } from '../../workflows/ids.ts';
 import type { Dashboard } from '../dashboard.ts';
 import { quoteShellArg } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
-import type { DemoEnvironment } from './environment.ts';
 
 /** Leaves the user time to explore before resuming. */
 export const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
 /** A workload or a Release, with the position of its pause. `kind` defaults to `gamedeployment`. */
-type Target = DemoEnvironment['workload'] & { kind?: string; binding: Binding };
+type Target = { namespace: string; name: string; kind?: string; binding: Binding };
 
 const getWorkflowId = (target: Target): string =>
   target.kind === 'release' ? releaseId(target) : rolloutId({ kind: 'gamedeployment', ...target });

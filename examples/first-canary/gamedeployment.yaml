@@ -1,10 +1,13 @@
-# An image change updates two of the five pods in place, then pauses until you resume.
+# An image change updates one empty server, and pauses until you resume. A server with players waits for them to leave.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:
   name: arena
 spec:
-  replicas: 5
+  replicas: 4
+  players: { protocol: Minecraft, port: game }
+  hostPorts:
+    - { name: game, from: 7810, to: 7829, passthrough: true }
   selector:
     matchLabels: { app: arena }
   updateStrategy:
@@ -12,12 +15,8 @@ spec:
     maxUnavailable: 2
     canary:
       steps:
-        - partition: 3
+        - canaryReplicas: 1
         - pause: {}
-        - partition: 1
-        - pause: { duration: 10 }
-    inPlaceUpdateStrategy:
-      gracePeriodSeconds: 5
   template:
     metadata:
       labels: { app: arena }
@@ -25,3 +24,5 @@ spec:
       containers:
         - name: game
           image: example/arena:1
+          ports:
+            - { name: game, containerPort: 25565 }
