@@ -68,5 +68,7 @@ async function parse(program: Command, argv: readonly string[]): Promise<void> {
 
 async function complete(words: readonly string[]): Promise<void> {
   const { printCandidates } = await import('./completion/command.ts');
-  await printCandidates(await buildProgram((name) => name === findCommandName(words.slice(0, -1))), words);
+  const { readPrebuiltOutline } = await import('./completion/outline.ts');
+  const program = readPrebuiltOutline() ?? (await buildProgram((name) => name === findCommandName(words.slice(0, -1))));
+  await printCandidates(program, words);
 }

@@ -2,12 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../command.ts';
 import { findCandidates, type NameLookup } from './candidates.ts';
+import { fromOutline, toOutline } from './outline.ts';
 import { SCRIPTS } from './scripts.ts';
 
 const lookup: NameLookup = async (query, { namespace = 'default' }) => {
   if (query.of === 'objects') return [`${query.kind.toLowerCase()}-in-${namespace}`];
   return query.of === 'containers' ? [`game-of-${query.workload.join('/')}`] : [`one-of-${query.of}`];
 };
+
+const program = await buildProgram();
+const prebuilt = fromOutline(JSON.parse(JSON.stringify(toOutline(program))));
 
 test.each([
   ['res', ['restart', 'resume']],
@@ -38,7 +42,7 @@ test.each([
   ['get pods/', []],
   ['get --kubeconfig ', []],
 ])('completes "%s"', async (line, want) => {
-  expect(await findCandidates(await buildProgram(), line.split(' '), lookup)).toEqual(want);
+  for (const each of [program, prebuilt]) expect(await findCandidates(each, line.split(' '), lookup)).toEqual(want);
 });
 
 /** bash passes only the text after the last = or : as the current word. */

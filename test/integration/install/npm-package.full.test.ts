@@ -103,7 +103,7 @@ describe.each([
     expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact)$/.test(name))).toEqual([]);
   });
 
-  test('client commands do not load the worker, and --version loads no client', async () => {
+  test('client commands do not load the worker, --version loads no client, and a completion no command', async () => {
     const printModules = preload(`
       import { registerHooks } from 'node:module';
       registerHooks({ resolve(specifier, context, next) { console.log(specifier); return next(specifier, context); } });`);
@@ -113,6 +113,9 @@ describe.each([
     expect(get).toContain('@temporalio/client');
     expect(get).not.toContain('@temporalio/worker');
     expect(await modulesOf('--version')).not.toMatch(/@temporalio|@kubernetes|undici/);
+    const completion = await modulesOf('__complete', 'get', 'gd/');
+    expect(completion.split('\n')).toContain(`gd/${name}`);
+    expect(completion).not.toMatch(/@temporalio|^zod$|^\.\/get\.js$/m);
   });
 
   test('prints a one-line error on an unsupported Node version', async () => {
