@@ -54,7 +54,7 @@ const POLL_INTERVAL_MS = 1_000;
 
 const EXAMPLES = `
 Examples:
-  holdfast get                             list workloads, Releases and VMs, those that need a person first
+  holdfast get                             list workloads, Releases and VMs, those that need attention first
   holdfast get -l team=core                the same, by label
   holdfast get gd,gsts -n games            the same, for some kinds in one namespace
   holdfast get gd/lobby                    show the steps, pods and conditions of a rollout

@@ -39,7 +39,7 @@ test('trouble comes first, with the images of the pods, and what is forbidden is
     expect.stringMatching(/^games\|gamedeployment\/z\|Aborted\|60s\|5\/5 ready\|game:old\|The rollout to/),
     'games|gamedeployment/a|Healthy|5/5 ready|game:1',
     '',
-    '1 of 2 in all namespaces needs a person. You may not list: Release.',
+    '1 of 2 in all namespaces needs attention. You may not list: Release.',
   ]);
 });
 
@@ -54,9 +54,9 @@ test("a kind that is forbidden in all namespaces is read in the user's own", asy
     const overview = await readOverview(clientOf(answers), TARGET_KINDS, {}, 'games');
     return renderOverview(overview, { nowMs: NOW_MS, width: 200 }).text.split('\n').at(-1);
   };
-  expect(await summarize(own)).toBe('1 of 2 in namespace games needs a person.');
+  expect(await summarize(own)).toBe('1 of 2 in namespace games needs attention.');
   expect(await summarize({ ...own, Deployment: [] })).toBe(
-    '1 of 2 in all namespaces needs a person. Listed only in namespace games: GameDeployment.',
+    '1 of 2 in all namespaces needs attention. Listed only in namespace games: GameDeployment.',
   );
 });
 

@@ -2,7 +2,7 @@
 
 import type { Overview } from '../client/overview/read.ts';
 import { describePlayers, type Row } from '../client/overview/types.ts';
-import { needsPerson } from '../client/overview/verdict.ts';
+import { needsAttention } from '../client/overview/verdict.ts';
 import type { CliOutput } from './output.ts';
 import { describeUnverified, STALE_ADVICE } from './staleness.ts';
 import { type Columns, formatTable, formatTimeSince } from './table.ts';
@@ -34,11 +34,11 @@ export function renderOverview(
     { width, overflow: ['MESSAGE', 'DETAIL', 'PROGRESS'] },
   );
   const scope = namespace === undefined ? 'all namespaces' : `namespace ${namespace}`;
-  const count = rows.filter(({ status }) => needsPerson(status)).length;
+  const count = rows.filter(({ status }) => needsAttention(status)).length;
   const summary =
     rows.length === 0
       ? `Found nothing in ${scope}.`
-      : `${table}\n\n${count} of ${rows.length} in ${scope} ${count === 1 ? 'needs' : 'need'} a person.`;
+      : `${table}\n\n${count} of ${rows.length} in ${scope} ${count === 1 ? 'needs' : 'need'} attention.`;
   const omitted = forbiddenKinds.length === 0 ? '' : ` You may not list: ${forbiddenKinds.join(', ')}.`;
   const partial = narrowed ? ` Listed only in namespace ${narrowed.namespace}: ${narrowed.kinds.join(', ')}.` : '';
   const data = { namespace, items: rows.map(toItem), narrowed, forbiddenKinds, unverified };
@@ -50,6 +50,17 @@ export function renderOverview(
 /** Printed by `-o json`, so the names must not change. */
 function toItem({ kind, namespace, name, status, images, release, stale, players }: Row): object {
   const { label: state, reason, message, since } = status;
-  const needsAttention = needsPerson(status);
-  return { kind, namespace, name, needsAttention, state, reason, message, since, images, release, stale, players };
+  const identity = { kind, namespace, name };
+  return {
+    ...identity,
+    needsAttention: needsAttention(status),
+    state,
+    reason,
+    message,
+    since,
+    images,
+    release,
+    stale,
+    players,
+  };
 }

@@ -12,7 +12,7 @@ const LEGEND: readonly [color: string, meaning: string][] = [
   [GREY, 'allowed harm'],
   [TONE_COLORS.healthy, 'holdfast get: healthy'],
   [TONE_COLORS.busy, 'busy'],
-  [TONE_COLORS.needsAttention, 'needs a person'],
+  [TONE_COLORS.needsAttention, 'needs attention'],
 ];
 
 const escapeXml = (text: string): string =>

@@ -77,7 +77,7 @@ describe('a row', () => {
       judgeLeases([lease], NOW),
     );
 
-  test('that is stale needs a person, and shows no counts', () => {
+  test('that is stale needs attention, and shows no counts', () => {
     expect(correct(HEALTHY, aLease(60))).toMatchObject({
       claims: undefined,
       status: { tone: 'waiting', label: 'Stale', reason: 'NoLeader', since: iso(NOW - 60_000) },

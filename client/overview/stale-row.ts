@@ -3,7 +3,7 @@ import { doubtKeyOf } from '../../core/outcome/doubts.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { describeStaleness, type Freshness, findPlayers, findStaleness } from './freshness.ts';
 import type { Row, Status } from './types.ts';
-import { needsPerson } from './verdict.ts';
+import { needsAttention } from './verdict.ts';
 
 const DRAINING: Status = {
   tone: 'progressing',
@@ -24,7 +24,7 @@ export function withFreshness<R extends Row>(row: R, object: KubernetesObject, f
   // In outage mode, the leader counts the pods itself.
   if (status.reason === stale.reason) return { ...row, stale };
   const withoutCounts = { ...row, stale, progress: undefined, claims: undefined };
-  if (needsPerson(status))
+  if (needsAttention(status))
     return { ...withoutCounts, status: { ...status, message: `${status.message}. ${describeStaleness(stale)}` } };
   const message = `${stale.message}. The last known state was ${status.label}`;
   return { ...withoutCounts, status: { ...stale, tone: 'waiting', label: 'Stale', message } };

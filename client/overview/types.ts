@@ -12,7 +12,7 @@ export interface TargetKey {
   name: string;
 }
 
-/** In order of urgency. `failed` and `waiting` need a person. */
+/** In order of urgency. `failed` and `waiting` need attention. */
 export const TONES = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'] as const;
 export type Tone = (typeof TONES)[number];
 
@@ -22,7 +22,7 @@ export interface Badge {
 }
 
 export interface Status extends Badge {
-  /** Why it needs a person, as its condition `NeedsAttention` or its staleness says. Absent if it needs none. */
+  /** Why it needs attention, as its condition `NeedsAttention` or its staleness says. Absent if it needs none. */
   reason?: string;
   message: string;
   since?: string;

@@ -1,4 +1,4 @@
-/** Turns the controller's verdict into the status of a row. Otherwise only an outage or a stale status makes a row need a person. */
+/** Turns the controller's verdict into the status of a row. Otherwise only an outage or a stale status makes a row need attention. */
 import { type Attention, chooseAttention, isFailure, readAttention } from '../../core/outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { toSummary } from '../../core/outcome/waiting.ts';
@@ -44,10 +44,10 @@ export function readTrouble(conditions: readonly Condition[] | undefined): Atten
 /** A line for the page of one object. Empty without trouble. */
 export function describeTrouble(conditions: readonly Condition[] | undefined): string {
   const trouble = readTrouble(conditions);
-  return trouble ? printable(`Needs a person: ${toSummary(trouble.message)} (${trouble.reason})`) : '';
+  return trouble ? printable(`Needs attention: ${toSummary(trouble.message)} (${trouble.reason})`) : '';
 }
 
-export const needsPerson = ({ tone }: Badge): boolean => tone === 'failed' || tone === 'waiting';
+export const needsAttention = ({ tone }: Badge): boolean => tone === 'failed' || tone === 'waiting';
 
 export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
 

@@ -17,7 +17,7 @@ function follow(steps: [number, Summary][], stepError?: object) {
 
 const BOOTING: Summary = { phase: 'Running', reason: 'GuestNotReady' };
 
-test('an obstacle needs a person after five minutes, however long the VM was stopped before', () => {
+test('an obstacle needs attention after five minutes, however long the VM was stopped before', () => {
   const day = 86_400;
   const statuses = follow([
     [0, { phase: 'Stopped', reason: 'Requested' }],

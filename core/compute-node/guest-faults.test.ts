@@ -7,7 +7,7 @@ import { planVm } from './plan.ts';
 
 const UNREADY = { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: LONG_AGO }] };
 
-test('a hung guest is not Ready and needs a person, but does not hold up a drain', () => {
+test('a hung guest is not Ready and needs attention, but does not hold up a drain', () => {
   const { vm, instance } = scenario({ agent: GUEST_HUNG, podStatus: UNREADY });
   const { status } = planVm(vm, instance, OPTIONS);
   expect(status).toMatchObject({ phase: 'Running', ...GUEST_HUNG });

@@ -1,4 +1,4 @@
-/** Every reason that needs a person reaches a Notifier. */
+/** Every reason that needs attention reaches a Notifier. */
 import { expect, test } from 'vitest';
 import { recordedEvent } from '../../test/support/fixtures/notifiers.ts';
 import { makeInput, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';

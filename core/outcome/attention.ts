@@ -1,5 +1,5 @@
 /**
- * The one verdict on whether an object needs a person. Each controller writes it as a condition, and the dashboard, the
+ * The one verdict on whether an object needs attention. Each controller writes it as a condition, and the dashboard, the
  * CLI, Notifiers and Argo CD only read it. See docs/adr/0042-one-verdict.md.
  */
 import type { Condition } from '../../crds/kubernetes.ts';

@@ -1,4 +1,4 @@
-/** Decides when pods that are not ready need a person. Game workloads and Deployments use the same rules. */
+/** Decides when pods that are not ready need attention. Game workloads and Deployments use the same rules. */
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { isTrustedReady } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
@@ -102,7 +102,7 @@ const compare = (left: Suspect, right: Suspect): number =>
   left.dueAtMs - right.dueAtMs ||
   (left.name < right.name ? -1 : 1);
 
-/** Says what is wrong with a pod that is not ready, and when that will need a person. */
+/** Says what is wrong with a pod that is not ready, and when that will need attention. */
 export function examinePod(pod: Pod, previous?: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
   const { name, creationTimestamp } = pod.metadata;
   const condition = isScheduled(pod) ? readyConditionOf(pod) : conditionOf(pod, 'PodScheduled');

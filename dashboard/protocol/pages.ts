@@ -266,7 +266,7 @@ export interface ReleasePage extends ObjectPage {
   type: 'release';
   clusters: string[];
   stages: StageRow[];
-  /** The most urgent of the members in this cluster that need a person. */
+  /** The most urgent of the members in this cluster that need attention. */
   stuck: (TargetKey & { status: Status })[];
   /** Can exceed the length of `stuck`. */
   stuckCount: number;

@@ -8,7 +8,7 @@ import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics
 const scrape = async (registry: Registry): Promise<string[]> =>
   (await registry.metrics()).match(/(?<=^holdfast_computenode_)(?!\w+_bucket).*(?<! 0)$/gm) ?? [];
 
-test('only a VM that needs a person has a series of its own, and only for that time', async () => {
+test('only a VM that needs attention has a series of its own, and only for that time', async () => {
   const blocked = (status: 'True' | 'False') => ({ conditions: [{ type: 'DrainBlocked', status }] });
   const vms = [
     computeNode('a', {}, { migration: migrationRecord({ phase: 'Yielded', reason: 'MigrationInDoubt' }) }),

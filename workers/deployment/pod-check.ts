@@ -1,5 +1,5 @@
 /**
- * Finds the pods of canary Deployments that need a person. A watch would have to carry the pods of every Deployment in the
+ * Finds the pods of canary Deployments that need attention. A watch would have to carry the pods of every Deployment in the
  * cluster, so the leader lists them instead, and only while some stay unready.
  */
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';

@@ -8,7 +8,7 @@ export interface JudgedObject extends KubernetesObject {
   status?: { conditions?: Condition[] };
 }
 
-/** Only objects that need a person have a series, so the gauge keeps its labels in the small mode. */
+/** Only objects that need attention have a series, so the gauge keeps its labels in the small mode. */
 export function exposeAttention(registry: Registry, list: () => JudgedObject[], nowMs: () => number): void {
   sampledGauges(registry)(
     'holdfast_needs_attention_seconds',

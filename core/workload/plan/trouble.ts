@@ -84,7 +84,7 @@ const isTakenOut = ({ mark, hasLeftServices, stage: { stage }, pod }: PodView): 
 const getWantedRevision = ({ input, target }: PlanSnapshot): string =>
   input.allowance === null ? input.updateRevision : target;
 
-/** Pods that keep being replaced never get old enough to need a person themselves. */
+/** Pods that keep being replaced never get old enough to need attention themselves. */
 function checkStreak(snapshot: PlanSnapshot, streak: Streak, isReached: boolean): PodTrouble {
   const { active, terminal, limits, input } = snapshot;
   const { revision, atMs, troubleAtMs } = streak;

@@ -3,7 +3,7 @@
 import { selectApplied } from '../../../client/commands/applied.ts';
 import { toReleaseRow } from '../../../client/overview/release-row.ts';
 import { withFreshness } from '../../../client/overview/stale-row.ts';
-import { needsPerson, urgencyOf } from '../../../client/overview/verdict.ts';
+import { needsAttention, urgencyOf } from '../../../client/overview/verdict.ts';
 import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
 import { describeRollback } from '../../../client/release/outcome.ts';
 import { clustersOf } from '../../../core/release/draft.ts';
@@ -96,7 +96,7 @@ export async function buildReleasePage(
 }
 
 function listStuck(members: Row[]): Pick<ReleasePage, 'stuck' | 'stuckCount'> {
-  const stuck = members.filter(({ status }) => needsPerson(status));
+  const stuck = members.filter(({ status }) => needsAttention(status));
   stuck.sort((a, b) => urgencyOf(a.status) - urgencyOf(b.status) || a.name.localeCompare(b.name));
   return {
     stuck: stuck.slice(0, SHOWN_STUCK).map(({ kind, namespace, name, status }) => ({ kind, namespace, name, status })),

@@ -9,7 +9,7 @@ import {
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
 import { withFreshness } from '../../../client/overview/stale-row.ts';
-import { needsPerson } from '../../../client/overview/verdict.ts';
+import { needsAttention } from '../../../client/overview/verdict.ts';
 import { percentOf, toVmRow } from '../../../client/overview/vm-row.ts';
 import { hasEnded } from '../../../core/compute-node/migration/record.ts';
 import { INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
@@ -58,7 +58,7 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
     conditions: toConditionRows(vm.status?.conditions),
     warnings: listWarnings(sources, key.namespace, [vm, ...ownPods]),
     // The pod of a VM is also not ready while its guest is stopped, or its image downloads.
-    troubledPods: needsPerson(row.status) ? listTroubledPods(sources, ownPods) : [],
+    troubledPods: needsAttention(row.status) ? listTroubledPods(sources, ownPods) : [],
     activity: mapSection(listCommands(sources, vm), (all) => filterApplied(all, uid).toReversed().map(toActivity)),
     workflow: linkWorkflow(context, computeNodeId(key)),
     migration: vm.status?.migration && toMigrationCard(vm.status.migration),

@@ -11,9 +11,10 @@ export interface Group {
 }
 
 const GROUPS: readonly { id: string; title: string; tones: readonly [Tone, ...Tone[]] }[] = [
-  { id: 'attention', title: 'Needs a person', tones: ['waiting', 'failed'] },
+  { id: 'attention', title: 'Needs attention', tones: ['waiting', 'failed'] },
   { id: 'progress', title: 'In progress', tones: ['progressing', 'queued'] },
-  { id: 'steady', title: 'Steady', tones: ['healthy', 'idle'] },
+  // The id is in links that users have saved.
+  { id: 'steady', title: 'Healthy', tones: ['healthy', 'idle'] },
 ];
 
 const { compare } = new Intl.Collator('en', { numeric: true });

@@ -32,7 +32,7 @@ export const ReleaseView = ({ page, isLive }: ViewProps<ReleasePage>): JSX.Eleme
 );
 
 const Stuck = ({ stuck, stuckCount }: Pick<ReleasePage, 'stuck' | 'stuckCount'>): JSX.Element => (
-  <Card title="Members that need a person">
+  <Card title="Members that need attention">
     <ul class="timeline">
       {stuck.map((member) => (
         <li key={`${member.kind}/${member.name}`}>

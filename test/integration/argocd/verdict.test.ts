@@ -1,4 +1,4 @@
-/** For each state, the fleet's row, Argo CD's health and the Notifier agree on whether it needs a person, and why. */
+/** For each state, the fleet's row, Argo CD's health and the Notifier agree on whether it needs attention, and why. */
 import { describe, expect, test } from 'vitest';
 import { type OverviewObject, toRows } from '../../../client/overview/rows.ts';
 import { planVm } from '../../../core/compute-node/plan.ts';

@@ -36,7 +36,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
 
   test('a click resumes it, and the page and the workflow name the user', async () => {
     const { page, problems } = await editor.open('/');
-    const row = link(region(page, 'Needs a person'), 'lobby');
+    const row = link(region(page, 'Needs attention'), 'lobby');
     await row.waitFor();
     expect(await findSeriousViolations(page)).toEqual([]);
     await row.click();
@@ -122,7 +122,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
   test('markup in an image name, a reason and a search stays text', async () => {
     const { page, problems } = await editor.open(`/?q=${encodeURIComponent(MARKUP)}`);
     const injected = page.getByRole('main').locator('img, b');
-    await untilText(region(page, 'Needs a person'), MARKUP);
+    await untilText(region(page, 'Needs attention'), MARKUP);
     expect(await injected.count()).toBe(0);
 
     await link(page, 'marked').click();

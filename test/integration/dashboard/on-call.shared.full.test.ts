@@ -27,7 +27,7 @@ const UNSCHEDULABLE = /world-0.*Insufficient cpu/;
 
 /** What the row and `holdfast get` say, and the cards that say more after one click. */
 const CAUSES: Record<string, { reason: string; message: RegExp; cards: Record<string, RegExp> }> = {
-  shards: { reason: 'MembersStuck', message: UNSCHEDULABLE, cards: { 'Members that need a person': UNSCHEDULABLE } },
+  shards: { reason: 'MembersStuck', message: UNSCHEDULABLE, cards: { 'Members that need attention': UNSCHEDULABLE } },
   arena: {
     reason: 'PodsFailing',
     message: /CrashLoopBackOff.*code 2/,
@@ -75,7 +75,7 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
   test('come first in the overview, and each cause is at most one click away', async () => {
     await serveCrashLog(cluster);
     const { page, problems } = await editor.open('/');
-    const trouble = region(page, 'Needs a person');
+    const trouble = region(page, 'Needs attention');
     await untilRows(page, [...STUCK, ...HEALTHY]);
     expect(await trouble.getByRole('link').allInnerTexts()).toEqual(STUCK);
     for (const [name, { message, cards }] of Object.entries(CAUSES)) {
@@ -121,8 +121,8 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
     }
     await page.getByRole('searchbox').fill('');
     expect(await link(page, 'login').getAttribute('title')).toContain(LONG_IMAGE);
-    await untilText(region(page, 'Needs a person'), /registry.examp…\S*\/login:404/);
-    await link(page, '3 Steady').click();
+    await untilText(region(page, 'Needs attention'), /registry.examp…\S*\/login:404/);
+    await link(page, '3 Healthy').click();
     await untilRows(page, HEALTHY);
   });
 

@@ -38,7 +38,7 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     const editor = await startFor(await createUser(hub.stack, 'ana', EDITOR));
     const { page, problems } = await editor.open('/');
     await untilRelease(hub, 'shards', 'PausedByStage', 'test');
-    await link(region(page, 'Needs a person'), 'shards').click();
+    await link(region(page, 'Needs attention'), 'shards').click();
 
     const grid = region(page, 'Stages');
     const cell = (row: number, column: number) => grid.getByRole('row').nth(row).getByRole('cell').nth(column);

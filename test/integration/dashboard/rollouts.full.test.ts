@@ -119,7 +119,7 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     const annotations = { 'holdfast.dev/canary': JSON.stringify({ steps: [{ partition: '50%', pause: {} }] }) };
     await cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web', annotations }, spec });
     const { page, problems } = await editor.open('/');
-    await link(region(page, 'Steady'), 'web').click();
+    await link(region(page, 'Healthy'), 'web').click();
     await cluster.setImage('deployment/web', 'game:2');
     await untilText(region(page, 'State'), /Paused Step 0 .*1 of 2 updated/);
     await untilText(region(page, 'Pods'), /(?=.*stable 1 ready)(?=.*update 1 ready)/);

@@ -97,7 +97,7 @@ describeWith([CHROMIUM], 'stale statuses', () => {
 
     await expect.poll(async () => new Set(Object.values(await readStates()))).toEqual(new Set(['Stale NoLeader']));
     const table = await viewer.holdfast('get');
-    expect(table).toContain('4 of 4 in namespace default need a person');
+    expect(table).toContain('4 of 4 in namespace default need attention');
     expect(table).not.toMatch(/\d free|\d ready/);
     for (const target of ['gd', 'gd/match', 'deploy', 'deploy/web', 'releases', 'release/shards'])
       expect(await viewer.holdfast('get', target), target).toMatch(/The status is stale\.\s+No\s+controller/);

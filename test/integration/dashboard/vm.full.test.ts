@@ -26,7 +26,7 @@ describeWith([CHROMIUM], 'a VM in the dashboard', () => {
 
   test('stop asks first, and start does not', async () => {
     const { page, problems } = await editor.open('/');
-    await link(region(page, 'Steady'), 'db').click();
+    await link(region(page, 'Healthy'), 'db').click();
     await untilText(region(page, 'Serial console'), 'You may not open the console');
     await button(page, 'Stop').click();
     await untilText(page.getByRole('dialog', { name: 'Stop db?' }), 'Its disks are kept');

@@ -58,7 +58,7 @@ const flagged = (alert: string, name: string, minute: number, labels: Labels): A
   silent(alert, 'its gauge goes in time', series(name, labels, `1+0x${minute - 1} stale`)),
 ];
 
-export const needsPerson = (reason: ReadyReason): AlertCase =>
+export const needsAttention = (reason: ReadyReason): AlertCase =>
   fires('NeedsPerson', reason, 11, { ...WORKLOAD, reason }, waiting(reason));
 export const needsNobody = (reason: ReadyReason): AlertCase => silent('NeedsPerson', reason, waiting(reason));
 

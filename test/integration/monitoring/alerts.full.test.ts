@@ -20,7 +20,7 @@ import {
 import { exposeReleaseMetrics } from '../../../workers/release/metrics.ts';
 import { ROOT } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { ALERT_CASES, type AlertCase, type Labels, needsNobody, needsPerson } from './alert-cases.ts';
+import { ALERT_CASES, type AlertCase, type Labels, needsAttention, needsNobody } from './alert-cases.ts';
 
 const RULES_PATH = join(ROOT, 'deploy/chart/alerts.yaml');
 const { groups } = parse(readFileSync(RULES_PATH, 'utf8')) as {
@@ -37,7 +37,7 @@ const FAILURES = readFileSync(join(ROOT, 'docs/reference/conditions.md'), 'utf8'
 const WAITS = (Object.keys(READY_REASONS) as ReadyReason[]).filter(
   (reason) => !FAILURES.includes(reason) && (factsOf(reason).needs !== 'repair' || factsOf(reason).isRoutine),
 );
-const CASES = [...ALERT_CASES, ...FAILURES.map(needsPerson), ...WAITS.map(needsNobody)];
+const CASES = [...ALERT_CASES, ...FAILURES.map(needsAttention), ...WAITS.map(needsNobody)];
 
 /** conda-forge's Prometheus lacks it. */
 const PROMTOOL: Program = { name: 'promtool', source: { kind: 'debian', package: 'prometheus' } };

@@ -131,7 +131,7 @@ test('a controller exports every metric of the rules and panels', async () => {
   expect(Object.keys(exported)).toEqual(expect.arrayContaining(names));
 });
 
-test('the first row names what needs a person', async () => {
+test('the first row names what needs attention', async () => {
   const neverReady = { 'holdfast.dev/kwok-ready-delay': '1h' };
   await applyIn('games', gameDeployment('chat', { progressDeadlineSeconds: 1, podAnnotations: neverReady }));
   await startCanary('shop', 'GameDeployment', {});

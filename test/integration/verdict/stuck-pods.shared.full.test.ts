@@ -39,7 +39,7 @@ const readFleet = async (...args: string[]) =>
 const readStates = async () => (await readFleet()).map(({ name, reason, state }) => `${name} ${reason ?? state}`);
 const STEADY = ['r Completed', ...['fine', 'huge', 'login', 'member', 'shard'].map((name) => `${name} Healthy`)];
 
-test('rollouts that cannot go on need a person, in the fleet, the lists, the pages and the Notifier', async () => {
+test('rollouts that cannot go on need attention, in the fleet, the lists, the pages and the Notifier', async () => {
   const receiver = await startReceiver();
   await notifierIn(operator.cluster, operator.namespace).connect(receiver, { events: ['Failed'] });
   await operator.apply(fleetAt('1', false));

@@ -66,7 +66,7 @@ const isRestoring = ({ status: { restore, recovery } = {} }: ComputeNode) =>
   (restore && !restore.completedAt) || (recovery?.phase === 'Pending' && recovery.cause);
 
 /** These are all the reasons to stay that the documentation gives. */
-function needsPerson(cluster: Cluster, vm: ComputeNode) {
+function needsAttention(cluster: Cluster, vm: ComputeNode) {
   const { migration } = vm.status!;
   const peer = migration?.peer && cluster.machines.get(migration.peer.node)!;
   // A node that has returned runs no pod until a person removes its taint.
@@ -88,7 +88,7 @@ export function checkProgress(cluster: Cluster) {
     if (isTerminating(vm) || (!mayLeave && (ticks === undefined || isDead || isFenced || drain))) continue;
     if (mayLeave && hasOpenBackup(cluster, vm)) world.seen.push('a node was fenced during a backup');
     if (mayLeave && isRestoring(vm)) world.seen.push('a node was fenced during a restore');
-    if (needsPerson(cluster, vm)) {
+    if (needsAttention(cluster, vm)) {
       if (mayLeave) world.seen.push('a fenced VM waited for a person');
     } else if (mayLeave && isFull) {
       if (reason === 'NoCapacity') world.seen.push('a fenced VM waited for room');

@@ -65,7 +65,7 @@ describe('a revision that never starts', () => {
     expect(rounds.map(([, pods]) => pods)).toEqual([20, 20, 20, 5, 5, 5, 5, 5, 5]);
   });
 
-  it('needs a person once it has failed for 30 seconds, but not while a slow start may still succeed', () => {
+  it('needs attention once it has failed for 30 seconds, but not while a slow start may still succeed', () => {
     const troubleOf = (lastRoundMs: number, pod: Pod) => {
       const { startFailures } = afterFailures('r2', 2);
       Object.assign(startFailures.streaks[0]!, { atMs: NOW + lastRoundMs, troubleAtMs: NOW + 30_000 });
@@ -160,7 +160,7 @@ describe('a running pod that does not become ready', () => {
     expect(plan({ ...fleet, pods }).moves).toMatchObject([{ act: 'delete', cause: 'failed' }]);
   });
 
-  it('is replaced when it would need a person', () => {
+  it('is replaced when it would need attention', () => {
     expect(plan({ ...fleet, pods: [crashing('r2', 10_000)] })).toMatchObject({
       moves: [],
       lookAgainAtMs: NOW + 20_000,

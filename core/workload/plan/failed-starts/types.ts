@@ -3,7 +3,7 @@ import type { Reason } from '../../../reasons.ts';
 
 export interface Failure {
   trouble: Attention<Reason>;
-  /** When the failed pod would need a person. */
+  /** When the failed pod would need attention. */
   troubleAtMs: number;
 }
 
