@@ -39,3 +39,24 @@ export function run(command: string, args: readonly string[], { input, ...option
     });
   });
 }
+
+/**
+ * For a long step that a person watches: prints the command, and passes its output to standard error. After an abort it
+ * waits for the program, which may have to clean up.
+ */
+export function runVisibly(
+  command: string,
+  args: readonly string[],
+  options: Omit<RunOptions, 'input'>,
+): Promise<void> {
+  console.error(`$ ${command} ${args.join(' ')}`);
+  return new Promise((resolve, reject) => {
+    const child = spawn(command, args, { ...options, stdio: ['ignore', 2, 2] });
+    child.once('error', (error) => options.signal?.aborted || reject(error));
+    child.once('close', (code, signal) => {
+      if (options.signal?.aborted) reject(options.signal.reason);
+      else if (code === 0) resolve();
+      else reject(new Error(`${command} ${args[0]} exited with ${signal ?? code}`));
+    });
+  });
+}
