@@ -1,5 +1,11 @@
 # Temporal with PostgreSQL, its UI and Prometheus, for trying Holdfast against a cluster of your own.
-# Ports are bound to loopback because there is no authentication. See docs/reference/installation.md to connect the controller.
+# It starts no cluster and no controller. After `docker compose up -d`, run these against your current context:
+#
+#   npm run -s holdfast -- install
+#   npm run -s holdfast -- controller
+#
+# To run everything in kind, k3d or Docker Desktop instead, see docs/local-cluster.md.
+# Ports are bound to loopback because there is no authentication.
 name: holdfast
 
 x-database: &database
