@@ -58,16 +58,16 @@ jobs:
         id: canary
         run: |
           holdfast() { npm run -s holdfast -- "$@"; }
-          count() { kubectl get pods --selector app=arena --output 'jsonpath={.items[*].spec.containers[0].image}' | grep -o "$1" | wc -l; }
+          count() { kubectl get pods --selector app=nginx --output 'jsonpath={.items[*].spec.containers[0].image}' | grep -o "$1" | wc -l; }
           holdfast doctor
-          sed 's|example/arena:1|nginx:1.28|' examples/first-canary/gamedeployment.yaml | kubectl apply -f -
-          kubectl wait gamedeployment/arena --for=condition=Ready --timeout=5m
-          holdfast set image gamedeployment/arena game=nginx:1.29
-          kubectl wait gamedeployment/arena --for=condition=Paused --timeout=5m
-          holdfast get gamedeployment/arena
+          kubectl apply -f examples/nginx/gamedeployment.yaml
+          kubectl wait gamedeployment/nginx --for=condition=Ready --timeout=5m
+          holdfast set image gamedeployment/nginx nginx=nginx:1.29
+          kubectl wait gamedeployment/nginx --for=condition=Paused --timeout=5m
+          holdfast get gamedeployment/nginx
           test "$(count nginx:1.29)" -eq 2
-          holdfast resume gamedeployment/arena
-          kubectl wait gamedeployment/arena --for=condition=Ready --timeout=5m
+          holdfast resume gamedeployment/nginx
+          kubectl wait gamedeployment/nginx --for=condition=Ready --timeout=5m
           test "$(count nginx:1.29)" -eq 5
       - name: Upgrade after a change
         run: |

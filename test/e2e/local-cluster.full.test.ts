@@ -10,6 +10,7 @@ import { publishGameServer } from '../../devstack/arena/image.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { createStandIns, DOCKER_STAND_IN } from '../support/stand-ins.ts';
 import { RELEASE, SYSTEM } from './chart.ts';
@@ -40,13 +41,17 @@ describeWith(REAL_NODE_PREREQUISITES, 'npm run local-cluster on a real node', ()
   });
   afterAll(() => stack?.stop());
 
-  async function runLocalCluster(IMAGE_ID: string) {
+  function startLocalCluster(IMAGE_ID: string) {
     const { DEVSTACK_BIN: bin = '', DEVSTACK_REGISTRY: registry } = stack.env;
     const kind = `crane copy ${registry}/${HOLDFAST.name} ${registry}/library/$3`;
     const real = Object.fromEntries(['helm', 'kubectl', 'crane'].map((name) => [name, join(bin, name)]));
     const { start } = createStandIns({ docker: DOCKER_STAND_IN, kind }, real);
     const args = ['devstack/local-cluster/main.ts', '--yes'];
-    const { code, stderr } = await start(process.execPath, args, { KUBECONFIG, IMAGE_ID }).result;
+    return start(process.execPath, args, { KUBECONFIG, IMAGE_ID });
+  }
+
+  async function runLocalCluster(imageId: string) {
+    const { code, stderr } = await startLocalCluster(imageId).result;
     expect(code, stderr).toBe(0);
   }
 
@@ -56,7 +61,16 @@ describeWith(REAL_NODE_PREREQUISITES, 'npm run local-cluster on a real node', ()
     return { image, generation: metadata.generation, ready: status.readyReplicas };
   };
 
-  test('it ends when the controllers are ready', async () => {
+  test('an interrupted first installation is recorded as failed', async () => {
+    const { child, result } = startLocalCluster('111111111111');
+    await eventually('Helm has created the controller', readController);
+    child.kill('SIGINT');
+    expect(await result).toMatchObject({ code: 1 });
+    const { info } = JSON.parse(await cluster.helm(['status', 'holdfast', SYSTEM, '--output=json']));
+    expect(info.status).toBe('failed');
+  });
+
+  test('the next run ends when the controllers are ready', async () => {
     await runLocalCluster('111111111111');
     expect(await readController()).toMatchObject({ image: 'holdfast:local-111111111111', ready: 2 });
   });
