@@ -33,6 +33,10 @@ export interface Rollout {
 export const findOutcomeWait = ({ waits, outcome }: Rollout): StatusWait | undefined =>
   waits.find(({ reason }) => reason === outcome.reason);
 
+/** The API server refuses pods of the spec's template, so no rollout to it runs. */
+export const hasInvalidTemplate = ({ workload }: Rollout): boolean =>
+  findCondition(workload.status?.conditions, 'Progressing')?.reason === 'InvalidTemplate';
+
 export interface OpenRollout {
   revision: string;
   /** Equal to the number of steps during the update of the remaining pods. Absent without steps. */

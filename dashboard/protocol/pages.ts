@@ -117,6 +117,8 @@ export interface ObjectPage extends Row {
   /** Empty unless the user may patch the object. Known together with `actions`. */
   edits?: Edit[];
   mayEdit?: boolean;
+  /** What to do about a failure that no command ends. */
+  remedy?: string;
   /** What the commands are about, for their confirmations. */
   subject?: Fact[];
   /** The user may use none of the buttons that apply now. */
@@ -152,7 +154,7 @@ export const POD_STATES = [
 ] as const;
 export type PodState = (typeof POD_STATES)[number];
 
-export type RevisionRole = 'stable' | 'update' | 'old';
+export type RevisionRole = 'stable' | 'update' | 'invalid' | 'old';
 
 export interface PodRow {
   name: string;

@@ -1,6 +1,6 @@
 /** Which of Roll back and Restart a page offers. Their previews decide whether they can be done. */
 
-import type { Rollout } from '../../../client/overview/rollout.ts';
+import { hasInvalidTemplate, type Rollout } from '../../../client/overview/rollout.ts';
 import { chooseVersion } from '../../../client/release/rollback-version.ts';
 import { toHistory } from '../../../client/revisions/history.ts';
 import { chooseRollbackTarget } from '../../../client/revisions/rollback-choice.ts';
@@ -13,14 +13,21 @@ import type { Edit, Tone } from '../../protocol/pages.ts';
 const ROLL_BACK: Edit = { verb: 'rollback', label: 'Roll back' };
 const RESTART: Edit = { verb: 'restart', label: 'Restart' };
 
-export function listWorkloadEdits({ workload, open }: Rollout, entries: HistoryEntry[], tone: Tone): Edit[] {
+export function listWorkloadEdits(rollout: Rollout, entries: HistoryEntry[], tone: Tone): Edit[] {
+  const { workload, open } = rollout;
   if (workload.metadata.deletionTimestamp !== undefined) return [];
-  const hasTarget = attempt(() => chooseRollbackTarget(toHistory(workload, entries), undefined)) !== undefined;
-  // During a rollout, a restart would ship the new template, also an aborted one.
-  if (open === undefined) return hasTarget ? [ROLL_BACK, RESTART] : [RESTART];
-  if (!hasTarget || tone !== 'failed') return [];
+  const target = attempt(() => chooseRollbackTarget(toHistory(workload, entries), undefined));
   // A member goes back with its Release.
-  return [open.isAborted && !hasReleaseLabel(workload) ? { ...ROLL_BACK, emphasis: 'primary' } : ROLL_BACK];
+  const obviousRollBack: Edit = hasReleaseLabel(workload) ? ROLL_BACK : { ...ROLL_BACK, emphasis: 'primary' };
+  if (hasInvalidTemplate(rollout)) {
+    // A restart would keep the template. An earlier one that was never rolled out may be as invalid.
+    const hasRun = target?.name === workload.status?.currentRevision || target?.outcome !== undefined;
+    return target !== undefined && hasRun ? [obviousRollBack] : [];
+  }
+  // During a rollout, a restart would ship the new template, also an aborted one.
+  if (open === undefined) return target === undefined ? [RESTART] : [ROLL_BACK, RESTART];
+  if (target === undefined || tone !== 'failed') return [];
+  return [open.isAborted ? obviousRollBack : ROLL_BACK];
 }
 
 export function listReleaseEdits(release: Release): Edit[] {

@@ -1,7 +1,12 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
 
 import { exemptClaims } from '../../../client/claims/describe.ts';
-import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client/overview/rollout.ts';
+import {
+  findOutcomeWait,
+  hasInvalidTemplate,
+  type OpenRollout,
+  type Rollout,
+} from '../../../client/overview/rollout.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { factsOf } from '../../../core/reasons.ts';
 import type { Action } from '../../protocol/pages.ts';
@@ -15,6 +20,7 @@ const PAUSE: Action = {
 const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary', unlessFailed: true };
 
 export function listActions(rollout: Rollout): Action[] {
+  if (hasInvalidTemplate(rollout)) return [];
   const { open, outcome } = rollout;
   const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
   // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.

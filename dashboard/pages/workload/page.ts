@@ -5,7 +5,12 @@ import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeConfig } from '../../../client/config-maps/describe.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
 import { findPlayers } from '../../../client/overview/freshness.ts';
-import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
+import {
+  fromDeployment,
+  fromGameWorkload,
+  hasInvalidTemplate,
+  type Rollout,
+} from '../../../client/overview/rollout.ts';
 import { withFreshness } from '../../../client/overview/stale-row.ts';
 import { describePlayers, type PlayerCount } from '../../../client/overview/types.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
@@ -57,6 +62,8 @@ import { findRole, toRevisions } from './revisions.ts';
 import { describeRevision } from './spec-text.ts';
 import { toStepRows } from './steps.ts';
 
+const CORRECT_TEMPLATE = 'Correct the pod template in your manifest, and apply it again.';
+
 /** What differs between the kinds. */
 interface Loaded {
   rollout: Rollout;
@@ -101,6 +108,7 @@ export async function buildWorkloadPage(
     // Buttons appear together, and Roll back depends on the revisions.
     ...(entries.state !== 'loading' &&
       offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), row.status.tone))),
+    remedy: hasInvalidTemplate(rollout) ? CORRECT_TEMPLATE : undefined,
     subject: describeSubject(rollout, itemsOf(entries)),
     facts: listFacts(loaded, podSection, findPlayers(freshness, rollout.workload)),
     warnings: listWarnings(sources, key.namespace, [rollout.workload, ...loaded.sets, ...itemsOf(ownPods)]),

@@ -24,7 +24,7 @@ import { listRunningImages } from '../running-images.ts';
 
 const MAX_LISTED = 100;
 const MAX_IMAGES = 20;
-const ROLE_ORDER: readonly RevisionRole[] = ['update', 'stable', 'old'];
+const ROLE_ORDER: readonly RevisionRole[] = ['invalid', 'update', 'stable', 'old'];
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 export interface PodContext {

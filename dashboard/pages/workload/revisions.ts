@@ -1,6 +1,6 @@
 /** The earlier rollouts of a workload, and what the latest one changes. */
 
-import type { Rollout } from '../../../client/overview/rollout.ts';
+import { hasInvalidTemplate, type Rollout } from '../../../client/overview/rollout.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff, readChangedKeys } from '../../../client/revisions/template-diff.ts';
@@ -15,9 +15,14 @@ import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
 
-export function findRole({ workload: { status = {} } }: Rollout, revision: string): RevisionRole {
-  if (revision === status.currentRevision) return 'stable';
-  return revision === status.updateRevision ? 'update' : 'old';
+export function findRole(rollout: Rollout, revision: string): RevisionRole {
+  const { spec, status = {} } = rollout.workload;
+  const isCurrent = revision === status.currentRevision;
+  if (revision !== status.updateRevision) return isCurrent ? 'stable' : 'old';
+  // The status names a workload's first revision as the current one before any pod has been created from it.
+  if (isCurrent && (status.replicas ?? 0) > 0) return 'stable';
+  if (hasInvalidTemplate(rollout)) return 'invalid';
+  return isCurrent && spec.replicas === 0 ? 'stable' : 'update';
 }
 
 /** `commands` are the applied ones, oldest first. */
@@ -38,7 +43,7 @@ export function toRevisions(
 
 function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command[]): Omit<RevisionRow, 'isRestorable'> {
   const { name, number, createdAt, template, changeCause } = entry;
-  const isOpen = name === rollout.open?.revision;
+  const isOpen = name === rollout.open?.revision && !hasInvalidTemplate(rollout);
   // The stored result of an open rollout's revision is that of an earlier rollout.
   const { result, outcome } = isOpen
     ? { outcome: rollout.open?.isAborted ? 'Aborted' : 'InProgress', result: undefined }

@@ -15,6 +15,7 @@ import { explainPod } from '../diagnosis/pod-trouble.ts';
 import { trimOf } from '../trim.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
+import { findRole } from './revisions.ts';
 import { toStepRows } from './steps.ts';
 
 const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
@@ -68,6 +69,17 @@ test('resuming a canary whose pods fail is not the obvious button, and asks firs
     emphasis: undefined,
     consequence: expect.stringContaining('in trouble'),
   });
+});
+
+test.each([
+  ['has pods', 3, 3, 'RolloutCompleted', 'stable'],
+  ['is scaled to zero', 0, 0, 'RolloutCompleted', 'stable'],
+  ['has pods, although a policy now refuses more', 3, 2, 'InvalidTemplate', 'stable'],
+  ['gets no pod for lack of quota', 3, 0, 'PodCreateFailed', 'update'],
+  ['is invalid', 3, 0, 'InvalidTemplate', 'invalid'],
+])('the role of an only revision that %s', (_, desired, replicas, reason, role) => {
+  const status = { currentRevision: 'a', updateRevision: 'a', replicas, conditions: [{ type: 'Progressing', reason }] };
+  expect(findRole({ workload: { spec: { replicas: desired }, status } } as Rollout, 'a')).toBe(role);
 });
 
 test('a timed pause has its start and its end', () => {

@@ -115,6 +115,7 @@ function State({ page, controls }: StateProps): JSX.Element {
         <p class="state-message">
           <Message text={status.message} />
         </p>
+        {page.remedy && <p class="state-message">{page.remedy}</p>}
         {progress && <ProgressBar progress={progress} tone={status.tone} />}
       </div>
       <Actions page={page} controls={controls} />

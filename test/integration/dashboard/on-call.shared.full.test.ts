@@ -9,7 +9,7 @@ import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { readImages } from '../release/fixture.ts';
 import { createUser, EDITOR, type UserDashboard, useDashboards } from './browser-fixture.ts';
-import { pathOf } from './canaries.ts';
+import { aCanary, pathOf } from './canaries.ts';
 import {
   button,
   confirm,
@@ -186,6 +186,34 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
       expect((await readImages(cluster)).world).toBe('game:1');
       expect(problems).toEqual(NO_PROBLEMS);
     });
+
+  test('an invalid template is not called stable, and gets only a button that can help', async () => {
+    const apply = (image: string, containerPort: number) => {
+      const workload = aCanary('typo', { image });
+      Object.assign(workload.spec.template.spec.containers[0] ?? {}, { ports: [{ containerPort }] });
+      return cluster.apply(workload);
+    };
+    const { page, problems } = await editor.open(pathOf('typo', namespace));
+    const [state, history] = [region(page, 'State'), region(page, 'History')];
+    await apply('game:1', 99_999);
+    await untilText(state, /containerPort.*Correct the pod template/);
+    await apply('game:2', 99_999);
+    await untilText(history, /Revision 2 invalid .*Roll back to 1/);
+    await untilButtons(page, []);
+    expect(await textOf(history)).not.toContain('stable');
+
+    await apply('game:3', 7777);
+    await untilText(state, /^Healthy/);
+    await apply('game:4', 99_999);
+    await untilText(history, /Revision 4 invalid .*Revision 3 stable/);
+    await untilButtons(page, ['Roll back']);
+    expect(await textOf(history)).not.toContain('In progress');
+    await button(state, 'Roll back').click();
+    await button(page.getByRole('dialog'), 'Roll back').click();
+    await untilText(state, /^Healthy/);
+    await untilText(region(page, 'Details'), /Running game:3 Template game:3/);
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
 
   if (IS_FULL)
     test('Restart recreates the pods', async () => {
