@@ -18,7 +18,7 @@ export interface Match {
 }
 
 /** An error message waits for the search. */
-const TIMEOUT_MS = 2_000;
+const TIMEOUT_MS = 5_000;
 /** Other text names no object, and must not become part of a selector or a path. */
 const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 

@@ -7,8 +7,6 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
-import { buildProgram } from '../cli/command.ts';
-import { PREBUILT_OUTLINE, toOutline } from '../cli/completion/outline.ts';
 import { buildAssets, PREBUILT_ASSETS } from '../dashboard/server/assets-folder.ts';
 import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-bundle.ts';
 
@@ -20,7 +18,7 @@ rmSync(DIST, { recursive: true, force: true });
 execFileSync('tsc', ['-p', 'tsconfig.build.json', '--outDir', DIST], { cwd: ROOT, stdio: 'inherit' });
 chmodSync(join(DIST, 'cli', 'main.js'), 0o755);
 copyFileSync(join(ROOT, LOADER_SCRIPT), join(DIST, LOADER_SCRIPT));
-writeFileSync(join(DIST, PREBUILT_OUTLINE), JSON.stringify(toOutline(await buildProgram())));
+execFileSync(process.execPath, ['cli/completion/write-outline.ts', DIST], { cwd: ROOT, stdio: 'inherit' });
 const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), new DefaultLogger('WARN'));
 writeFileSync(join(DIST, PREBUILT_BUNDLE), code);
 await buildAssets(join(DIST, PREBUILT_ASSETS));
