@@ -43,7 +43,8 @@ export function noteNewPods(state: RolloutState): void {
 
 export function describePods({ steps }: Pick<RolloutState, 'steps'>, pods: PodChange): string {
   if (pods.step === 'return') return `the return ${describePodChange(pods)}`;
-  return `${steps.length === 0 ? 'the rollout' : `step ${pods.step}`} ${describePodChange(pods)}`;
+  if (steps.length === 0) return `the rollout ${describePodChange(pods)}`;
+  return `${pods.step < steps.length ? `step ${pods.step}` : 'after its steps, the rollout'} ${describePodChange(pods)}`;
 }
 
 /** `subject` is `step 2` or `background`. */

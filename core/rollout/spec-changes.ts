@@ -71,7 +71,8 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, 
   const stepIndex = skipsSteps(draft) ? steps.length : Math.min(draft.stepIndex, differs);
   const isSameStep = stepIndex === draft.stepIndex && stepIndex < differs;
   draft.stepsHash = stepsHash;
-  addNote(draft, `the steps were edited, and the rollout goes on at step ${stepIndex}`);
+  const next = stepIndex < steps.length ? `at step ${stepIndex}` : 'with the remaining pods';
+  addNote(draft, `the steps were edited, and the rollout goes on ${next}`);
   if (!isSameStep && !draft.aborted) abandonStep(draft, nowMs);
   draft.steps = steps;
   if (draft.aborted) draft.stepIndex = stepIndex;

@@ -118,7 +118,7 @@ export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<
     `resume by \`${user}\` (not verified)`,
     "rejected pause by `ben' (verified)` (not verified)",
     'resume by an unnamed sender (not verified): `approved by QA`',
-    expect.stringMatching(/^step 5 created 7 pods: ([\w-]+, ){4}[\w-]+ and 2 more$/),
+    expect.stringMatching(/^after its steps, the rollout created 7 pods: ([\w-]+, ){4}[\w-]+ and 2 more$/),
     expect.stringMatching(/^ended as Completed: all pods are at /),
   ])
     expect(rows).toContainEqual(row);

@@ -66,7 +66,7 @@ test('notes cost a plain rollout no call and under 4 KB, and an open rollout has
   expect(timerSummaries(await rollout.fetchHistory()).slice(-4)).toEqual([
     'resume by an unnamed sender (not verified): `approved by QA`',
     'all pods',
-    expect.stringMatching(/^step 2 updated 1 pod in place: open-/),
+    expect.stringMatching(/^after its steps, the rollout updated 1 pod in place: open-/),
     expect.stringMatching(/^ended as Completed/),
   ]);
   // A new worker must replay the history to answer.
