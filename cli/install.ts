@@ -6,7 +6,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { stringify } from 'yaml';
 import { pollUntilTrue } from '../client/poll.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import { AGONES_SDK_ACCOUNT, CLAIM_POLICY, COMMAND_POLICY } from '../crds/api.ts';
+import { AGONES_SDK_ACCOUNT, CANARY_POLICY, CLAIM_POLICY, COMMAND_POLICY } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
@@ -18,6 +18,7 @@ import {
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
 import { agonesSdkObjects } from '../manifests/agones-sdk.ts';
+import { canaryPolicyObjects } from '../manifests/canary-policy.ts';
 import { CLAIMANT_ROLE, claimObjects } from '../manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
@@ -141,6 +142,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...crds,
     ...commandPolicyObjects(),
     ...releasePolicyObjects(),
+    ...canaryPolicyObjects(),
     ...notifierPolicyObjects(),
     ...playersPolicyObjects(),
     ...hostPortPolicyObjects(),
@@ -201,6 +203,7 @@ export async function applyAll(client: KubernetesClient, objects: readonly Kuber
 /** What a cluster without admission policies loses. Undefined for a policy that cannot be left out. */
 function describeSkippedPolicy(name: string): string | undefined {
   if (name === COMMAND_POLICY) return 'before Kubernetes 1.30, commands need access to Temporal';
+  if (name === CANARY_POLICY) return 'before Kubernetes 1.30, only holdfast plan warns of a large first canary step';
   if (name === NOTIFIER_POLICY) return 'before Kubernetes 1.30, a Notifier can name any Secret';
   if (name === PLAYERS_POLICY) return 'before Kubernetes 1.30, spec.players can name any Secret';
   if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';

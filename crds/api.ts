@@ -125,6 +125,8 @@ export const CANARY_ANNOTATION = 'holdfast.dev/canary';
 export const REPLICA_SET_POLICY = 'holdfast-replica-sets';
 /** The ValidatingAdmissionPolicy, and its binding, that keep a Deployment in the paused form paused. */
 export const UNPAUSE_POLICY = 'holdfast-deployment-unpause';
+/** Warns of a first canary step that updates most pods. */
+export const CANARY_POLICY = 'holdfast-canary-steps';
 
 /** On a CRD: the version of Holdfast that defined it. */
 export const VERSION_ANNOTATION = 'app.kubernetes.io/version';

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { agonesSdkObjects } from '../manifests/agones-sdk.ts';
+import { canaryPolicyObjects } from '../manifests/canary-policy.ts';
 import { claimObjects } from '../manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
@@ -101,6 +102,7 @@ const FILES: Record<string, string> = {
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
+  'chart/generated/canary-policy.yaml': yamlFile('manifests/canary-policy.ts', canaryPolicyObjects()),
   'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/players-policy.yaml': yamlFile('manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/host-port-policy.yaml': yamlFile('manifests/host-port-policy.ts', hostPortPolicyObjects()),

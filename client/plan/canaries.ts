@@ -1,11 +1,12 @@
 /** Reads the canary settings of any kind of workload. */
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
+import type { CanaryStep } from '../../crds/canary-step.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
 interface CanarySummary {
-  steps?: readonly object[];
+  steps?: readonly CanaryStep[];
   rollbackWindow?: object;
   traffic?: object;
   backgroundHook?: { fromStep?: number };

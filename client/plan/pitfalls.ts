@@ -1,4 +1,5 @@
 /** Warns of settings that are valid, but do not protect what they seem to. They are no blockers, so no exit code changes. */
+import { isDeepStrictEqual } from 'node:util';
 import { isExposedToKarpenter, KARPENTER_FIX } from '../../core/admission/protection.ts';
 import {
   HOT_PATCH_CONFIG_ANNOTATION,
@@ -7,7 +8,10 @@ import {
 } from '../../core/pods/hot-patch/config.ts';
 import type { PreviewStep } from '../../core/preview/types.ts';
 import { pauseOf, restoreBareFields } from '../../core/release/bare-fields.ts';
+import { findLargeFirstStep } from '../../core/rollout/large-first-step.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
+import type { RolloutKind } from '../../core/rollout/target.ts';
+import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Stage } from '../../crds/release/stage.ts';
@@ -20,7 +24,7 @@ type Workload = NonNullable<DraftPlan['workload']>;
 
 /** Needs the previews and the memberships. The messages do not name their workload, so that a summary can group them. */
 export async function addPitfalls(drafts: Draft[], context: PreviewContext): Promise<void> {
-  await forEach(drafts, async ({ plan, applied }) => {
+  await forEach(drafts, async ({ plan, live, applied }) => {
     if (applied === undefined || plan.workload === undefined || !isAffected(plan)) return;
     const stage = await findStage(plan, context);
     const game = plan.kind === 'Deployment' ? undefined : (applied as GameWorkload);
@@ -28,6 +32,7 @@ export async function addPitfalls(drafts: Draft[], context: PreviewContext): Pro
       game && checkHotPatch(game),
       game && checkTolerations(game),
       game && checkDeadline(game, stage),
+      checkFirstStep(live, applied, plan.workload),
       checkBackgroundHook(applied, plan.workload, stage),
     ];
     plan.warnings.push(...warnings.filter((each) => each !== undefined));
@@ -58,6 +63,19 @@ function checkTolerations(workload: GameWorkload): string | undefined {
 function checkDeadline({ spec }: GameWorkload, stage: Stage | undefined): string | undefined {
   if (stage?.onFailure !== 'abort' || deadlineSecondsOf(spec) !== undefined) return undefined;
   return `Stage ${stage.name} has onFailure: abort, but would wait forever for new pods that do not start. Set spec.progressDeadlineSeconds on its members.`;
+}
+
+/** Says nothing at a scaling, or at another edit that neither changes the steps nor runs them. */
+function checkFirstStep(
+  live: KubernetesObject | undefined,
+  applied: KubernetesObject,
+  { rollout }: Workload,
+): string | undefined {
+  const { steps = [] } = canaryOf(applied) ?? {};
+  if (live !== undefined && rollout?.state !== 'starts' && isDeepStrictEqual(steps, canaryOf(live)?.steps))
+    return undefined;
+  const { kind, spec } = applied as GameWorkload | Deployment;
+  return findLargeFirstStep(kind as RolloutKind, steps, spec.replicas ?? 1);
 }
 
 const startsCanary = ({ pods, traffic }: PreviewStep): boolean =>

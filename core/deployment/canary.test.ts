@@ -22,7 +22,8 @@ describe('a canary', () => {
   it.each([
     ['80%', [20, 10, 1, 0, 5], ['16/4', '8/2', '1/1', '0/0', '4/1']],
     [8, [20, 10, 5, 9], ['8/12', '8/2', '5/0', '8/1']],
-  ])('keeps the partition %s when it is scaled to %j during a pause', (partition, counts, sizes) => {
+    [{ partition: '100%', canaryPods: 2 }, [20, 3, 1, 0, 5], ['18/2', '1/2', '0/1', '0/0', '3/2']],
+  ])('keeps the partition %j when it is scaled to %j during a pause', (partition, counts, sizes) => {
     const cluster = canary().allow(partition).settle().allow(partition, AT_PAUSE);
     expect(counts.map((replicas) => cluster.edit({ replicas }).settle().sizes)).toEqual(sizes);
     expect(cluster.condition('Paused')?.reason).toBe('PausedByCanaryPauseStep');
@@ -52,6 +53,16 @@ describe('a canary', () => {
   ])('keeps its partition when it is scaled to %i during a pause command', (replicas, sizes) => {
     const cluster = canary().allow('50%').settle();
     cluster.allow('50%', { pause: { reason: 'PausedByUser', startedAtMs: NOW } });
+    expect(cluster.edit({ replicas }).settle().sizes).toBe(sizes);
+  });
+
+  it.each([
+    [20, '18/2'],
+    [4, '2/2'],
+  ])('keeps its number of canary pods when it is scaled to %i during a pause command', (replicas, sizes) => {
+    const split = { partition: '100%', canaryPods: 2 };
+    const cluster = canary().allow(split).settle();
+    cluster.allow(split, { pause: { reason: 'PausedByUser', startedAtMs: NOW } });
     expect(cluster.edit({ replicas }).settle().sizes).toBe(sizes);
   });
 

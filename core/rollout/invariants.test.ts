@@ -8,6 +8,7 @@ import { viewOf } from './view.ts';
 const SEEDS = 600;
 const ACTIONS_PER_SEED = 40;
 const STEPS: Step[] = [
+  { canaryPods: 1 },
   { partition: 4 },
   { pause: {} },
   { partition: 2, hook: { templateName: 'check' }, pause: { durationSeconds: 30 } },

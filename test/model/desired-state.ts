@@ -6,6 +6,7 @@
 import type { ReadyReader } from '../../core/pods/in-place/gate-need.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
+import { ALL_OLD, type PodSplit } from '../../core/rollout/allowance.ts';
 import type { Allowance } from '../../core/rollout/types.ts';
 import { isPercent } from '../../core/util/int-or-percent.ts';
 import { GATE_OMITTED_ANNOTATION } from '../../core/well-known-keys.ts';
@@ -136,9 +137,11 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     const { target, stable, allowance, workload } = this;
     const partition = allowance?.partition ?? 0;
     const isOnDelete = this.spec.updateStrategy?.type === 'OnDelete';
-    const splitsWhilePaused = isPercent(getActivePartition({ allowance, workload }) ?? 0);
+    const canaryPods = allowance?.canaryPods;
+    const splitsWhilePaused = canaryPods !== undefined || isPercent(getActivePartition({ allowance, workload }) ?? 0);
     const rollout = {
-      partition: this.countKeptOld(partition),
+      partition:
+        canaryPods === undefined ? this.countKeptOld(partition) : Math.max(0, this.getLimits().replicas - canaryPods),
       target,
       stable,
       isOnDelete,
@@ -237,9 +240,15 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     const partition = random.chance(0.5) ? 0 : random.below(6 * this.env.scale);
     this.setAllowance({
       revision,
-      partition: revision === STABLE_REVISION ? 0 : partition,
+      ...(revision === STABLE_REVISION ? { partition: 0 } : this.orCanaryPods(partition)),
       paused: random.chance(0.1),
     });
+  }
+
+  /** Some steps count the pods to update instead. */
+  protected orCanaryPods(partition: Allowance['partition']): PodSplit {
+    const { random, scale } = this.env;
+    return random.chance(0.2) ? { partition: ALL_OLD, canaryPods: 1 + random.below(3 * scale) } : { partition };
   }
 
   scaleTo(replicas: number): void {

@@ -9,7 +9,7 @@ const refused = (text: string): Verdict => ({ allowed: false, message: expect.st
 
 test.each<[string, Record<string, unknown>, Record<string, unknown> | null, Verdict]>([
   ['a valid annotation', web('steps: [{pause: {duration: 5m}}]'), null, ALLOWED],
-  ['a new invalid annotation', web(INVALID), null, refused('partition: 80%')],
+  ['a new invalid annotation', web(INVALID), null, refused('canaryReplicas: 20%')],
   ['another invalid annotation', web('step: []'), web(INVALID), refused('write steps')],
   ['a budget of zero', web('{maxSurge: 0, maxUnavailable: 0}'), web(), refused('cannot both be 0')],
   ['scaling with a stored invalid annotation', web(INVALID, { replicas: 9 }), web(INVALID), ALLOWED],

@@ -6,7 +6,7 @@ import { isPausedForm, isRecreate } from '../../core/deployment/forms.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
-import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
+import { findBackwardStep } from '../../core/rollout/backward-steps.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
@@ -88,7 +88,7 @@ function reviewHookTemplate({ object, oldObject }: AdmissionRequest): Verdict {
   return problems.length === 0 ? ALLOWED : { allowed: false, message: describeProblems(problems) };
 }
 
-/** The plugin that refuses an invalid canary annotation of a Deployment, and warns about rising partitions. */
+/** The plugin that refuses an invalid canary annotation of a Deployment, and warns about steps that go backward. */
 export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest): Verdict {
   // The API server validates a Deployment before it calls validating webhooks.
   const [deployment, stored] = [object, oldObject] as (Deployment | null | undefined)[];
@@ -101,7 +101,7 @@ export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest):
   const fitsStrategy = !isRecreate(deployment) || isPausedForm(deployment);
   const message = fitsStrategy ? findSettingsError({ deployment, settings }) : undefined;
   if (message !== undefined) return { allowed: false, message };
-  const warning = findRisingPartition('Deployment', settings.steps, deployment.spec.replicas)?.message;
+  const warning = findBackwardStep('Deployment', settings, deployment.spec.replicas)?.message;
   return warning === undefined ? ALLOWED : { allowed: true, warning };
 }
 

@@ -2,7 +2,7 @@
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { type DeploymentMode, hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
 import type { Attention } from '../../core/outcome/attention.ts';
-import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
+import { findBackwardStep } from '../../core/rollout/backward-steps.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
@@ -45,6 +45,6 @@ function findWarnings(mode: DeploymentMode, deployment: Deployment): Attention[]
   return [
     hasNoCanary ? NOT_OPTED_IN : undefined,
     template.metadata?.annotations?.[CANARY_ANNOTATION] === undefined ? undefined : MISPLACED,
-    typeof settings === 'object' ? findRisingPartition('Deployment', settings.steps, replicas) : undefined,
+    typeof settings === 'object' ? findBackwardStep('Deployment', settings, replicas) : undefined,
   ].filter((warning) => warning !== undefined);
 }

@@ -29,8 +29,8 @@ const withPartition = (partition: number) => ({
 const progressing = (reason: string) => ({ conditions: [{ type: 'Progressing', status: 'False' as const, reason }] });
 
 /** A canary of five replicas that is paused with three old pods. */
-function pausedAt(partition: number | string) {
-  const steps = [{ partition }, { pause: {} }];
+function pausedAt(pods: number | string, field = 'partition') {
+  const steps = [{ [field]: pods }, { pause: {} }];
   const pauseConditions = [{ reason: 'PausedByCanaryPauseStep' as const }];
   const status = {
     ...ROLLING,
@@ -65,6 +65,7 @@ describe('a GameDeployment', () => {
     ['adds no surge pod', { status: ROLLING, spec: { updateStrategy: { maxSurge: 2 } } }, 5, 3, 2, ''],
     ['keeps the split of a paused canary', canary, 5, 2, 1, 'r1 r2'],
     ['does not grow a paused canary', canary, 7, 3, 2, 'r1 r1'],
+    ['keeps the canaryReplicas of a pause', pausedAt(2, 'canaryReplicas'), 7, 3, 1, 'r1 r1 r2'],
     ['splits by a percentage partition', pausedAt('60%'), 10, 3, 2, 'r1 r1 r1 r2 r2'],
     [
       'keeps the split under paused: true',

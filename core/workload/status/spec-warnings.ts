@@ -3,7 +3,7 @@
 import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
-import { findRisingPartition } from '../../rollout/rising-partitions.ts';
+import { findBackwardStep } from '../../rollout/backward-steps.ts';
 import { stepsOf } from '../../rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import type { StatusEvent } from '../../util/events.ts';
@@ -14,7 +14,7 @@ import { isOrdered } from '../plan/game-stateful-set/limits.ts';
 export const getSpecWarnings = (workload: GameWorkload): StatusEvent[] => [
   ...warnOfZeroBudget(workload),
   ...warnOfTooManyReplicas(workload),
-  ...warnOfRisingPartition(workload),
+  ...warnOfBackwardStep(workload),
   ...warnOfBarePause(workload),
 ];
 
@@ -38,8 +38,8 @@ function warnOfTooManyReplicas({ spec: { replicas = 1 } }: GameWorkload): Status
   return [{ type: 'Warning', reason: 'ReplicasLimited', message }];
 }
 
-function warnOfRisingPartition({ kind, spec }: GameWorkload): StatusEvent[] {
-  const warning = findRisingPartition(kind, stepsOf(spec), spec.replicas ?? 1);
+function warnOfBackwardStep({ kind, spec }: GameWorkload): StatusEvent[] {
+  const warning = findBackwardStep(kind, { steps: stepsOf(spec) }, spec.replicas ?? 1);
   return warning === undefined ? [] : [{ type: 'Warning', ...warning }];
 }
 

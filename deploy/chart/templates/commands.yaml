@@ -4,6 +4,8 @@
 ---
 {{ .Files.Get "generated/release-policy.yaml" }}
 ---
+{{ .Files.Get "generated/canary-policy.yaml" }}
+---
 {{ .Files.Get "generated/notifier-policy.yaml" }}
 ---
 {{ .Files.Get "generated/players-policy.yaml" }}

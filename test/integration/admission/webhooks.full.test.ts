@@ -206,7 +206,7 @@ describe('HookTemplates', () => {
 test('an invalid canary annotation is refused, and rising partitions get a warning', async () => {
   const invalid = annotatedDeployment('web', 'default', 'steps: [{setWeight: 30}]');
   await expect(cluster.apply(invalid)).rejects.toThrow(
-    'steps[0].setWeight is not a known field: write "weight: 30" with traffic, or else "partition: 70%"',
+    'steps[0].setWeight is not a known field: write "weight: 30" with traffic, or else "canaryReplicas: 30%"',
   );
   await cluster.apply(annotatedDeployment('web', 'default'));
   await expect(cluster.apply(invalid)).rejects.toThrow('denied the request');

@@ -127,8 +127,9 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     }
     const revision = random.pick([...this.revisions.keys()])!;
     this.#updateRevision = revision;
-    const partition = revision === STABLE_REVISION ? 0 : random.pick(['0%', '0%', '50%', '80%'])!;
-    this.setAllowance({ revision, partition, paused: random.chance(0.1) });
+    const split =
+      revision === STABLE_REVISION ? { partition: 0 } : this.orCanaryPods(random.pick(['0%', '0%', '50%', '80%'])!);
+    this.setAllowance({ revision, ...split, paused: random.chance(0.1) });
   }
 
   /** Each kind of update must be able to complete: of images, of metadata, of resources, and by recreation. */

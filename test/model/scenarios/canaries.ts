@@ -31,7 +31,25 @@ const failedHook: ScriptStep = {
     workload.workflows.state.rollout?.view?.pause?.reason === 'PausedByStepBasedHook' && workload.isSteady(),
 };
 
+const COUNTED = [{ canaryReplicas: 1 }, { pause: {} }, HOOK, { canaryReplicas: '50%', pause: {} }];
+const SCALED_IN_PAUSE = [
+  ...[template('r2'), pausedAt(1), scale(6), steadyState, scale(2), steadyState, scale(5), steadyState],
+  ...[sendCommand('resume'), pausedAt(3), sendCommand('resume'), completed],
+];
+
 export const CANARIES: Scenario[] = [
+  deployment({
+    name: 'gd-canary-replicas',
+    title: 'canaryReplicas 1 keeps one pod updated through scaling, and carries over to a hook step',
+    spec: { replicas: 4, updateStrategy: steps(COUNTED) },
+    script: SCALED_IN_PAUSE,
+  }),
+  statefulSet({
+    name: 'gsts-canary-replicas',
+    title: 'canaryReplicas 1 updates the highest ordinal, and scaling never makes it two pods',
+    spec: { replicas: 4, podManagementPolicy: 'Parallel', updateStrategy: steps(COUNTED) },
+    script: SCALED_IN_PAUSE,
+  }),
   deployment({
     name: 'gd-canary',
     title: 'The BCS canary example continues after a user resumes past its failed hook',

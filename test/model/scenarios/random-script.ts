@@ -91,7 +91,9 @@ class ScenarioGenerator {
   #canary(): object {
     const random = this.#random;
     const pause = random.chance(0.5) ? {} : { duration: 5 };
-    return { canary: { steps: [{ partition: 1 + random.below(4) }, { pause }, { partition: random.below(2) }] } };
+    const first = random.pick([{ partition: 1 + random.below(4) }, { canaryReplicas: random.pick([1, 1, 2, '30%']) }]);
+    const last = random.chance(0.7) ? { partition: random.below(2) } : { canaryReplicas: 3 };
+    return { canary: { steps: [first, { pause }, last] } };
   }
 
   #strategy(): object {

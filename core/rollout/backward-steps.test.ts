@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import { findRisingPartition } from './rising-partitions.ts';
+import { findBackwardStep } from './backward-steps.ts';
 
 const messageFor = (partitions: (IntOrString | undefined)[], replicas: number): string | undefined =>
-  findRisingPartition(
+  findBackwardStep(
     'GameDeployment',
-    partitions.map((partition) => (partition === undefined ? { pause: {} } : { partition })),
+    { steps: partitions.map((partition) => (partition === undefined ? { pause: {} } : { partition })) },
     replicas,
   )?.message;
 
@@ -27,4 +27,13 @@ test.each<[(IntOrString | undefined)[], number, string]>([
   expect(messageFor(partitions, replicas)).toContain(
     `spec.updateStrategy.canary.${want} A partition counts the pods that stay old`,
   );
+});
+
+test('canaryReplicas must not fall, except with traffic or between a count and a percentage', () => {
+  const find = (values: IntOrString[], traffic?: object) =>
+    findBackwardStep('Deployment', { steps: values.map((canaryReplicas) => ({ canaryReplicas })), traffic }, 10);
+  expect(find(['90%', '50%'])?.message).toContain(
+    'steps[1].canaryReplicas updates no pod: 50% is below the 90% of step 0.',
+  );
+  expect([find([2, '10%', 2, '50%']), find([2, 1], {})]).toEqual([undefined, undefined]);
 });

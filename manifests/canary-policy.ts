@@ -1,0 +1,82 @@
+/** The admission policy that warns of a first canary step that updates most pods, as `findLargeFirstStep` does. Needs Kubernetes 1.30. */
+import { describeLargeFirstStep } from '../core/rollout/large-first-step.ts';
+import { API_GROUP, API_VERSION_NAME, CANARY_ANNOTATION, CANARY_POLICY } from '../crds/api.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { policyObjects } from './objects.ts';
+import { WORKLOADS } from './rbac.ts';
+
+type Version = 'object' | 'oldObject';
+
+const IS_DEPLOYMENT = 'request.resource.group == "apps"';
+
+/** `dyn` hides the schemas of the three kinds from the type check. */
+const specOf = (version: Version): string => `dyn(${version}).spec`;
+const annotationOf = (version: Version): string =>
+  `dyn(${version}).metadata.?annotations[?"${CANARY_ANNOTATION}"].orValue("")`;
+const stepsOf = (version: Version): string => `${specOf(version)}.?updateStrategy.?canary.?steps.orValue([])`;
+
+/** CEL cannot parse the annotation's YAML. Comments are matched too, so that a step in one is not. */
+const FIELD_OR_COMMENT = String.raw`#.*|\b(partition|canaryReplicas)\W?\s*:\s*\W?[0-9]+%?`;
+
+/** The partitions of the steps as text, with an empty one for each `canaryReplicas`. */
+const PARTITIONS =
+  `${IS_DEPLOYMENT} ? ` +
+  `string(${annotationOf('object')}).findAll(r'${FIELD_OR_COMMENT}').map(text, !text.startsWith("#"), text.startsWith("partition") ? text.find("[0-9]+%?") : "") : ` +
+  `${stepsOf('object')}.map(step, has(step.partition) || has(step.canaryReplicas), has(step.partition) ? string(step.partition) : "")`;
+
+const numberIn = (text: string): string => `int(${text}.find("[0-9]+"))`;
+const countKept = (text: string): string =>
+  `(${text}.endsWith("%") ? ${numberIn(text)} * variables.replicas / 100 : ${numberIn(text)})`;
+
+const VARIABLES = {
+  replicas: `int(${specOf('object')}.?replicas.orValue(1))`,
+  partitions: PARTITIONS,
+  first: `string((variables.partitions.filter(text, text == "" || ${countKept('text')} < variables.replicas) + [""])[0])`,
+  written: numberIn('variables.first'),
+  kept: countKept('variables.first'),
+  updated: `variables.replicas - (variables.kept == 0 && variables.written > 0 && ${IS_DEPLOYMENT} ? 1 : variables.kept)`,
+};
+
+const IS_LARGE = [
+  'variables.first != ""',
+  'variables.replicas >= 2',
+  '!(variables.first.endsWith("%") && variables.written >= 50)',
+  '2 * variables.updated > variables.replicas',
+].join(' && ');
+
+const insert = (expression: string): string => `' + string(${expression}) + '`;
+
+const MESSAGE = describeLargeFirstStep({
+  partition: insert('variables.first'),
+  updated: insert('variables.updated'),
+  replicas: insert('variables.replicas'),
+  meant: insert('variables.written == 0 ? "1" : variables.first'),
+});
+
+/** Scaling, and the controller's own writes, change none of these. */
+const CHANGES_ROLLOUT = [stepsOf, annotationOf, (version: Version): string => `${specOf(version)}.template`]
+  .map((read) => `${read('object')} != ${read('oldObject')}`)
+  .join(' || ');
+
+export const canaryPolicyObjects = (): KubernetesObject[] =>
+  policyObjects(
+    CANARY_POLICY,
+    {
+      failurePolicy: 'Ignore',
+      matchConstraints: {
+        resourceRules: [
+          { apiGroups: [API_GROUP], apiVersions: [API_VERSION_NAME], resources: WORKLOADS },
+          { apiGroups: ['apps'], apiVersions: ['v1'], resources: ['deployments'] },
+        ].map((rule) => ({ ...rule, operations: ['CREATE', 'UPDATE'] })),
+      },
+      matchConditions: [
+        {
+          name: 'steps-or-template-change',
+          expression: `(${IS_DEPLOYMENT} ? ${annotationOf('object')} != "" : size(${stepsOf('object')}) > 0) && (oldObject == null || ${CHANGES_ROLLOUT})`,
+        },
+      ],
+      variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
+      validations: [{ expression: `!(${IS_LARGE})`, messageExpression: `'${MESSAGE}'` }],
+    },
+    'Warn',
+  );
