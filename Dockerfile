@@ -9,7 +9,8 @@ COPY devstack/node devstack/node
 COPY devstack/tools devstack/tools
 RUN npm ci --workspaces=false --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN node devstack/images/install-package.ts /image
+# COPY keeps the checkout's modes. After a clone with a strict umask, the image's user could not read the files.
+RUN node devstack/images/install-package.ts /image && chmod -R a+rX /image
 
 FROM ${BASE}
 COPY --from=build /image /
