@@ -95,6 +95,7 @@ export const READY_REASONS = {
   RolloutAborted: { ...FAILURE, isHalt: true, label: 'Aborted' },
   InvalidTemplate: { ...FAILURE, isFromSpec: true },
   NameTooLong: { ...RETRIED, hasOwnEvent: true },
+  ReconcileFailed: { ...RETRIED, hasOwnEvent: true },
   RevisionRefused: { ...RETRIED, hasOwnEvent: true },
   WorkflowTaskFailed: { ...RETRIED, hasOwnEvent: true },
 } as const satisfies Record<string, ReasonFacts>;

@@ -1,9 +1,24 @@
 /** Logging as JSON lines on standard output, for the controller and the Temporal SDK. */
 import type { LogLevel, Logger as TemporalLogger } from '@temporalio/worker';
-import { type Logger, pino } from 'pino';
+import { type DestinationStream, type Logger, pino, stdSerializers } from 'pino';
 
-export function createLog(level: string, bindings: Record<string, string>): Logger {
-  return pino({ level, base: bindings, timestamp: pino.stdTimeFunctions.isoTime });
+/**
+ * The Temporal SDK logs the error of any activity as `error`, which pino would write as `{}`. Its other properties are
+ * left out, because one may hold a URL or a header of a hook.
+ */
+function serializeError(error: unknown): unknown {
+  if (!(error instanceof Error)) return error;
+  const { type, message, stack } = stdSerializers.err(error);
+  return { type, message, stack };
+}
+
+const SERIALIZERS = { err: stdSerializers.err, error: serializeError };
+
+export function createLog(level: string, bindings: Record<string, string>, destination?: DestinationStream): Logger {
+  return pino(
+    { level, base: bindings, timestamp: pino.stdTimeFunctions.isoTime, serializers: SERIALIZERS },
+    destination,
+  );
 }
 
 const LEVELS = { TRACE: 'trace', DEBUG: 'debug', INFO: 'info', WARN: 'warn', ERROR: 'error' } as const;

@@ -2,6 +2,7 @@
 import { currentAttempt } from '../attempt.ts';
 import { observe, observeLocal } from '../workload/observe.ts';
 import type { WorkloadActivities } from '../workload/types.ts';
+import { reportingUnexpected } from '../workload/unexpected-errors.ts';
 import { runMoves } from './moves.ts';
 import { type ReleasePorts, releasePods } from './release.ts';
 import type { MoveRequest, PodActivities } from './types.ts';
@@ -16,7 +17,10 @@ export function createPodActivities(
 ): PodActivities & Pick<WorkloadActivities, 'observe' | 'lookNow'> {
   const move = (request: MoveRequest) => runMoves(ports, request, currentAttempt());
   return {
-    observe: (request) => observe(ports, request, currentAttempt()),
+    observe(request) {
+      const attempt = currentAttempt();
+      return reportingUnexpected(ports, request.key, attempt.signal, () => observe(ports, request, attempt));
+    },
     lookNow: (request) => observeLocal(ports, request, currentAttempt().signal),
     createPods: move,
     deletePods: move,

@@ -15,9 +15,13 @@ import type { RecorderPorts } from '../ports.ts';
 import { observeOnce } from '../workload/observe.ts';
 import { reportStalled } from '../workload/report-stalled.ts';
 import { joinFences } from '../workload/store-fence.ts';
+import { reportFailure } from '../workload/unexpected-errors.ts';
 import { NOTHING_RECORDED, recordWorkloadRevision } from './record.ts';
 import { readRevisionSources } from './sources.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
+
+/** The retries of the first 15 s. */
+const QUIET_ATTEMPTS = 4;
 
 /**
  * An observation always follows a new revision. Making it here saves six history events.
@@ -55,6 +59,9 @@ async function recordOrReportRejection(
   } catch (error) {
     if (isApiError(error, 'forbidden', 'invalid', 'badRequest'))
       await reportRejection(ports, sources.workload, error, attempt);
+    // An admission webhook that is down fails the dry run in this way, for as long as it is down.
+    else if (isApiError(error) && error.status === 500 && attempt.number > QUIET_ATTEMPTS)
+      await reportFailure(ports, request.key, error, attempt.signal);
     throw error;
   }
 }

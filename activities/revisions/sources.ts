@@ -4,6 +4,7 @@ import { isConfigUnread } from '../../core/config-maps/template.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
+import { NotYetError } from '../not-yet-error.ts';
 import { CONTROLLER_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
 import { workloadStoreOf } from '../workload/kinds.ts';
 import { isLiveWorkload, readWorkload } from '../workload/sources.ts';
@@ -35,7 +36,8 @@ export async function readRevisionSources(
   const isRead = (workload = store.get(request.key)): boolean => workload === undefined || !isConfigUnread(workload);
   if (!isRead()) await store.waitFor(() => isRead(), { timeoutMs: CONFIG_WAIT_MS, signal });
   const sources = await readSources(ports, request, isLocal);
-  if (sources && !isRead(sources.workload)) throw new Error('The ConfigMaps of spec.config have not been read yet.');
+  if (sources && !isRead(sources.workload))
+    throw new NotYetError('The ConfigMaps of spec.config have not been read yet.');
   return sources;
 }
 

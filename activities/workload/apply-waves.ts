@@ -45,6 +45,7 @@ import type {
   WavesCheckpoint,
   WorkloadObservation,
 } from './types.ts';
+import { reportingUnexpected } from './unexpected-errors.ts';
 
 /** The activity returns after this time, or this many moves, which bounds the size of its checkpoints and result. */
 export const TIME_SLICE_MS = 120_000;
@@ -96,7 +97,9 @@ class WaveLoop {
   }
 
   async run(): Promise<ApplyWavesResult> {
-    const ending = await this.#loop().then(
+    const ending = await reportingUnexpected(this.#ports, this.#request.key, this.#attempt.signal, () =>
+      this.#loop(),
+    ).then(
       (observation) => ({ observation }),
       (error: unknown) => (this.#attempt.signal.aborted ? {} : { error: String(error) }),
     );

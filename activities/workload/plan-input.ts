@@ -20,6 +20,7 @@ import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan
 import { recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
+import { NotYetError } from '../not-yet-error.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import type { PodSample } from './pod-sampler.ts';
@@ -80,7 +81,7 @@ export type ObservedStateResult =
  * Waits up to 10 s for the stores, then falls back to the API server. If the stores have the whole state,
  * `fromStores` reads it, all in one tick. A listener that it adds therefore misses no change.
  * @throws ApiError if the fallback fails.
- * @throws Error (retryable) if the workflow is behind the object. Every pod write and status write begins with this read.
+ * @throws NotYetError if the workflow is behind the object. Every pod write and status write begins with this read.
  * @throws the signal's reason on cancellation.
  */
 export async function readObservedState(
@@ -97,7 +98,9 @@ export async function readObservedState(
     input.revisions.some((revision) => revision.name === name) || input.pods.some((pod) => revisionOf(pod) === name);
   if (findOlderSide(context.memory, workload, hasRevision) === undefined) return result;
   ports.onBehind?.(key, 'workload');
-  throw new Error(`the state of this workflow does not match the status of ${key.kind} ${key.namespace}/${key.name}`);
+  throw new NotYetError(
+    `the state of this workflow does not match the status of ${key.kind} ${key.namespace}/${key.name}`,
+  );
 }
 
 async function readUnchecked(

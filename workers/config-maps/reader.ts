@@ -11,6 +11,7 @@ import {
 } from '../../activities/workload/kinds.ts';
 import { readWorkload } from '../../activities/workload/sources.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
+import { reportingUnexpected } from '../../activities/workload/unexpected-errors.ts';
 import { hasConfig, hashConfigSpec, isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
@@ -128,6 +129,7 @@ export function readConfigMaps(ports: ConfigPorts): () => void {
         () => reader.watches.keepOnly(new Set()),
       ];
     },
-    reconcile: (key, signal) => retryOnConflict(() => reader.sync(key, signal)),
+    reconcile: (key, signal) =>
+      reportingUnexpected(ports, key, signal, () => retryOnConflict(() => reader.sync(key, signal))),
   });
 }

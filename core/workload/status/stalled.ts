@@ -1,12 +1,14 @@
 /**
- * Partial status updates for a workload whose workflow cannot write a full status, because the workflow is stuck or the
- * API server rejects its ControllerRevision.
+ * Partial status updates for a workload whose workflow cannot write a full status, because the workflow is stuck, an
+ * activity keeps failing or the API server rejects its ControllerRevision.
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { formatErrorLine } from '../../errors.ts';
 import type { Attention } from '../../outcome/attention.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { findCondition } from '../../util/conditions.ts';
+import { formatStatusMessage } from '../../util/status-message.ts';
 import { withAttention } from './attention.ts';
 import { toCondition } from './conditions.ts';
 import { withWaiting } from './waiting.ts';
@@ -15,6 +17,14 @@ import { withWaiting } from './waiting.ts';
 export const REVISION_REFUSED = 'RevisionRefused';
 
 export type Finding = Attention<ReadyReason>;
+
+/** For an activity that Temporal retries, and whose error has no reason of its own. */
+export const describeFailure = (error: unknown): Finding => ({
+  reason: 'ReconcileFailed',
+  message: formatStatusMessage(
+    `The controller cannot reconcile this workload, and keeps retrying: ${formatErrorLine(error)}`,
+  ),
+});
 
 /** Whether a matching Stalled condition exists. An omitted `message` or `generation` matches any value. */
 export const hasStalledCondition = (
