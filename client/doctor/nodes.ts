@@ -1,5 +1,6 @@
 /** Compares the kubelets' versions with the features that the workloads use. */
 import { updatesInPlace } from '../../core/kinds.ts';
+import { initContainersOf, isSidecar } from '../../core/pods/containers.ts';
 import { hotPatchConfigOf } from '../../core/pods/hot-patch/config.ts';
 import { getMissingKubeletFeatures, type KubeletFeature } from '../../core/pods/kubelet-features.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -12,9 +13,7 @@ import { argsOf, listAll } from './resources.ts';
 const usesHotPatch = ({ spec }: GameWorkload): boolean => hotPatchConfigOf(spec.template) !== undefined;
 
 const IS_USED_BY: Record<KubeletFeature['name'], (workload: GameWorkload) => boolean> = {
-  SidecarRestart: (workload) =>
-    usesHotPatch(workload) ||
-    (workload.spec.template.spec.initContainers ?? []).some(({ restartPolicy }) => restartPolicy === 'Always'),
+  SidecarRestart: (workload) => usesHotPatch(workload) || initContainersOf(workload.spec.template.spec).some(isSidecar),
   Resize: ({ spec }) => spec.template.spec.containers.some(({ resources }) => Object.keys(resources ?? {}).length > 0),
 };
 

@@ -3,7 +3,9 @@
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { updatesInPlace } from '../../core/kinds.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
+import { itemsOf } from '../../core/util/plain-json.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
+import type { Container } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernetes/patches.ts';
 import { describeAdmission } from '../release/membership.ts';
@@ -61,11 +63,12 @@ function describeHolds(workload: WorkloadView): string[] {
 
 export function listContainers({ spec }: WorkloadView): { name: string; image?: string; path: string }[] {
   return (['initContainers', 'containers'] as const).flatMap((list) =>
-    (spec.template.spec[list] ?? []).map(({ name, image }, index) => ({
-      name,
-      image,
-      path: `/spec/template/spec/${list}/${index}`,
-    })),
+    // The CRD does not check `initContainers`.
+    (itemsOf(spec.template.spec[list]) as (Container | null)[]).flatMap((container, index) =>
+      container?.name
+        ? { name: container.name, image: container.image, path: `/spec/template/spec/${list}/${index}` }
+        : [],
+    ),
   );
 }
 

@@ -1,11 +1,16 @@
 /** Treats a pod's containers and its native sidecars alike: both keep running, and both can be updated in place. */
 import type { Container, ContainerStatus, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { isFields } from '../util/plain-json.ts';
 
 export const isSidecar = (initContainer: Container): boolean => initContainer.restartPolicy === 'Always';
 
+/** For the spec of a template, in which the CRD checks only `containers`. Leaves out what is malformed. */
+export const initContainersOf = ({ initContainers }: PodSpec): Container[] =>
+  Array.isArray(initContainers) ? initContainers.filter(isFields) : [];
+
 /** Native sidecars, then containers: the order in which the kubelet starts them. */
-export const runningContainers = ({ initContainers, containers }: PodSpec): Container[] =>
-  initContainers ? [...initContainers.filter(isSidecar), ...containers] : containers;
+export const runningContainers = (spec: PodSpec): Container[] =>
+  spec.initContainers ? [...initContainersOf(spec).filter(isSidecar), ...spec.containers] : spec.containers;
 
 export const findContainer = (spec: PodSpec, name: string): Container | undefined =>
   runningContainers(spec).find((container) => container.name === name);

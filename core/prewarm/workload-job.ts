@@ -1,6 +1,7 @@
 /** Decides what a workload must pull, and where. The planner and the prewarm activity share this decision. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, ControllerRevision, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { initContainersOf } from '../pods/containers.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { sameImage } from '../pods/images.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
@@ -82,7 +83,7 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
   };
 }
 
-const containersOf = ({ spec }: PodTemplateSpec): Container[] => [...(spec.initContainers ?? []), ...spec.containers];
+const containersOf = ({ spec }: PodTemplateSpec): Container[] => [...initContainersOf(spec), ...spec.containers];
 
 /** If the pod's revision is gone, `from` is null and every image counts as new. */
 function findContainersToPull(workload: GameWorkload, from: PodTemplateSpec | null, to: PodTemplateSpec): Container[] {

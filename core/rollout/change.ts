@@ -6,6 +6,7 @@ import { findChangedFields, formatPath } from '../audit/field-changes.ts';
 import { quote, toSummary } from '../audit/text.ts';
 import { type Configured, revisionTemplateOf, toWrittenTemplate } from '../config-maps/template.ts';
 import { findSdkChange } from '../pods/agones-sdk.ts';
+import { initContainersOf } from '../pods/containers.ts';
 import { equalTemplates, withoutUnset } from '../pods/normalize-template.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -79,8 +80,8 @@ const isImage = (path: FieldPath): boolean =>
 
 function findImageChanges(before: PodTemplateSpec | undefined, after: PodTemplateSpec): ImageChange[] {
   const [old, now] = [before, after].map((template) => {
-    const { containers = [], initContainers = [] } = template?.spec ?? {};
-    return new Map([...containers, ...initContainers].map(({ name, image }) => [name, image]));
+    const containers = template?.spec ? [...template.spec.containers, ...initContainersOf(template.spec)] : [];
+    return new Map(containers.map(({ name, image }) => [name, image]));
   });
   return [...new Set([...now!.keys(), ...old!.keys()])]
     .map((container) => ({ container, before: old!.get(container), after: now!.get(container) }))

@@ -5,7 +5,7 @@ import { contentsOf } from '../../config-maps/template.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { findSdkChange } from '../agones-sdk.ts';
-import { findContainer, isSidecar } from '../containers.ts';
+import { findContainer, initContainersOf, isSidecar } from '../containers.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../hot-patch/config.ts';
 import { normalizeTemplate } from '../normalize-template.ts';
 import { diffInputs, type InputChanges } from './inputs.ts';
@@ -70,7 +70,8 @@ interface ContainerPair {
 function pairContainers(from: PodSpec, to: PodSpec): ContainerPair[] | string {
   const pairs: ContainerPair[] = [];
   for (const list of ['containers', 'initContainers'] as const) {
-    const [before, after] = [from[list] ?? [], to[list] ?? []];
+    const read = (spec: PodSpec): Container[] => (list === 'containers' ? spec.containers : initContainersOf(spec));
+    const [before, after] = [read(from), read(to)];
     if (before.length !== after.length) return `spec.${list}`;
     for (const [index, desired] of after.entries()) {
       const current = before[index]!;
