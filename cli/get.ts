@@ -11,6 +11,7 @@ import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
 import type { WorkloadKey } from '../client/workload/view.ts';
+import { readWarnings } from '../client/workload/warnings.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ReleaseKey } from '../core/release/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -167,8 +168,10 @@ async function readRolloutPage(
   const [loaded, freshness] = await Promise.all([readRolloutOverview(client, temporal, key), readFreshness(client)]);
   const players = findPlayers(freshness, loaded.workload);
   const servers = loaded.servers && addServerPlayers(freshness, loaded.servers);
+  const warnings = await readWarnings(client, loaded.workload, Date.now());
   const overview = {
     ...loaded,
+    warnings,
     players,
     servers,
     temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace,
@@ -187,6 +190,7 @@ async function readRolloutPage(
     players,
     ...(servers && toServerData(servers)),
     release,
+    warnings,
     status,
     stale,
   };

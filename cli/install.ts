@@ -6,7 +6,13 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { stringify } from 'yaml';
 import { pollUntilTrue } from '../client/poll.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import { AGONES_SDK_ACCOUNT, CANARY_POLICY, CLAIM_POLICY, COMMAND_POLICY } from '../crds/api.ts';
+import {
+  AGONES_SDK_ACCOUNT,
+  CANARY_POLICY,
+  CLAIM_POLICY,
+  COMMAND_POLICY,
+  TEMPLATE_FIELDS_POLICY,
+} from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
@@ -29,6 +35,7 @@ import { NOTIFIER_POLICY, notifierPolicyObjects } from '../manifests/notifier-po
 import { PLAYERS_POLICY, playersPolicyObjects } from '../manifests/players-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
+import { templateFieldsPolicyObjects } from '../manifests/template-fields-policy.ts';
 import { LEASE_READER, leaseReaderBinding, releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
 import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
@@ -146,6 +153,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...notifierPolicyObjects(),
     ...playersPolicyObjects(),
     ...hostPortPolicyObjects(),
+    ...templateFieldsPolicyObjects(),
     ...claimObjects(),
     ...agonesSdkObjects(),
     ...rbacObjects(),
@@ -207,6 +215,7 @@ function describeSkippedPolicy(name: string): string | undefined {
   if (name === NOTIFIER_POLICY) return 'before Kubernetes 1.30, a Notifier can name any Secret';
   if (name === PLAYERS_POLICY) return 'before Kubernetes 1.30, spec.players can name any Secret';
   if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';
+  if (name === TEMPLATE_FIELDS_POLICY) return 'before Kubernetes 1.30, an apply does not warn of a misspelled field';
   if (name === CLAIM_POLICY) return 'before Kubernetes 1.30, claims are not checked';
   if (name === AGONES_SDK_ACCOUNT) return 'fleet.agonesSdk needs Kubernetes 1.30';
   const isForReleases = releasePolicyObjects().some(({ metadata }) => metadata.name === name);

@@ -31,6 +31,7 @@ import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
+import { renderWarnings } from './warnings-table.ts';
 
 const HEALTHY_STATUS: Readonly<Record<string, string>> = {
   Ready: 'True',
@@ -66,6 +67,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderWaits(overview, nowMs, width),
     renderClaims(overview.claims ?? [], nowMs, width),
     renderConditions(overview, width),
+    renderWarnings(overview.warnings ?? [], nowMs, width),
     renderSuggestions(overview, width),
   ]
     .filter((part) => part !== '')

@@ -105,6 +105,9 @@ export const PLAYERS_CLAIM = 'holdfast.players';
 export const AUTOSCALER_ANNOTATIONS = 'holdfast.dev/autoscaler-annotations';
 /** The ValidatingAdmissionPolicy, and its binding, that check claims. */
 export const CLAIM_POLICY = 'holdfast-claims';
+
+/** The ValidatingAdmissionPolicy, and its binding, that warn of unknown fields in templates. */
+export const TEMPLATE_FIELDS_POLICY = 'holdfast-template-fields';
 /** The ClusterRole for the account that a Release uses in another cluster. */
 export const RELEASE_MEMBER_ROLE = 'holdfast-release-member';
 

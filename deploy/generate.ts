@@ -20,6 +20,7 @@ import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { playersPolicyObjects } from '../manifests/players-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
+import { templateFieldsPolicyObjects } from '../manifests/template-fields-policy.ts';
 import { leaseReaderBinding, releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
 import { vmClaimWarningObjects, vmLocalDiskWarningObjects, vmProtectionObjects } from '../manifests/vm-deletion.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from '../manifests/vm-rbac.ts';
@@ -106,6 +107,10 @@ const FILES: Record<string, string> = {
   'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/players-policy.yaml': yamlFile('manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/host-port-policy.yaml': yamlFile('manifests/host-port-policy.ts', hostPortPolicyObjects()),
+  'chart/generated/template-fields-policy.yaml': yamlFile(
+    'manifests/template-fields-policy.ts',
+    templateFieldsPolicyObjects(),
+  ),
   'chart/generated/claim-policy.yaml': yamlFile('manifests/claim-policy.ts', claimObjects()),
   'chart/generated/agones-sdk.yaml': yamlFile('manifests/agones-sdk.ts', agonesSdkObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('manifests/user-roles.ts', [releaseMemberRole()]),

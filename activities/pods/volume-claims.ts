@@ -2,6 +2,7 @@
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { newVolumeClaim } from '../../core/pods/volume-claims.ts';
+import { describeWrongClaimTypes } from '../../core/revisions/template-mistakes.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -37,7 +38,7 @@ export async function createVolumeClaims(
 
 async function createVolumeClaim(
   claim: KubernetesObject,
-  { tools, results }: VolumeClaimContext,
+  { tools, results, workload }: VolumeClaimContext,
 ): Promise<WriteOutcome | undefined> {
   // Claims are never deleted, so creating one requires state as fresh as creating its pod does.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
@@ -52,7 +53,9 @@ async function createVolumeClaim(
     if (isApiError(error, 'alreadyExists')) return undefined;
     const failure = classifyWriteError(error);
     const isRejected = failure.kind === 'refused' || failure.kind === 'invalid';
-    if (isRejected) return { result: 'refused', message: `claim ${claim.metadata.name}: ${failure.message}` };
+    const wrongType = isApiError(error, 'badRequest') ? describeWrongClaimTypes(workload) : undefined;
+    if (isRejected)
+      return { result: 'refused', message: `claim ${claim.metadata.name}: ${wrongType ?? failure.message}` };
     return failure.kind === 'indeterminate' ? await verifyVolumeClaimExists(claim, tools) : { result: 'moved' };
   }
 }

@@ -8,7 +8,7 @@ import type { Revision } from '../../core/pods/new-pod.ts';
 import { newVolumeClaim, volumeClaimNames } from '../../core/pods/volume-claims.ts';
 import { dryRunPodName } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
-import { findUnknownTemplateFields } from '../../core/revisions/unknown-fields.ts';
+import { findUnknownFields } from '../../core/revisions/template-mistakes.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
@@ -36,7 +36,7 @@ export async function checkTemplates(
   });
   const fields = [
     ...unknownFieldsOf(warnings).map((field) => toWorkloadFieldPath(workload, field)),
-    ...findUnknownTemplateFields(workload),
+    ...findUnknownFields(workload).flatMap(({ path, isInSpec }) => (isInSpec ? [] : [path])),
     ...(isGameStatefulSet(workload) ? await findUnknownClaimFields(ports, workload, signal) : []),
   ];
   if (fields.length > 0) warn(ports, workload, 'UnknownField', describeUnknownFields(fields));

@@ -9,6 +9,7 @@ import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-port
 import { validateHotPatch } from '../../core/pods/hot-patch/config.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
 import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
+import { describeWrongPodTypes } from '../../core/revisions/template-mistakes.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -66,6 +67,21 @@ export async function validatePodTemplate(
   revision: Revision,
   options: DryRunOptions,
 ): Promise<string | undefined> {
+  const problem = await findProblem(ports, workload, revision, options).catch((error: unknown) => {
+    // No pod can be built from a template that has a map in place of a list, for example.
+    const wrongType = error instanceof TypeError ? describeWrongPodTypes(workload) : undefined;
+    if (wrongType === undefined) throw error;
+    return wrongType;
+  });
+  return problem && formatStatusMessage(describeWrongPodTypes(workload) ?? problem);
+}
+
+async function findProblem(
+  ports: DryRunPorts,
+  workload: GameWorkload,
+  revision: Revision,
+  options: DryRunOptions,
+): Promise<string | undefined> {
   const configProblem = hasConfig(workload) ? workload.status?.config?.problem : undefined;
   const problem =
     validateSelector(workload) ??
@@ -74,13 +90,12 @@ export async function validatePodTemplate(
     findSdkProblem(workload, revision.template) ??
     validateHotPatch(revision.template) ??
     (await prepareSdk(ports.agonesSdk, workload, revision.template));
-  if (problem !== undefined) return formatStatusMessage(problem);
+  if (problem !== undefined) return problem;
   try {
     await dryRunCreate(ports, workload, revision, options);
     return undefined;
   } catch (error) {
     if (!isApiError(error, ...REJECTION_REASONS)) throw error;
-    const rejection = findTemplateProblem(workload, revision, error);
-    return rejection && formatStatusMessage(rejection);
+    return findTemplateProblem(workload, revision, error);
   }
 }

@@ -1,6 +1,6 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
 
-import { revisionTemplateOf } from '../../core/config-maps/template.ts';
+import { recordSdk, revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { hasAgonesSdk, PLACEHOLDER_SDK, withRevisionSdk } from '../../core/pods/agones-sdk.ts';
 import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
@@ -10,10 +10,19 @@ import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-port
 import { hotPatchConfigOf, validateHotPatch } from '../../core/pods/hot-patch/config.ts';
 import { withLoader } from '../../core/pods/hot-patch/loader-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
-import { judgeForbiddenPod } from '../../core/preview/forbidden-pod.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
+import { hasNewHostPorts } from '../../core/preview/claims.ts';
+import { isDeniedToUser, judgeForbiddenPod } from '../../core/preview/forbidden-pod.ts';
 import type { Findings } from '../../core/preview/types.ts';
 import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
+import {
+  describeWrongPodTypes,
+  findUnknownFields,
+  listTemplateWarnings,
+} from '../../core/revisions/template-mistakes.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -22,6 +31,8 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
+import type { PreviewContext } from './context.ts';
+import type { Edit } from './drafts.ts';
 import type { SkippedObject } from './targets.ts';
 
 /** A policy may refuse a pod without an owner, and a new owner has no UID yet. */
@@ -37,6 +48,11 @@ function findPlayersProblem({ spec: { players, template } }: GameWorkload): stri
   return unknown && `spec.players.containers: the template has no container or sidecar named "${unknown}"`;
 }
 
+function refuseWrongTypes(workload: GameWorkload, cause?: unknown): void {
+  const wrongType = describeWrongPodTypes(workload);
+  if (wrongType !== undefined) throw new UserFacingError(`no pod can be created. ${wrongType}`, { cause });
+}
+
 /** @throws UserFacingError if the controller would reject the template. */
 export function checkTemplate(workload: GameWorkload): void {
   const problem =
@@ -48,6 +64,51 @@ export function checkTemplate(workload: GameWorkload): void {
   if (problem !== undefined) throw new UserFacingError(problem);
 }
 
+/** The stored template may be one from which no pod can be created. */
+function isInDoubt({ metadata, status }: GameWorkload): boolean {
+  const reason = findCondition(status?.conditions, 'Progressing')?.reason;
+  return (
+    status?.observedGeneration !== metadata.generation || reason === 'InvalidTemplate' || reason === 'PodCreateFailed'
+  );
+}
+
+const isPodNew = (live: GameWorkload, applied: GameWorkload): boolean =>
+  !equalTemplates(live.spec.template, applied.spec.template) ||
+  recordSdk(live) !== recordSdk(applied) ||
+  hasNewHostPorts(live, applied);
+
+/**
+ * Checks the applied template, with a dry run of its pod unless the controller has accepted it already.
+ * @throws UserFacingError if no pod can be created from it.
+ */
+export async function judgeTemplate(context: PreviewContext, edit: Edit<GameWorkload>): Promise<Findings> {
+  const { live, applied } = edit;
+  // A workload that is not in the input is its own edit. Its mistakes must not fail the plan of another object.
+  const needsDryRun = live === undefined || (live !== applied && isInDoubt(live)) || isPodNew(live, applied);
+  let tried: Findings | undefined = { blockers: [], warnings: [] };
+  try {
+    checkTemplate(applied);
+    if (needsDryRun)
+      tried = context.isClientDryRun ? undefined : await dryRunPod(context.reader.client, applied, context.skipped);
+  } catch (error) {
+    if (error instanceof UserFacingError || error instanceof TypeError) refuseWrongTypes(applied, error);
+    throw error;
+  }
+  if (tried === undefined) refuseUntried(edit);
+  const { blockers = [], warnings = [] } = tried ?? {};
+  return { blockers, warnings: [...listTemplateWarnings(applied).map(({ message }) => message), ...warnings] };
+}
+
+/** Without a dry run, the types of the fields and the controller's last result are all that is known. */
+function refuseUntried({ live, applied }: Edit<GameWorkload>): void {
+  refuseWrongTypes(applied);
+  const { reason, message, observedGeneration } = findCondition(live?.status?.conditions, 'Progressing') ?? {};
+  // A ConfigMap of the same input may end a problem of `spec.config`.
+  if (live === undefined || reason !== 'InvalidTemplate' || live.status?.config?.problem !== undefined) return;
+  if (observedGeneration === live.metadata.generation && canonicalJson(live.spec) === canonicalJson(applied.spec))
+    throw new UserFacingError(`no pod can be created. ${message}`);
+}
+
 /**
  * Uses the default ServiceAccount, because the controller may have yet to create the sidecar's. Only the controller knows
  * the image, so the game's stands in for it, which a policy on registries accepts.
@@ -57,12 +118,12 @@ function withDryRunSdk(plain: Pod, workload: GameWorkload): Pod {
   return hasAgonesSdk(pod) ? { ...pod, spec: { ...pod.spec, serviceAccountName: 'default' } } : pod;
 }
 
-/** @throws UserFacingError if the API server finds the pod invalid. */
-export async function dryRunPod(
+/** Undefined if the user may not create pods. @throws UserFacingError if the API server finds the pod invalid. */
+async function dryRunPod(
   client: KubernetesClient,
   workload: GameWorkload,
   skipped: readonly SkippedObject[],
-): Promise<Findings> {
+): Promise<Findings | undefined> {
   const revision = {
     name: DRY_RUN_ID,
     number: 0,
@@ -73,9 +134,12 @@ export async function dryRunPod(
   const config = hotPatchConfigOf(revision.template);
   const pod = config === undefined ? withDryRunSdk(plain, workload) : withLoader(plain, config, LOADER);
   const warnings = new Set<string>();
+  const named = findUnknownFields(workload).map(({ path }) => path);
+  // An older cluster lacks more fields.
   const onWarning = (text: string): void => {
     const field = unknownFieldOf(text);
-    if (field !== undefined) warnings.add(`The unknown field ${toWorkloadFieldPath(workload, field)} has no effect.`);
+    const path = field && toWorkloadFieldPath(workload, field);
+    if (path && !named.includes(path)) warnings.add(`The unknown field ${path} has no effect.`);
   };
   try {
     await client.create(pods, pod, { dryRun: true, onWarning });
@@ -84,6 +148,7 @@ export async function dryRunPod(
     const problem = findTemplateProblem(workload, revision, cause);
     if (problem !== undefined) throw new UserFacingError(`no pod can be created. ${problem}`, { cause });
     if (cause.reason === 'forbidden') {
+      if (isDeniedToUser(cause.message)) return undefined;
       const found = judgeForbiddenPod(cause.message, skipped);
       return { ...found, warnings: [...warnings, ...found.warnings] };
     }

@@ -4,7 +4,7 @@ import { UserFacingError } from '../../core/errors.ts';
 import { redact } from '../../core/preview/apply/redact.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { listFieldChanges } from '../../core/preview/field-changes.ts';
-import { CANARY_POLICY } from '../../crds/api.ts';
+import { CANARY_POLICY, TEMPLATE_FIELDS_POLICY } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -94,7 +94,9 @@ async function addDryRun(
   plan.fields = live === undefined ? [] : listFieldChanges(comparable(live), comparable(applied));
   plan.change = live === undefined ? 'create' : plan.fields.length > 0 ? 'update' : 'none';
   // `addPitfalls` has the same warning, also without a server-side dry run.
-  plan.warnings.push(...warnings.filter((text) => !text.includes(`'${CANARY_POLICY}'`)));
+  plan.warnings.push(
+    ...warnings.filter((text) => ![CANARY_POLICY, TEMPLATE_FIELDS_POLICY].some((name) => text.includes(`'${name}'`))),
+  );
 }
 
 /** The API server rewrites a Deployment's template, as `cpu: 0.5` to `500m`. A client dry run does not. */

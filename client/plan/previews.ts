@@ -1,5 +1,5 @@
 /** Reads what the preview of each kind needs. The objects of the input count as applied. */
-import { hasConfig, recordSdk } from '../../core/config-maps/template.ts';
+import { hasConfig } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -7,7 +7,6 @@ import { updatesInPlace } from '../../core/kinds.ts';
 import { listReadyReaders, type ReadyReader } from '../../core/pods/in-place/gate-need.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
-import { hasNewHostPorts } from '../../core/preview/claims.ts';
 import { previewVm } from '../../core/preview/compute-node.ts';
 import { previewDeployment } from '../../core/preview/deployment.ts';
 import { previewGameWorkload } from '../../core/preview/game-workload.ts';
@@ -28,7 +27,7 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { podDisruptionBudgets, type ResourceType, services } from '../../kubernetes/resource-types.ts';
-import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.ts';
+import { dryRunDeploymentPod, judgeTemplate } from './check-template.ts';
 import type { PreviewContext } from './context.ts';
 import { type Edit, keyOf } from './drafts.ts';
 import { warnAboutSharedConfig } from './shared-config.ts';
@@ -89,20 +88,14 @@ export const previewWorkload = (context: PreviewContext, edit: Edit): Promise<Wo
     : previewGame(context, edit as Edit<GameWorkload>);
 
 async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): Promise<WorkloadPreview> {
-  const { reader, isClientDryRun, nowMs } = context;
+  const { reader, nowMs } = context;
   const { live, applied } = edit;
-  checkTemplate(applied);
-  const isPodNew =
-    live === undefined ||
-    !equalTemplates(live.spec.template, applied.spec.template) ||
-    recordSdk(live) !== recordSdk(applied) ||
-    hasNewHostPorts(live, applied);
-  const [dependents, listed, hookTemplates, readyReaders, findings] = await Promise.all([
+  const findings = await judgeTemplate(context, edit);
+  const [dependents, listed, hookTemplates, readyReaders] = await Promise.all([
     reader.dependents(applied),
     reader.nodes(),
     readHookTemplates(context, applied),
     live && readReadyReaders(context, applied),
-    isPodNew && !isClientDryRun ? dryRunPod(reader.client, applied, context.skipped) : NO_FINDINGS,
   ]);
   const nodes = listed ?? Object.fromEntries(dependents.pods.map(({ spec }) => [spec.nodeName ?? '', { ready: true }]));
   const revisions = toRevisions(dependents.controllerRevisions);

@@ -17,6 +17,7 @@ import type { PlayerCount } from '../overview/types.ts';
 import { type RevisionSummary, summarizeRevision } from '../revisions/summary.ts';
 import { readWorkload } from '../workload/adapters.ts';
 import type { HistoryEntry, RevisionCount, Server, WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { Warning } from '../workload/warnings.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutLookup =
@@ -44,6 +45,8 @@ export interface RolloutOverview {
   servers?: Server[];
   /** The caller adds this from the leader's Lease. */
   players?: PlayerCount;
+  /** The caller adds these. */
+  warnings?: Warning[];
   /** Absent if the namespace is `default` or unknown. */
   temporalNamespace?: string;
 }

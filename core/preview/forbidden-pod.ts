@@ -11,9 +11,12 @@ const MISSING_OBJECTS = {
   RuntimeClass: /RuntimeClass "([^"]+)" not found/,
 };
 
+/** The user may not try out a pod, so the rejection says nothing about the template. */
+export const isDeniedToUser = (message: string): boolean => RBAC_DENIAL.test(message);
+
 /** `others` are the objects of the input that are not planned. */
 export function judgeForbiddenPod(message: string, others: readonly { kind: string; name: string }[]): Findings {
-  if (RBAC_DENIAL.test(message)) return { blockers: [], warnings: [] };
+  if (isDeniedToUser(message)) return { blockers: [], warnings: [] };
   if (QUOTA.test(message)) return { blockers: [], warnings: [`A quota refuses a further pod now: ${message}`] };
   // Every namespace gets this ServiceAccount shortly after its creation.
   const coming = [...others, { kind: 'ServiceAccount', name: 'default' }];

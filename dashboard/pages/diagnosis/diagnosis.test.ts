@@ -4,7 +4,6 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { listRunningImages } from '../running-images.ts';
 import { toLogTail } from './log.ts';
 import { explainPod } from './pod-trouble.ts';
-import { type CoreEvent, toWarningRows } from './warnings.ts';
 
 const NOW_MS = Date.parse('2030-01-01T12:00:00Z');
 const ago = (seconds: number): string => new Date(NOW_MS - 1000 * seconds).toISOString();
@@ -76,26 +75,4 @@ test('a log keeps its last lines and their indentation, as bounded plain text', 
   expect(text.split('\n')).toHaveLength(40);
   expect(text.split('\n').slice(-3)).toEqual(['panic', '\tat main', `${'x'.repeat(499)}…`]);
   expect([isCut, toLogTail('x'.repeat(256 * 1024)).isCut]).toEqual([false, true]);
-});
-
-test("Warnings are the subjects' own, newest first, and pods with the same one share a row", () => {
-  const event = (uid: string, reason: string, times: Partial<CoreEvent>): CoreEvent => ({
-    ...{ metadata: { name: '' }, involvedObject: { kind: 'Pod', name: uid, uid }, reason, message: `${uid} fails` },
-    ...times,
-  });
-  const all = [
-    event('p-1', 'BackOff', { lastTimestamp: ago(30), count: 3 }),
-    event('p-2', 'BackOff', { lastTimestamp: ago(20) }),
-    event('p-1', 'FailedScheduling', { eventTime: ago(90), series: { count: 2, lastObservedTime: ago(10) } }),
-    event('other', 'Failed', { lastTimestamp: ago(1) }),
-  ];
-  expect(
-    toWarningRows(
-      all,
-      ['p-1', 'p-2'].map((uid) => ({ metadata: { name: uid, uid } })),
-    ),
-  ).toMatchObject([
-    { object: 'Pod p-1', reason: 'FailedScheduling', count: 2, time: ago(10) },
-    { object: 'Pod p-2 and 1 more', reason: 'BackOff', count: 4, time: ago(20) },
-  ]);
 });

@@ -12,6 +12,8 @@
 ---
 {{ .Files.Get "generated/host-port-policy.yaml" }}
 ---
+{{ .Files.Get "generated/template-fields-policy.yaml" }}
+---
 {{ .Files.Get "generated/claim-policy.yaml" }}
 ---
 {{ .Files.Get "generated/agones-sdk.yaml" }}

@@ -177,7 +177,7 @@ describe('dry-run validation', () => {
     [
       'a wrong type',
       { containers: [{ name: 'game', image: 'game:1', ports: [{ containerPort: 'http' }] }] },
-      /^The API server rejected spec\.template: .*containerPort.*\.$/,
+      /^spec\.template\.spec\.containers\[game\]\.ports\[0\]\.containerPort: must be an integer, not a string\.$/,
     ],
   ])('reports %s with the field path, records the revision and creates no pod', async (name, spec, want) => {
     const app = name.replaceAll(' ', '-');

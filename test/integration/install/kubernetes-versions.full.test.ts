@@ -12,6 +12,8 @@ import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
 import { VALID_CASES } from '../crds/valid.ts';
+import { aManifest } from '../plan/fixture.ts';
+import { applyWithWarnings } from '../templates/fixture.ts';
 import { IMAGE_FLAGS } from '../vm-install/settings.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
@@ -106,6 +108,14 @@ for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
 
     if (minor >= 30) describe('the claim policy', () => testClaimPolicy(() => installation.stack, 'default'));
     if (minor >= 30) describe('the host port policy', () => testHostPortPolicy(() => installation.stack, 'default'));
+
+    if (minor >= 30)
+      test('an apply warns of a misspelled field of the template', async () => {
+        const manifest = aManifest('typo', { container: { env: [{ name: 'A' }, { name: 'B', valeu: '1' }] } });
+        await expect
+          .poll(() => applyWithWarnings(installation, manifest, '--dry-run=server'))
+          .toMatch(/: spec\.template\.spec\.containers\[0\]\.env\[1\]\.valeu\n/);
+      });
 
     if (minor < 30) {
       test('no role that patches pods is installed without its policy', async () => {
