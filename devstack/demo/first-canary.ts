@@ -58,7 +58,8 @@ async function prepareManifest({ dir }: Devstack): Promise<string> {
   return path;
 }
 
-const isUpdated = (pod: Pod): boolean => isServing(pod, NEW_IMAGE);
+const hasAnswered = (pod: Pod): boolean => playerStateOf(pod) !== 'starting';
+const isUpdated = (pod: Pod): boolean => isServing(pod, NEW_IMAGE) && hasAnswered(pod);
 
 async function updateServers(operator: DemoOperator, { server, player }: Match, isUnattended: boolean): Promise<void> {
   const { stack, dashboard, temporal } = operator;
@@ -71,7 +72,8 @@ async function updateServers(operator: DemoOperator, { server, player }: Match, 
   // A user can also abort the rollout, or pause it again.
   const rollout = temporal.workflow.getHandle(rolloutId(KEY));
   const hasEnded = async (): Promise<boolean> => (await rollout.describe()).status.name !== 'RUNNING';
-  const waitsOrHasEnded = async (): Promise<boolean> => (await isWaitInStatus(operator, KEY.name)) || hasEnded();
+  const waitsOrHasEnded = async (all: Pod[]): Promise<boolean> =>
+    (all.filter(isUpdated).length === all.length - 1 && (await isWaitInStatus(operator, KEY.name))) || hasEnded();
   await showUntil('the update of the empty servers', waitsOrHasEnded, RESUME_TIMEOUT_MS);
   if (!(await hasEnded())) {
     await runHoldfast(stack, ['get', TARGET]);
@@ -80,8 +82,9 @@ async function updateServers(operator: DemoOperator, { server, player }: Match, 
     checkConnection(player);
     player.leave();
     console.log('\nThe player has left, and was never cut off.');
-    await showUntil('the end of the rollout', async (all) => all.every(isUpdated) || hasEnded(), RESUME_TIMEOUT_MS);
+    await showUntil('the end of the rollout', hasEnded, RESUME_TIMEOUT_MS);
   }
+  await showUntil('the start of the last server', (all) => all.every(hasAnswered));
   const { outcome } = (await rollout.result()) as RolloutResult;
   await runHoldfast(stack, ['audit', TARGET]);
   if (isUnattended && outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);

@@ -2,13 +2,14 @@
  * The demo's only node. It stands in for the scheduler and the kubelet, so the demo needs neither those nor kwok, and its
  * pods answer on loopback. Tests and benchmarks use kwok.
  */
-import type { Pod } from '../../crds/kubernetes.ts';
-import { pods } from '../../kubernetes/resource-types.ts';
+import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { gameDeployments, gameStatefulSets, pods, type ResourceType } from '../../kubernetes/resource-types.ts';
 import { type ApiCall, createIfAbsent } from '../api.ts';
 import { timestamp } from '../nodes.ts';
 import type { Operator } from '../operator.ts';
 import { type Change, watchChanges } from '../watch.ts';
 import { LOOPBACK } from './game-server.ts';
+import { deleteDependents } from './garbage.ts';
 import { SimulatedPod, type StartListener } from './pod.ts';
 
 const NAME = 'simulated';
@@ -42,11 +43,16 @@ export async function withSimulatedNode(
   let queue: Promise<void> = Promise.resolve();
   // Without a version the API server would serve a watch-list, for which conda-forge's etcd is too old.
   const resourceVersion = await cluster.latestVersion(pods);
-  const watch = watchChanges(cluster, pods, { resourceVersion, signal: end.signal }, (change) => {
-    queue = queue.then(() => handle(change)).catch(failure.reject);
-  });
+  const follow = <T extends KubernetesObject>(type: ResourceType<T>, react: (change: Change<T>) => Promise<void>) =>
+    watchChanges(cluster, type, { resourceVersion, signal: end.signal }, (change) => {
+      queue = queue.then(() => react(change)).catch(failure.reject);
+    });
+  const collect = async ({ type, object }: Change<KubernetesObject>): Promise<void> => {
+    if (type === 'DELETED') await deleteDependents(cluster, object);
+  };
+  const watches = [follow(pods, handle), follow(gameDeployments, collect), follow(gameStatefulSets, collect)];
   try {
-    await Promise.race([use(), watch, failure.promise]);
+    await Promise.race([use(), ...watches, failure.promise]);
   } finally {
     end.abort();
     await queue;

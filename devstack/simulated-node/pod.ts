@@ -63,7 +63,7 @@ export class SimulatedPod {
 }
 
 /** All pods share one address, so a pod has a port to itself only where `passthrough` has made it the host port. */
-export function findOwnPort(ports: unknown): number | undefined {
+function findOwnPort(ports: unknown): number | undefined {
   const own = (Array.isArray(ports) ? ports : []).map(fieldsOf).find((port) => port.hostPort === port.containerPort);
   return own && Number(own.hostPort);
 }

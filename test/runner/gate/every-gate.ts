@@ -35,7 +35,7 @@ const MAIN_PATHS = [
   'integration/dashboard/players',
   'integration/dashboard/stale',
   'integration/demo/demo',
-  'integration/examples/first-canary.shared',
+  'integration/demo/getting-started',
   'integration/flux/flux',
   'integration/install/kubernetes-versions',
   'integration/install/npm-package',
