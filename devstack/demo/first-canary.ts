@@ -62,7 +62,7 @@ const hasAnswered = (pod: Pod): boolean => playerStateOf(pod) !== 'starting';
 const isUpdated = (pod: Pod): boolean => isServing(pod, NEW_IMAGE) && hasAnswered(pod);
 
 async function updateServers(operator: DemoOperator, { server, player }: Match, isUnattended: boolean): Promise<void> {
-  const { stack, dashboard, temporal } = operator;
+  const { stack, dashboard } = operator;
   console.log(`\nA player has joined ${server}. Holdfast asks each server for its players:`);
   const showUntil = createServerLog(operator, player);
   await showUntil('the count of the player', (all) => all.some((pod) => playerStateOf(pod) === 'occupied'));
@@ -70,8 +70,7 @@ async function updateServers(operator: DemoOperator, { server, player }: Match, 
   await offerResume(operator, showUntil, isUnattended);
 
   // A user can also abort the rollout, or pause it again.
-  const rollout = temporal.workflow.getHandle(rolloutId(KEY));
-  const hasEnded = async (): Promise<boolean> => (await rollout.describe()).status.name !== 'RUNNING';
+  const hasEnded = async (): Promise<boolean> => (await findOutcome(operator)) !== undefined;
   const waitsOrHasEnded = async (all: Pod[]): Promise<boolean> =>
     (all.filter(isUpdated).length === all.length - 1 && (await isWaitInStatus(operator, KEY.name))) || hasEnded();
   await showUntil('the update of the empty servers', waitsOrHasEnded, RESUME_TIMEOUT_MS);
@@ -85,10 +84,19 @@ async function updateServers(operator: DemoOperator, { server, player }: Match, 
     await showUntil('the end of the rollout', hasEnded, RESUME_TIMEOUT_MS);
   }
   await showUntil('the start of the last server', (all) => all.every(hasAnswered));
-  const { outcome } = (await rollout.result()) as RolloutResult;
+  const outcome = await findOutcome(operator);
   await runHoldfast(stack, ['audit', TARGET]);
   if (isUnattended && outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);
   console.log(`\nThe rollout ended as ${outcome}.\n${formatHistoryLine(stack.env, rolloutId(KEY))}`);
+}
+
+/** The workflow of an aborted rollout stays open, for a retry. */
+async function findOutcome({ cluster, temporal }: DemoOperator): Promise<RolloutResult['outcome'] | undefined> {
+  const { status } = await cluster.get(gameDeployments, KEY);
+  if (status?.conditions?.some(({ reason }) => reason === 'RolloutAborted')) return 'Aborted';
+  const rollout = temporal.workflow.getHandle(rolloutId(KEY));
+  const isOpen = (await rollout.describe()).status.name === 'RUNNING';
+  return isOpen ? undefined : ((await rollout.result()) as RolloutResult).outcome;
 }
 
 async function offerResume(operator: DemoOperator, showUntil: ShowUntil, isUnattended: boolean): Promise<void> {

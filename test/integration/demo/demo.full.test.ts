@@ -53,7 +53,7 @@ const VARIANTS = {
     const demo = new Demo();
     await runInShell((await demo.waitForLine('npm run -s holdfast -- resume')).replace('-- resume', '-- abort'));
     await demo.finish();
-    expect(demo.lines).toContain('The rollout ended as RolloutAborted.');
+    expect(demo.lines).toContain('The rollout ended as Aborted.');
   },
 
   'two demos run side by side': async () => {
