@@ -3,6 +3,7 @@
  * alter the rest of the Job.
  */
 import type { JobProvider } from '../../crds/provider.ts';
+import { isFields } from '../util/plain-json.ts';
 import { templateRenderer } from './template.ts';
 
 type JobSpec = JobProvider['spec'];
@@ -26,9 +27,11 @@ export function mapJobTexts(spec: JobSpec, transform: (path: string, text: strin
         restartPolicy: 'Never',
         ...pod,
         containers: mapContainers(containers, 'containers', transform),
-        ...(initContainers !== undefined && {
-          initContainers: mapContainers(initContainers, 'initContainers', transform),
-        }),
+        // The CRD does not check this list. The API server rejects the Job if it is malformed.
+        ...(Array.isArray(initContainers) &&
+          initContainers.every(isFields) && {
+            initContainers: mapContainers(initContainers, 'initContainers', transform),
+          }),
       },
     },
   };

@@ -10,7 +10,7 @@ import { truncateText } from '../util/truncate.ts';
 import { KNOWN_KUBERNETES, TEMPLATE_FIELDS } from './generated/template-fields.ts';
 import { findWrongType } from './wrong-type.ts';
 
-/** A workload, or a client's view of one. */
+/** A workload, a client's view of one, or the Job of a hook. */
 interface Templated {
   spec: { template: unknown; volumeClaimTemplates?: unknown };
 }

@@ -14,9 +14,9 @@ const fail = (reason: ApiErrorReason, status: number) => async () => {
 };
 const provider: JobProvider = { spec: { template: { spec: { containers: [{ name: 'c', image: 'i' }] } } } };
 
-function measure(client: Partial<ProviderPorts['client']>) {
+function measure(client: Partial<ProviderPorts['client']>, job = provider) {
   const context = fixture.context();
-  return measureJob(provider, { ...context, ports: { ...context.ports, client: client as ProviderPorts['client'] } });
+  return measureJob(job, { ...context, ports: { ...context.ports, client: client as ProviderPorts['client'] } });
 }
 
 describe('API errors', () => {
@@ -43,6 +43,16 @@ describe('API errors', () => {
   it('reports a rejected create as an Error', async () => {
     const problem = await catchProviderError(measure({ get: absent, create: fail('forbidden', 403) }));
     expect(problem).toBe('provider.job: the Job may not be created or read: no: forbidden');
+  });
+
+  it.each([
+    [{ name: 'setup' }, 'initContainers: must be a list, not a map; begin each item with "- "'],
+    [[null], 'initContainers[0]: is empty; remove its "-"'],
+    [[{ name: 'setup', args: [1] }], 'initContainers[setup].args[0]: must be a string, not a number; quote the value'],
+  ])('names the wrong type in the init containers %j', async (initContainers, message) => {
+    const job = { spec: { template: { spec: { ...provider.spec.template.spec, initContainers } } } } as JobProvider;
+    const problem = await catchProviderError(measure({ get: absent, create: fail('badRequest', 400) }, job));
+    expect(problem).toBe(`provider.job: spec.template.spec.${message}`);
   });
 });
 

@@ -3,6 +3,7 @@
  * deterministic Job name, so a retry after a crash finds the existing Job instead of creating another.
  */
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
+import { describeWrongPodTypes } from '../../../core/revisions/template-mistakes.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { shortHash } from '../../../core/util/hash.ts';
 import { API_VERSION, HOOK_RUN } from '../../../crds/api.ts';
@@ -140,7 +141,8 @@ async function createJob(provider: JobProvider, context: ProviderContext): Promi
   } catch (error) {
     // Another attempt created it, or a response was lost. The next poll finds the Job.
     if (isApiError(error, 'alreadyExists')) return undefined;
-    throw error;
+    const wrongType = isApiError(error, 'badRequest', 'invalid') ? describeWrongPodTypes(provider) : undefined;
+    throw wrongType === undefined ? error : new ProviderError(FIELD, wrongType);
   }
 }
 
