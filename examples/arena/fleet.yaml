@@ -17,7 +17,7 @@ spec:
     maxUnavailable: 1
     canary:
       steps:
-        - partition: 75%
+        - canaryReplicas: 25%
         - pause: {}
   selector:
     matchLabels: { app: arena-match }

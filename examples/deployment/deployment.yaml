@@ -6,9 +6,9 @@ metadata:
   annotations:
     holdfast.dev/canary: |
       steps:
-        - partition: 80%
+        - canaryReplicas: 20%
         - pause: {}
-        - partition: 50%
+        - canaryReplicas: 50%
         - pause: { duration: 5 }
 spec:
   replicas: 10

@@ -16,9 +16,9 @@ spec:
     maxUnavailable: 20%
     canary:
       steps:
-        - partition: 16
+        - canaryReplicas: 4
         - pause: {}
-        - partition: 10
+        - canaryReplicas: 10
         - pause: { duration: 5 }
         - hook: { templateName: canary-healthy }
     inPlaceUpdateStrategy:

@@ -27,8 +27,8 @@ spec:
       rollbackWindow: { revisions: 2 } # return to a recent revision without the steps
       skipStepsOnRestart: true
       steps:
-        # Within a step, the order is partition, hook, pause.
-        - partition: 11
+        # Within a step, the order is canaryReplicas or partition, hook, pause.
+        - canaryReplicas: 1
           hook:
             templateName: ranked-healthy
             args:
@@ -37,7 +37,7 @@ spec:
             ttlSecondsAfterFinished: 86400
           onFailure: abort # revert the pods automatically if the hook fails
           pause: {}
-        - partition: 50%
+        - partition: 50% # counts the pods that stay old
           pause: { duration: 900 }
   preDeleteUpdateStrategy:
     hook: { templateName: match-over }

@@ -23,7 +23,7 @@ spec:
     maxUnavailable: 1
     canary:
       steps:
-        - partition: 1
+        - canaryReplicas: 1
         - pause: {}
   selector:
     matchLabels: { app: race }

@@ -35,9 +35,9 @@ spec:
       rollbackWindow: { revisions: 2 } # return to a recent revision without the steps
       skipStepsOnRestart: true
       steps:
-        - partition: 7
+        - canaryReplicas: 1
         - pause: {}
-        - partition: 50%
+        - partition: 50% # counts the pods that stay old
         - hook:
             templateName: shards-healthy
             args:
