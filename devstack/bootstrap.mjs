@@ -8,7 +8,7 @@
  *   --demo           downloads the programs of the default demo beside npm; a named demo counts as --needs-servers
  */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,11 +17,13 @@ import { canGetServers, SERVER_TOOLS_ADVICE } from './toolchain.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const TOOLS = 'devstack/tools';
+/** npm writes this file last. */
+const INSTALLED_LOCK = join(root, 'node_modules', '.package-lock.json');
 
 /** @type {Set<import('node:child_process').ChildProcess>} */
 const children = new Set();
-/** @type {number | undefined} The exit code that a signal or a failed step has decided. */
-let stopCode;
+/** Its reason is the exit code, which a signal or a failed step has decided. */
+const stop = new AbortController();
 
 /**
  * @param {string} message
@@ -45,7 +47,7 @@ function run(command, args, options) {
   const child = spawn(command, args, options);
   children.add(child);
   return new Promise((resolve) => {
-    child.on('error', (error) => console.error(`holdfast: ${error.message}`));
+    child.on('error', (error) => stop.signal.aborted || console.error(`holdfast: ${error.message}`));
     child.on('close', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOf(signal)));
   }).finally(() => children.delete(child));
 }
@@ -55,7 +57,7 @@ function forwardSignals() {
   const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
     process.on(signal, () => {
-      stopCode ??= exitCodeOf(signal);
+      stop.abort(exitCodeOf(signal));
       if (signal === 'SIGTERM' || !hasTerminal) for (const child of children) child.kill(signal);
     });
   }
@@ -69,7 +71,7 @@ const readPackages = (file) => (existsSync(file) ? JSON.parse(readFileSync(file,
 
 /** @param {boolean} withTools */
 function isInstalled(withTools) {
-  const have = readPackages(join(root, 'node_modules', '.package-lock.json'));
+  const have = readPackages(INSTALLED_LOCK);
   const want = readPackages(join(root, 'package-lock.json'));
   // The lock file does not say which workspace an indirect dependency is for.
   const direct = Object.keys({ ...want['']?.dependencies, ...want['']?.devDependencies });
@@ -83,14 +85,17 @@ function isInstalled(withTools) {
 async function install(withTools) {
   console.error('holdfast: installing the locked npm packages into node_modules (usually under a minute)');
   // An update keeps the tools of a checkout that has them.
-  const keepsTools = withTools || TOOLS in readPackages(join(root, 'node_modules', '.package-lock.json'));
+  const keepsTools = withTools || TOOLS in readPackages(INSTALLED_LOCK);
   // npm passes its flags on to scripts: `npm install --global` or `npm pack --dry-run` must not change this install.
   const scope = ['--global=false', '--dry-run=false', '--include=dev', `--prefix=${root}`];
   if (!keepsTools) scope.push('--workspaces=false');
   // npm 9.0 to 9.4 would copy devstack/node, which the lock file has as a link.
   const flags = ['--install-links=false', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
+  // After Ctrl-C, npm would first unpack every package and then undo that. So it is killed, and the next run starts over.
+  rmSync(INSTALLED_LOCK, { force: true });
+  const killed = /** @type {const} */ ({ signal: stop.signal, killSignal: 'SIGKILL' });
   // npm's own output would mix with what the entry point prints on stdout.
-  return await run('npm', ['ci', ...scope, ...flags], { cwd: root, stdio: ['ignore', 2, 2] });
+  return await run('npm', ['ci', ...scope, ...flags], { cwd: root, stdio: ['ignore', 2, 2], ...killed });
 }
 
 function downloadPrograms() {
@@ -103,12 +108,12 @@ function downloadPrograms() {
 async function finishSteps(steps) {
   /** @param {number} code */
   const stopOthers = (code) => {
-    if (code === 0 || stopCode !== undefined) return;
-    stopCode = code;
+    if (code === 0 || stop.signal.aborted) return;
+    stop.abort(code);
     for (const child of children) child.kill();
   };
   await Promise.all(steps.map((step) => step.then(stopOthers)));
-  if (stopCode !== undefined) process.exit(stopCode);
+  if (stop.signal.aborted) process.exit(stop.signal.reason);
 }
 
 /** Falls back to the system's Node, if recent enough, on platforms for which npm installs none. */

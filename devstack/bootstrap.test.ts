@@ -88,7 +88,8 @@ test('with Go and pip, such a demo goes on, and only the tests install the tools
 test.runIf(process.platform === 'linux' && process.arch === 'x64')(
   'npm and the download run side by side, and an interrupt ends both',
   async () => {
-    install('npm', 'echo $$ > npm.pid; exec sleep 3600');
+    // Like npm, it does not stop at once.
+    install('npm', 'trap "" INT TERM; echo $$ > npm.pid; exec sleep 3600');
     install('micromamba', '[ "$1" = create ] || exit 0; echo $$ > micromamba.pid; exec sleep 3600');
     const { child, result } = await start('demo');
     const readPids = () => [read('npm.pid'), read('micromamba.pid')].map(Number);
