@@ -116,6 +116,18 @@ if (IS_FULL)
       await fleet.untilGone(onCanary);
     });
 
+    it('keeps its canaryReplicas free during a pause, while they are claimed', async () => {
+      await using fleet = await openFleet(fixture, { replicas: 3, ...canary([{ canaryReplicas: 1 }, { pause: {} }]) });
+      await fleet.ns.untilReady('match');
+      await fleet.ns.setImage('match', 'game:2');
+      await fleet.ns.untilReason('match', 'Paused', 'PausedByCanaryPauseStep');
+      for (const image of ['game:2', 'game:1', 'game:2']) {
+        await fleet.untilFree({ 'game:1': 2, 'game:2': 1 });
+        await fleet.claim((pod) => imageOf(pod) === image);
+      }
+      await fleet.untilFree({ 'game:1': 2, 'game:2': 1 });
+    });
+
     it('keeps offering the stable revision while the new one does not start', async () => {
       await using fleet = await openFleet(fixture, { replicas: 4, updateStrategy: { maxUnavailable: 1 } });
       await fleet.ns.untilReady('match');
