@@ -17,7 +17,7 @@ import { sampledPlans } from './sample-check.ts';
 import { Simulation } from './simulation.ts';
 
 const SCALE = 5;
-const SEEDS = seeds(300);
+const SEEDS = seeds(300, { atLeast: 4 });
 
 /** `SampleCheck` throws at the first plan that differs. Returns the numbers of plans that it has compared. */
 function countSampledPlans(run: (seed: number) => string[]): typeof sampledPlans {
