@@ -8,7 +8,7 @@
  *   --demo           downloads the programs of the default demo beside npm; a named demo counts as --needs-servers
  */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +16,8 @@ import { findDownloadedPrograms } from './downloads/sources.mjs';
 import { canGetServers, SERVER_TOOLS_ADVICE } from './toolchain.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const OWN_NODE = join(root, 'node_modules', '.bin', 'node');
+const PATH = `${dirname(OWN_NODE)}:${process.env.PATH ?? ''}`;
 const TOOLS = 'devstack/tools';
 /** npm writes this file last. */
 const INSTALLED_LOCK = join(root, 'node_modules', '.package-lock.json');
@@ -33,6 +35,10 @@ function fail(message) {
   console.error(`holdfast: ${message}`);
   process.exit(1);
 }
+
+/** @type {(major: number, minor: number) => boolean} */
+const isNodeAtLeast = (major, minor) =>
+  process.versions.node.localeCompare(`${major}.${minor}`, 'en', { numeric: true }) >= 0;
 
 /** @param {NodeJS.Signals} signal */
 const exitCodeOf = (signal) => 128 + constants.signals[signal];
@@ -63,10 +69,8 @@ function forwardSignals() {
   }
 }
 
-/**
- * @param {string} file
- * @returns {Record<string, { version?: string, optional?: boolean, dependencies?: object, devDependencies?: object }>}
- */
+/** @typedef {Partial<Record<'dependencies' | 'devDependencies' | 'optionalDependencies', object>>} Dependencies */
+/** @type {(file: string) => Record<string, Dependencies & { version?: string, optional?: boolean }>} */
 const readPackages = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).packages : {});
 
 /** @param {boolean} withTools */
@@ -91,11 +95,25 @@ async function install(withTools) {
   if (!keepsTools) scope.push('--workspaces=false');
   // npm 9.0 to 9.4 would copy devstack/node, which the lock file has as a link.
   const flags = ['--install-links=false', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
+  const args = ['ci', ...scope, ...flags];
+  const code = await runNpm(args, process.env.PATH);
+  if (code !== 0 || (isNodeAtLeast(20, 19) && !isNodeAtLeast(21, 0)) || isNodeAtLeast(22, 13)) return code;
+  // npm has left out Vite's native code, which needs a newer Node. Debian 12 and Ubuntu 24.04 come with Node 18.
+  console.error("holdfast: installing them again, with the project's own Node");
+  linkNode();
+  return await runNpm(args, PATH);
+}
+
+/**
+ * @param {string[]} args
+ * @param {string | undefined} path
+ */
+function runNpm(args, path) {
   // After Ctrl-C, npm would first unpack every package and then undo that. So it is killed, and the next run starts over.
   rmSync(INSTALLED_LOCK, { force: true });
   const killed = /** @type {const} */ ({ signal: stop.signal, killSignal: 'SIGKILL' });
   // npm's own output would mix with what the entry point prints on stdout.
-  return await run('npm', ['ci', ...scope, ...flags], { cwd: root, stdio: ['ignore', 2, 2], ...killed });
+  return run('npm', args, { cwd: root, stdio: ['ignore', 2, 2], env: { ...process.env, PATH: path }, ...killed });
 }
 
 function downloadPrograms() {
@@ -116,12 +134,17 @@ async function finishSteps(steps) {
   if (stop.signal.aborted) process.exit(stop.signal.reason);
 }
 
+/** The packages of all platforms have a program `node`. When npm 9 or 10 skips the others, it removes that link too. */
+function linkNode() {
+  const packages = Object.keys(readPackages(INSTALLED_LOCK)['devstack/node']?.optionalDependencies ?? {});
+  const installed = packages.find((name) => existsSync(join(root, 'node_modules', name, 'bin', 'node')));
+  if (installed !== undefined && !existsSync(OWN_NODE)) symlinkSync(join('..', installed, 'bin', 'node'), OWN_NODE);
+}
+
 /** Falls back to the system's Node, if recent enough, on platforms for which npm installs none. */
 function nodePath() {
-  const own = join(root, 'node_modules', '.bin', 'node');
-  if (existsSync(own)) return own;
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 22 || (major === 22 && minor >= 19)) return process.execPath;
+  if (existsSync(OWN_NODE)) return OWN_NODE;
+  if (isNodeAtLeast(22, 19)) return process.execPath;
   return fail(`needs Node 22.19 or newer, this is ${process.versions.node}`);
 }
 
@@ -132,7 +155,7 @@ function nodePath() {
 function start(entry, args) {
   // See cli/main.ts. Some Node versions start the thread pool before that file runs.
   const threads = { UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '64' };
-  const env = { ...process.env, ...threads, PATH: `${join(root, 'node_modules', '.bin')}:${process.env.PATH ?? ''}` };
+  const env = { ...process.env, ...threads, PATH };
   return run(nodePath(), ['--', join(root, entry), ...args], { stdio: 'inherit', env });
 }
 
@@ -155,4 +178,5 @@ await finishSteps([
   ...(isDefaultDemo && findDownloadedPrograms() === undefined ? [downloadPrograms()] : []),
   ...(isInstalled(withTools) ? [] : [install(withTools)]),
 ]);
+linkNode();
 if (entry !== undefined) process.exit(await start(entry, args));

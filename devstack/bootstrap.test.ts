@@ -99,3 +99,11 @@ test.runIf(process.platform === 'linux' && process.arch === 'x64')(
     for (const pid of readPids()) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
   },
 );
+
+test("the project's Node runs the entry point, even if npm has left out its link", async () => {
+  const node = { optionalDependencies: { 'node-other': '24', 'node-own': '24' } };
+  write('light.json', JSON.stringify({ packages: { 'devstack/node': node } }));
+  write('node_modules/node-own/bin/node', '#!/bin/sh\necho own >&2');
+  write('node_modules/.bin/vite', '');
+  expect(await run('demo', '--help')).toEqual({ code: 0, stderr: expect.stringMatching(/\nown\n$/) });
+});

@@ -20,7 +20,6 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameDeployment.spec.fleet.agonesSdk': 'described in docs/guides/moving-from-agones.md',
   'GameDeployment.spec.fleet.agonesHealth': 'described in docs/guides/moving-from-agones.md',
   'GameDeployment.spec.hostPorts[].with': 'examples/world shows the same field of a GameStatefulSet',
-  'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.players.path': 'only for HTTP, which the game in examples/ddnet does not speak',
   'GameDeployment.spec.players.jsonPath': 'only for HTTP, like path',
   'GameDeployment.spec.players.headers': 'described in docs/reference/players.md',
