@@ -1,5 +1,6 @@
 /** Which cases a run includes. test/runner/suite.ts sets the variables, and CONTRIBUTING.md describes the tiers. */
-import { shareOf } from './sampling.ts';
+import { randomInt } from 'node:crypto';
+import { listSeeds, parseSeeds, shareOf } from './sampling.ts';
 
 const IS_GATE = process.env.TEST_TIER === 'release';
 export const IS_UNSAMPLED = process.env.TEST_TIER === 'full';
@@ -21,6 +22,18 @@ export const variants = <T>(all: readonly T[]): readonly T[] => withOthers(all, 
 
 /** The seeds of a random test, from 1 to `count`. The first hundredth always runs, and the others are variants. */
 export function seeds(count: number, { atLeast = 1 } = {}): readonly number[] {
-  const all = Array.from({ length: count }, (_, index) => index + 1);
-  return withOthers(all, Math.max(atLeast, Math.ceil(count / 100)));
+  return withOthers(listSeeds(1, count), Math.max(atLeast, Math.ceil(count / 100)));
 }
+
+/** True if `HOLDFAST_SEEDS` chooses the seeds. They may be too few to reach every case, so a test must not require that. */
+export const HAS_CHOSEN_SEEDS = Boolean(process.env.HOLDFAST_SEEDS);
+
+/** `seeds()`, and in the gate and the full tier a quarter of `count` more, which start at a random number. */
+export function freshSeeds(count: number, options?: { atLeast: number }): readonly number[] {
+  if (HAS_CHOSEN_SEEDS) return parseSeeds(process.env.HOLDFAST_SEEDS ?? '');
+  const fresh = IS_FULL ? listSeeds(randomInt(1_000_000, 2_000_000_000), Math.ceil(count / 4)) : [];
+  return [...seeds(count, options), ...fresh];
+}
+
+/** Begins the message of a failure with one of `freshSeeds()`. */
+export const describeSeed = (seed: number): string => `seed ${seed} (replay it with HOLDFAST_SEEDS=${seed})`;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { seeds } from '../../support/tier.ts';
+import { listSeeds } from '../../support/sampling.ts';
+import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../support/tier.ts';
 import { Random } from '../random.ts';
 import { drawFor, listPairs, listPossiblePairs, type Scope } from './draw.ts';
 import { Run } from './run.ts';
@@ -8,7 +9,7 @@ const SEEDS = 2_000;
 
 function expectNoViolation(seed: number, { violations, world: { draw, trace } }: Run): void {
   if (violations.length > 0)
-    expect.fail([`seed ${seed}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
+    expect.fail([`${describeSeed(seed)}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
 }
 
 // Every run checks all promises. A scope only makes sure that each pair occurs where its promise applies.
@@ -17,9 +18,9 @@ it.each<[string, Scope]>([
   ['a claim is not ended', { kind: ['fleet'] }],
   ["the user's hook has run", { preUpdate: ['timed', 'kick', 'deadline'] }],
 ])('%s, with any pair of features and faults', async (_, scope) => {
-  const missing = new Set(listPossiblePairs(scope));
-  const required = new Set(seeds(SEEDS));
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  const missing = new Set(HAS_CHOSEN_SEEDS ? [] : listPossiblePairs(scope));
+  const required = new Set(freshSeeds(SEEDS));
+  for (const seed of new Set([...listSeeds(1, SEEDS), ...required])) {
     const addsPair = () => listPairs(drawFor(seed, new Random(seed), scope)).some((pair) => missing.has(pair));
     if (!required.has(seed) && (missing.size === 0 || !addsPair())) continue;
     const run = new Run(seed, scope);
@@ -33,12 +34,13 @@ it.each<[string, Scope]>([
 // The pairs above have few runs in which the SDK is valid.
 it('games with the Agones SDK claim and retire their pods, and a pod goes after Shutdown', async () => {
   const seen = new Set<string>();
-  for (const seed of seeds(600, { atLeast: 24 })) {
+  for (const seed of freshSeeds(600, { atLeast: 24 })) {
     const run = new Run(seed, { kind: ['fleet'], strategy: ['RollingUpdate'], sdk: ['unhealthy', 'shutdown'] });
     await run.play();
     expectNoViolation(seed, run);
     for (const event of run.world.seen) seen.add(event);
   }
+  if (HAS_CHOSEN_SEEDS) return;
   const retired = ['unhealthy, running', 'shutdown, running', 'shutdown, silent'];
   const events = retired.flatMap((how) => [`${how}, with players`, `${how}, without players`]);
   expect(seen).toEqual(new Set([...events, 'Allocate on a marked pod', 'Allocate on an unmarked pod']));
