@@ -3,6 +3,7 @@
  * tests construct them.
  */
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
+import { listWritableClaims } from '../core/pods/volume-claims.ts';
 import { hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
@@ -34,6 +35,8 @@ export const UID_INDEX = 'uid';
 export const NODE_INDEX = 'node';
 /** Indexes pods by the numbers that `spec.hostPorts` has given them. */
 export const HOST_PORT_INDEX = 'hostPort';
+/** Indexes pods by the PersistentVolumeClaims that they can write to, as `<namespace>/<name>`. */
+export const VOLUME_CLAIM_INDEX = 'volumeClaim';
 
 type Indexes = NonNullable<StoreOptions<KubernetesObject>['indexes']>;
 
@@ -53,6 +56,7 @@ export const podIndexes: NonNullable<StoreOptions<Pod>['indexes']> = {
   ...ownerIndexes,
   [NODE_INDEX]: ({ spec }) => (spec.nodeName ? [spec.nodeName] : []),
   [HOST_PORT_INDEX]: (pod) => listNumbers(getHostPorts(pod)).map(String),
+  [VOLUME_CLAIM_INDEX]: ({ metadata, spec }) => listWritableClaims(spec).map((name) => `${metadata.namespace}/${name}`),
 };
 
 /** For the HookTemplate and PersistentVolumeClaim stores. */

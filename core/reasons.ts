@@ -52,6 +52,7 @@ export const BLOCKER_REASONS = {
   PodTerminating: { ...RETRIED, isRoutine: true },
   ClaimTerminating: { ...RETRIED, isRoutine: true },
   WaitsForIndex: { ...RETRIED, isRoutine: true },
+  WaitsForVolume: { ...RETRIED, isRoutine: true },
   WaitsForDeletion: { needs: 'decision', isRoutine: true, stopsClock: true },
   Suspended: { needs: 'decision', stopsClock: true, isFromSpec: true },
   GateWaiting: { ...WAIT, isRoutine: true, stopsClock: true },

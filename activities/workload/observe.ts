@@ -129,7 +129,8 @@ export async function waitForObservation(
         },
       );
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-      const { observed, plan } = planned ?? planOf(result.observed);
+      // The sampler's plan is outdated if other owners' pods were read after it.
+      const { observed, plan } = planned?.observed === result.observed ? planned : planOf(result.observed);
       fence = observed.fence;
       quorum = false;
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };

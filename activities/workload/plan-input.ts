@@ -23,6 +23,7 @@ import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes
 import { NotYetError } from '../not-yet-error.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
+import { readOtherPods } from './other-pods.ts';
 import type { PodSample } from './pod-sampler.ts';
 import { createReaderLister } from './ready-readers.ts';
 import {
@@ -96,7 +97,11 @@ export async function readObservedState(
   const { workload, input } = result.observed;
   const hasRevision = (name: string): boolean =>
     input.revisions.some((revision) => revision.name === name) || input.pods.some((pod) => revisionOf(pod) === name);
-  if (findOlderSide(context.memory, workload, hasRevision) === undefined) return result;
+  if (findOlderSide(context.memory, workload, hasRevision) === undefined) {
+    const otherPods = await readOtherPods(ports, input, signal);
+    if (otherPods.length === 0) return result;
+    return { state: 'live', observed: { ...result.observed, input: { ...input, otherPods } } };
+  }
   ports.onBehind?.(key, 'workload');
   throw new NotYetError(
     `the state of this workflow does not match the status of ${key.kind} ${key.namespace}/${key.name}`,

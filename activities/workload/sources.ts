@@ -3,6 +3,7 @@
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
+import { mountsVolumeClaims } from '../../core/pods/volume-claims.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
@@ -39,9 +40,6 @@ export interface RelatedObjects {
   /** Of a consistent read: all claims in the namespace, if the pods mount any. Otherwise the store has them. */
   claims?: KubernetesObject[];
 }
-
-const mountsVolumeClaims = (workload: GameWorkload): boolean =>
-  isGameStatefulSet(workload) && (workload.spec.volumeClaimTemplates ?? []).length > 0;
 
 /** Consistent read. Returns undefined if the workload does not exist. */
 export async function readWorkload(ports: Ports, key: WorkloadKey): Promise<GameWorkload | undefined> {

@@ -1,12 +1,15 @@
 /**
  * The PersistentVolumeClaims of a GameStatefulSet. They are created before the pod that mounts them. They have no owner
- * and are never deleted, so that a recreated pod keeps its data.
+ * and are never deleted, so that a recreated pod keeps its data. `listWritableClaims` applies to any pod.
  */
 
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject, ObjectMeta, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import type { VolumeClaimTemplate } from '../../crds/volume-claim-template.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { ordinalOf } from './ordinals.ts';
 
 export interface PersistentVolumeClaim extends KubernetesObject {
@@ -62,11 +65,28 @@ export function volumesWithClaims(set: GameStatefulSet, pod: string, spec: PodSp
     persistentVolumeClaim: { claimName: claimName(template, pod) },
   }));
   const names = new Set(claims.map(({ name }) => name));
-  return [...claims, ...volumesOf(spec).filter(({ name }) => !names.has(name))];
+  return [...claims, ...volumesOf(spec).filter((volume) => !names.has(volume?.name))];
 }
 
 /** The pod's own claims that it mounts. A pod created before a claim template was added lacks that claim. */
 export function mountedVolumeClaims(set: GameStatefulSet, pod: Pod): string[] {
   const mounted = new Set(volumesOf(pod.spec).map((volume) => volume.persistentVolumeClaim?.claimName));
   return volumeClaimNames(set, pod.metadata.name).filter((name) => mounted.has(name));
+}
+
+export const mountsVolumeClaims = (workload: GameWorkload): boolean =>
+  isGameStatefulSet(workload) && (workload.spec.volumeClaimTemplates ?? []).length > 0;
+
+/** The claims that a container can write to. `spec` may be that of a template with wrong types. */
+export function listWritableClaims(spec: PodSpec | undefined): string[] {
+  const isWritten = (volume: unknown): boolean =>
+    [...itemsOf(spec?.containers), ...itemsOf(spec?.initContainers)]
+      .map(fieldsOf)
+      .flatMap(({ volumeMounts, volumeDevices }) => [...itemsOf(volumeMounts), ...itemsOf(volumeDevices)].map(fieldsOf))
+      .some(({ name, readOnly }) => name === volume && readOnly !== true);
+  return itemsOf(spec?.volumes).flatMap((volume) => {
+    const { name, persistentVolumeClaim } = fieldsOf(volume);
+    const { claimName: claim, readOnly } = fieldsOf(persistentVolumeClaim);
+    return typeof claim === 'string' && readOnly !== true && isWritten(name) ? [claim] : [];
+  });
 }

@@ -93,7 +93,7 @@ export function isAllowanceStricter({ rollout }: WorkloadState, basis: PlanBasis
 }
 
 /** Blockers that every restart or deletion causes for a short time. */
-const TRANSIENT_REASONS: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating']);
+const TRANSIENT_REASONS: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating', 'WaitsForVolume']);
 
 /** Transient blockers are signaled only after this time, since each signal costs a task in both workflows. */
 export const TRANSIENT_BLOCKER_MS = 10_000;

@@ -24,6 +24,7 @@ import { watchReaderChanges } from './reader-changes.ts';
 import { scanRollouts } from './rollout-scan.ts';
 import { findStaleKeys, isSettledWorkload, isWaitingForRelease } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
+import { watchVolumeWaits } from './volume-waits.ts';
 import { describeWorkloadWorkflow } from './workflow.ts';
 
 /** A lost pod takes up to two requests: one when it starts terminating, and one when it is gone. */
@@ -45,6 +46,7 @@ export function createWorkloadController(
         limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
         ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
         ...watchReaderChanges(ports, queue),
+        ...watchVolumeWaits(ports, queue),
         ...warnAboutLongNames(ports),
         claimPolicy.onChange(() => {
           for (const fleet of stores.gameDeployments.list().filter(isFleet))

@@ -12,6 +12,7 @@ import { findCondition } from '../../util/conditions.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
 import { getSpecPartition, resolvePartition } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
+import { allowsSurge } from '../plan/volume-wait.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -31,6 +32,7 @@ export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Pl
   const result = plan({
     ...input,
     workload: withoutSurgeAndPause(input.workload),
+    hasSurgeInSpec: allowsSurge(input.workload),
     stableRevision,
     updateRevision,
     allowance: { revision: maxUpdated > 0 ? updateRevision : stableRevision, partition, paused: false },

@@ -42,6 +42,7 @@ import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
 import { planUpdates } from './updates.ts';
+import { waitForVolumes } from './volume-wait.ts';
 
 /** The combined result of the planning stages. */
 interface Decision extends PartialPlan {
@@ -172,7 +173,7 @@ function decideDuringOutage<W extends GameWorkload, S extends PlanSnapshot>(
   const replacements = planFailedPods(kind, snapshot, needsRoom ? kind.chooseTerminalPods(snapshot) : []);
   const orphans = new Set(input.orphans?.map(({ metadata }) => metadata.name));
   const deletes = replacements.moves.filter(({ pod }) => !orphans.has(pod));
-  const { moves, blockers } = kind.planCreates(snapshot, []);
+  const { moves, blockers } = waitForVolumes(input, kind.planCreates(snapshot, []));
   const retired = kind.getRetiredNames(snapshot, []);
   return { ...EMPTY_DECISION, moves: [...deletes, ...moves], blockers, retired, replacements };
 }
@@ -206,7 +207,9 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
   const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
-  const creates = mustCreatesWait(snapshot) ? EMPTY_DECISION : kind.planCreates(snapshot, scaleIn.moves);
+  const creates = mustCreatesWait(snapshot)
+    ? EMPTY_DECISION
+    : waitForVolumes(snapshot.input, kind.planCreates(snapshot, scaleIn.moves));
   const extras = kind.planExtras(snapshot);
   const replacements = planFailedPods(kind, snapshot, kind.chooseTerminalPods(snapshot));
 

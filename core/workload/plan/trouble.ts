@@ -38,9 +38,9 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
   // The deletion timestamp of a pod is the end of its grace period.
   const deadlines = new Map(terminating.map(({ name, pod }) => [name, pod.metadata.deletionTimestamp]));
   return blockers.flatMap((blocker): PodTrouble[] => {
-    const { reason, message, pod = '', deletedAtMs } = blocker;
+    const { reason, message, pod = '', deletedAtMs, overdueAtMs } = blocker;
     const deadline = waitsForPod(blocker) ? deadlines.get(pod) : undefined;
-    const dueAtMs = (deletedAtMs ?? parseTimestampMs(deadline)) + STUCK_AFTER_MS;
+    const dueAtMs = overdueAtMs ?? (deletedAtMs ?? parseTimestampMs(deadline)) + STUCK_AFTER_MS;
     if (Number.isNaN(dueAtMs)) return [];
     return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
   });

@@ -216,6 +216,10 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   orphans?: Pod[];
   /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
   unselected?: Pod[];
+  /** Pods of other owners, or of none, that may use a new pod's claims. Read only if a create depends on them. */
+  otherPods?: Pod[];
+  /** The stored spec has a `maxSurge`, which outage mode has removed from `workload`. */
+  hasSurgeInSpec?: boolean;
   /** Names that a GameStatefulSet needs, but that are taken by pods it does not own. */
   takenNames?: string[];
   nodes: Record<string, NodeSummary>;
@@ -251,6 +255,8 @@ export interface Blocker {
   hasTime?: true;
   /** When the claim that the pod waits for was deleted. */
   deletedAtMs?: number;
+  /** From this time on, the wait needs a person. */
+  overdueAtMs?: number;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
   /** An updated pod is not available, so the progress deadline runs even if another blocker would stop it. */

@@ -191,6 +191,8 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const blocker = blockers.find(({ reason }) => factsOf(reason).degrades);
   if (blocker !== undefined) return { status: 'True', ...blocker };
   if (pause?.reason === 'PausedByStepBasedHook') return { status: 'True', ...pause, reason: 'GateFailed' };
+  // In the other conditions, an abort or a missed deadline would hide why the game is down.
+  if (assessment.plan.trouble?.reason === 'WaitsForVolume') return { status: 'True', ...assessment.plan.trouble };
   if (assessment.failingNodes !== null) return { status: 'True', ...assessment.failingNodes };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
 }

@@ -18,6 +18,7 @@ const MAIN_PATHS = [
   'e2e/vm/imported',
   'e2e/vm/migration/data-disks',
   'e2e/vm/migration/faults',
+  'e2e/worlds',
   'integration/argocd/claims',
   'integration/bcs-migration/migration',
   'integration/claims/host-ports',

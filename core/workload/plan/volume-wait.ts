@@ -1,0 +1,84 @@
+/**
+ * Holds back a new pod while another server may still write to its PersistentVolumeClaim. ReadWriteOnce does not do that,
+ * because the pods of one node can share such a claim. See docs/reference/workloads.md#one-server-for-each-world.
+ */
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { fleetOf } from '../../claims/claim.ts';
+import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
+import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
+import { isTerminal } from '../../pods/predicates.ts';
+import { listWritableClaims, mountsVolumeClaims, volumesWithClaims } from '../../pods/volume-claims.ts';
+import { controllerOf, isControlledBy } from '../../util/ownership.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
+import { resolveStatefulSetBudgets } from './game-stateful-set/limits.ts';
+import type { PartialPlan } from './kind-planner.ts';
+import { resolveBudgets } from './limits.ts';
+import type { Blocker, Move, PlanInput } from './types.ts';
+
+type Input = PlanInput<GameWorkload>;
+
+/** Helm creates the new workload before it deletes the old one. */
+const TAKEOVER_MS = 30_000;
+
+/** Several replicas share the claims of their template on purpose, and an ordinal's own claims follow its pod's name. */
+const hasOneServer = (workload: GameWorkload): boolean =>
+  (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;
+
+/** Spares all other workloads the search for other owners' pods. */
+export const mayWaitForVolume = ({ workload, revisions }: Input): boolean =>
+  hasOneServer(workload) &&
+  (mountsVolumeClaims(workload) || revisions.some(({ template }) => listWritableClaims(template.spec).length > 0));
+
+/** With a surge, the user has asked for the workload's own pods to overlap. */
+export const allowsSurge = (workload: GameWorkload): boolean =>
+  isGameStatefulSet(workload)
+    ? resolveStatefulSetBudgets(workload.spec).maxSurge > 0
+    : resolveBudgets(workload.spec.updateStrategy ?? {}, 1).maxSurge > 0;
+
+/** The claims that the new pods would write to. In outage mode, they can still get the stable revision after the plan. */
+export function listWantedClaims({ workload, revisions, isOutage, stableRevision }: Input, moves: Move[]): string[] {
+  const creates = moves.filter((move) => move.act === 'create');
+  return creates.flatMap(({ pod, revision }) =>
+    revisions
+      .filter(({ name }) => name === revision || (isOutage && name === stableRevision))
+      .map(({ template: { spec } }) =>
+        isGameStatefulSet(workload) ? { ...spec, volumes: volumesWithClaims(workload, pod, spec) } : spec,
+      )
+      .flatMap(listWritableClaims),
+  );
+}
+
+function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'message' | 'overdueAtMs'> {
+  const { name, namespace, deletionTimestamp } = pod.metadata;
+  if (deletionTimestamp !== undefined) {
+    // The deletion timestamp of a pod is the end of its grace period.
+    const overdueAtMs = parseTimestampMs(deletionTimestamp) + STUCK_AFTER_MS;
+    const stuck = `is stuck terminating. If node ${pod.spec.nodeName} is lost, make sure that it is off, then run \`kubectl delete pod ${name} -n ${namespace} --force\``;
+    return { message: nowMs < overdueAtMs ? `is terminating until ${deletionTimestamp}` : stuck, overdueAtMs };
+  }
+  if (isControlledBy(pod, workload.metadata.uid)) return { message: 'is still running' };
+  const owner = controllerOf(pod);
+  const state = owner === undefined ? 'has no owner' : `belongs to ${owner.kind} ${owner.name}`;
+  return {
+    message: `${state}. If it is an old server, delete it${owner ? ' and its workload' : ''}. Otherwise give it labels that spec.selector does not match, or a read-only mount`,
+    overdueAtMs: (parseTimestampMs(workload.metadata.creationTimestamp) || 0) + TAKEOVER_MS,
+  };
+}
+
+/** Returns the creates, or the blocker that takes their place. */
+export function waitForVolumes(input: Input, creates: PartialPlan): PartialPlan {
+  const { workload, pods, unselected = [], otherPods = [], hasSurgeInSpec } = input;
+  const wanted = mayWaitForVolume(input) ? listWantedClaims(input, creates.moves) : [];
+  if (wanted.length === 0) return creates;
+  for (const pod of [...(hasSurgeInSpec || allowsSurge(workload) ? [] : pods), ...unselected, ...otherPods]) {
+    const claim = listWritableClaims(pod.spec).find((name) => wanted.includes(name));
+    // A pod that has ended runs no container, even if a finalizer keeps it.
+    if (claim === undefined || isTerminal(pod)) continue;
+    const { message: state, ...times } = explainWait(input, pod);
+    const message = `A new pod waits for PersistentVolumeClaim ${claim}. Pod ${pod.metadata.name} mounts it, and ${state}.`;
+    const blocker: Blocker = { reason: 'WaitsForVolume', message, pod: pod.metadata.name, ...times };
+    return { moves: [], blockers: [...creates.blockers, blocker] };
+  }
+  return creates;
+}
