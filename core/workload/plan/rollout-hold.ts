@@ -1,6 +1,6 @@
 /**
- * With `spec.players`, no further server is updated while an updated one fails or has yet to answer. The budget alone
- * would let a bad version reach `maxUnavailable` servers, and any number that are down already.
+ * With `spec.players`, no further server is updated while an updated one fails or is overdue, or until a first batch has
+ * answered. The budget alone would let a bad version reach `maxUnavailable` servers, and any number that are down already.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
@@ -12,19 +12,22 @@ import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
 import { isUnanswered, isUnplayed, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
-import { parseTimestampMs } from '../../util/timestamps.ts';
+import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
+import type { WorkloadLimits } from './limits.ts';
 import type { PodView } from './pod-view.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
 
-/** What one updated server says against its revision. */
-interface Doubt {
+/** An updated server that fails, or has yet to answer. */
+interface Suspect {
   view: PodView;
   /** Completes "Pod NAME". Absent while the pod is merely starting. */
   failure?: string;
-  /** From then on, the doubt is not expected to pass soon. */
+  /** From then on, its trouble is not expected to pass soon. */
   lastsFromMs?: number;
-  /** When the doubt ends by itself. */
+  /** When it stops being a suspect by itself. */
   endsAtMs?: number;
+  /** Nothing has failed: the server only has not answered yet. */
+  isStarting?: true;
 }
 
 export interface RolloutHold {
@@ -65,7 +68,7 @@ export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
   playersSinceMs(pod) < changedAtMs(pod) &&
   !isUnplayed(pod);
 
-function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Doubt | undefined {
+function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {
   const { pod } = view;
   if (playerStateOf(pod) === 'silent' && !wasSilentBeforeUpdate(pod))
     return { view, failure: 'has stopped answering', lastsFromMs: playersSinceMs(pod) + SILENT_AFTER_MS };
@@ -80,7 +83,11 @@ function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: numbe
   return endsAtMs > nowMs ? { view, failure: 'has crashed', endsAtMs } : undefined;
 }
 
-function examine(view: PodView, { workload, nowMs }: PlanInput<GameWorkload>, isRefilling: boolean): Doubt | undefined {
+function examine(
+  view: PodView,
+  { workload, nowMs }: PlanInput<GameWorkload>,
+  isRefilling: boolean,
+): Suspect | undefined {
   const { pod, stage } = view;
   const all = pod.status?.containerStatuses ?? [];
   const isCalm = ({ state }: ContainerStatus): boolean =>
@@ -102,9 +109,26 @@ function examine(view: PodView, { workload, nowMs }: PlanInput<GameWorkload>, is
   // A surge pod whose containers cannot be created may be waiting for the volume of an old one.
   const endsAtMs = view.createdAtMs + STUCK_AFTER_MS;
   if (view.isPending && all.every(({ state }) => state?.running === undefined))
-    return endsAtMs > nowMs ? { view, endsAtMs } : undefined;
+    return endsAtMs > nowMs ? { view, endsAtMs, isStarting } : undefined;
   const lastsFromMs = Math.max(changedAtMs(pod), playersSinceMs(pod)) + MAX_START_MS;
-  return { view, lastsFromMs, ...(lastsFromMs <= nowMs && { failure: 'has not become available' }) };
+  return { view, lastsFromMs, ...(lastsFromMs <= nowMs ? { failure: 'has not become available' } : { isStarting }) };
+}
+
+/**
+ * Whether the rollout need not wait for these servers, because a batch of others has answered and none of these is overdue.
+ * With a median start of 10 s, a server is overdue after 22 s. The 2 s are for the rounding of timestamps.
+ */
+function areStartingOnTime(suspects: Suspect[], updated: PodView[], batchSize: number, nowMs: number): boolean {
+  // Servers that are down already, and released ones in a fleet, take no slot of the budget.
+  if (suspects.length >= batchSize || !suspects.every(({ isStarting }) => isStarting)) return false;
+  const starting = new Set(suspects.map(({ view }) => view));
+  const startsMs = updated
+    .filter((view) => !starting.has(view) && !isUnanswered(playerStateOf(view.pod) ?? 'starting'))
+    .map(({ pod }) => Math.max(0, playersSinceMs(pod) - changedAtMs(pod)))
+    .sort((a, b) => a - b);
+  if (startsMs.length < batchSize) return false;
+  const limitMs = 2 * (startsMs[Math.floor((startsMs.length - 1) / 2)]! + TIMESTAMP_RESOLUTION_MS);
+  return suspects.every(({ view }) => nowMs <= changedAtMs(view.pod) + limitMs);
 }
 
 /** A return to the stable revision is never held. */
@@ -112,6 +136,7 @@ export function assessRolloutHold(
   input: PlanInput<GameWorkload>,
   views: readonly PodView[],
   target: string,
+  { maxUnavailable, maxSurge }: WorkloadLimits,
 ): RolloutHold {
   const { workload, stableRevision, nowMs } = input;
   const active =
@@ -120,20 +145,20 @@ export function assessRolloutHold(
   const isRefilling = active.some(({ pod }) => isClaimedForMatch(pod));
   // A pod without a working node says nothing about its revision. It may even need the room of an old pod.
   const updated = active.filter(({ revision, isNodeReady }) => revision === target && isNodeReady);
-  const doubts = updated.flatMap((view) => examine(view, input, isRefilling) ?? []);
+  const suspects = updated.flatMap((view) => examine(view, input, isRefilling) ?? []);
   // The hook before a deletion may stop the game, which must not abort the rollout.
-  const failing = doubts.find(({ failure, view }) => failure !== undefined && view.mark?.kind !== 'scale-in');
+  const failing = suspects.find(({ failure, view }) => failure !== undefined && view.mark?.kind !== 'scale-in');
   const hasOld = active.some(({ revision }) => revision !== target);
   return {
-    isHolding: doubts.length > 0,
+    isHolding: suspects.length > 0 && !areStartingOnTime(suspects, updated, maxUnavailable + maxSurge, nowMs),
     isFailing: failing !== undefined,
-    isLasting: doubts.some(({ lastsFromMs = Number.POSITIVE_INFINITY }) => lastsFromMs <= nowMs),
+    isLasting: suspects.some(({ lastsFromMs = Number.POSITIVE_INFINITY }) => lastsFromMs <= nowMs),
     blockers: failing !== undefined && hasOld ? [toBlocker(failing)] : [],
-    deadlinesMs: doubts.flatMap(({ lastsFromMs, endsAtMs }) => lastsFromMs ?? endsAtMs ?? []),
+    deadlinesMs: suspects.flatMap(({ lastsFromMs, endsAtMs }) => lastsFromMs ?? endsAtMs ?? []),
   };
 }
 
-function toBlocker({ view: { name }, failure }: Doubt): Blocker {
+function toBlocker({ view: { name }, failure }: Suspect): Blocker {
   const message = `Pod ${name} ${failure} since its update, so no further server is updated.`;
   return { reason: 'PodsNotReady', message, pod: name, runsClock: true };
 }

@@ -117,7 +117,7 @@ export function buildPlanSnapshot(
     stable: input.stableRevision,
     isPaused: isPaused || prewarm.isHolding,
     prewarm,
-    hold: assessRolloutHold(input, views, target),
+    hold: assessRolloutHold(input, views, target, ofAllPods),
     isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
     splitsWhilePaused: (isPercent(partition ?? 0) || input.allowance?.canaryPods !== undefined) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,

@@ -78,13 +78,15 @@ export const claimSecondsOf = ({ claimSeconds, players, preDelete }: Draw) =>
   players === 'none' && preDelete === 'none' ? undefined : claimSeconds;
 
 export const MAX_WAIT_SECONDS = 30;
+/** `maxUnavailable` and `maxSurge` together. */
+export const BATCH_SIZE = 2;
 
 export const pathOf = ({ query }: Draw, revision: string) =>
   query === 'moves' && ['r2', 'r4'].includes(revision) ? '/online' : '/players';
 
 export function buildWorkload(draw: Draw): GameWorkload {
   const hookOf = (templateName: string) => (templateName === 'none' ? undefined : { hook: { templateName } });
-  const budget = { maxUnavailable: 2 - draw.surge, maxSurge: draw.surge };
+  const budget = { maxUnavailable: BATCH_SIZE - draw.surge, maxSurge: draw.surge };
   const players = {
     protocol: draw.ports === 'game' ? 'Minecraft' : 'HTTP',
     port: 'query',

@@ -1,12 +1,26 @@
 /** The invariants about how far and how fast a rollout goes. Like those about stops, they share no rule with the planner. */
 import { isClaimed, isClaimedForPlayers } from '../../../core/claims/claim.ts';
+import { changedAtMs, playersSinceMs } from '../../../core/players/label.ts';
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { BATCH_SIZE } from './manifests.ts';
 import { isUp, type World } from './world.ts';
+
+/** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
+function isBehindFirstBatch({ api }: World, updated: Pod[], doubtful: Pod[]): boolean {
+  const answered = updated.filter((pod) => !doubtful.includes(pod) && !isUnanswered(playerStateOf(pod) ?? 'starting'));
+  const slowestMs = Math.max(0, ...answered.map((pod) => playersSinceMs(pod) - changedAtMs(pod)));
+  const isOnTime = (pod: Pod) =>
+    playerStateOf(pod) !== 'silent' &&
+    (playerStateOf(pod) === 'starting' || isPatchPending(pod, api.nowMs)) &&
+    !pod.status?.containerStatuses?.some(({ state }) => state?.waiting ?? state?.terminated) &&
+    api.nowMs <= changedAtMs(pod) + 2 * slowestMs + 2_000;
+  return answered.length >= BATCH_SIZE && doubtful.length < BATCH_SIZE && doubtful.every(isOnTime);
+}
 
 /** The names of the updated servers that fail or have not answered. A lost node says nothing about a version. */
 export function listDoubtfulServers(world: World, wanted: string): string[] {
@@ -26,9 +40,9 @@ export function listDoubtfulServers(world: World, wanted: string): string[] {
       isDown || (!world.answers(pod) && !(playerStateOf(pod) === 'silent' && world.serverOf(pod).wasSilentAtUpdate))
     );
   };
-  return pods
-    .filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName && isDoubtful(pod))
-    .map(({ metadata }) => metadata.name);
+  const updated = pods.filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName);
+  const doubtful = updated.filter(isDoubtful);
+  return isBehindFirstBatch(world, updated, doubtful) ? [] : doubtful.map(({ metadata }) => metadata.name);
 }
 
 /** A pod in its grace period has begun with the others of its wave. */
