@@ -127,9 +127,10 @@ function describeApiserver({
   kubernetes,
 }: ServerContext): ServerCommand {
   // With real nodes it runs in a private network namespace. Otherwise it is on loopback, which is not a valid endpoint.
+  // Without an address to advertise it would look for a default route, and exit on a machine that is offline.
   const network = hasKubelets({ realNodes, kvmNodes })
     ? ['--bind-address=0.0.0.0', `--advertise-address=${CONTROL_PLANE_IP}`]
-    : ['--bind-address=127.0.0.1', '--endpoint-reconciler-type=none'];
+    : ['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'];
   const args = [
     `--etcd-servers=http://127.0.0.1:${ports.etcd}`,
     ...network,
