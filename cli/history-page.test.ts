@@ -20,6 +20,14 @@ test('takes the state of a rollout in progress from the status', () => {
   expect(second).toMatch(/^2 +lobby-b +60m +1 +1 +update +Paused at step 1.* game:2$/);
 });
 
+test('does not call a revision stable whose template gives no pod', () => {
+  const { workload, entries, ...roles } = aHistory();
+  const conditions = [{ type: 'Progressing', status: 'False', reason: 'InvalidTemplate' }];
+  const invalid = { ...workload, status: { ...workload.status, conditions } } as typeof workload;
+  const history = { ...roles, workload: invalid, entries: entries.map((entry) => ({ ...entry, pods: 0, ready: 0 })) };
+  expect(renderHistory(history, NOW).text).toMatch(/\n3 +lobby-c +60m +0 +0 +invalid +game:3$/);
+});
+
 test('has no BY column for a Deployment', () => {
   const history = aHistory();
   const { text } = renderHistory({ ...history, workload: { ...history.workload, kind: 'Deployment' } }, NOW);

@@ -1,6 +1,7 @@
 /** Renders a workload's revision history as text and as structured data. */
 
 import type { AppliedCommand } from '../client/commands/applied.ts';
+import { hasInvalidTemplate } from '../client/overview/rollout.ts';
 import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
 import { describeSdk, listContents, summarizeRevision } from '../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff } from '../client/revisions/template-diff.ts';
@@ -33,7 +34,7 @@ export function renderHistory(
   const rows = entries.map((entry, index) => [
     ...[String(entry.number), entry.name, formatTimeSince(entry.createdAt, nowMs)],
     ...counts.cellsOf(entry),
-    getRevisionRoles(history, entry).join(', '),
+    formatRoles(history, entry),
     ...getOutcomeCells(history, entry).slice(0, outcomeHeadings.length),
     ...versions.cellsOf(summaries[index] ?? {}),
   ]);
@@ -46,6 +47,13 @@ export function renderHistory(
   }));
   const verified = renderAppliedCommands(commands, nowMs, Number.POSITIVE_INFINITY);
   return { text: verified === '' ? text : `${text}\n\n${verified}`, data };
+}
+
+/** The status names a workload's first revision as the stable one, even if no pod can be created from it. */
+function formatRoles(history: History, entry: HistoryEntry): string {
+  const isInvalid =
+    entry.name === history.workload.status?.updateRevision && entry.pods === 0 && hasInvalidTemplate(history);
+  return isInvalid ? 'invalid' : getRevisionRoles(history, entry).join(', ');
 }
 
 /** Renders the template of one revision, or its diff to `spec.template`. */

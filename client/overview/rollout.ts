@@ -34,7 +34,7 @@ export const findOutcomeWait = ({ waits, outcome }: Rollout): StatusWait | undef
   waits.find(({ reason }) => reason === outcome.reason);
 
 /** The API server refuses pods of the spec's template, so no rollout to it runs. */
-export const hasInvalidTemplate = ({ workload }: Rollout): boolean =>
+export const hasInvalidTemplate = ({ workload }: Pick<Rollout, 'workload'>): boolean =>
   findCondition(workload.status?.conditions, 'Progressing')?.reason === 'InvalidTemplate';
 
 export interface OpenRollout {
