@@ -6,6 +6,15 @@
   {{- end }}
 {{- end }}
 
+{{- /* Older CRDs drop new fields, such as the size of a canary, from the manifests of a client that does not validate. */}}
+{{- if and (include "holdfast.hasController" .) (not .Values.crds.install) }}
+  {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com" }}
+  {{- $installed := dig "metadata" "annotations" "app.kubernetes.io/version" "" $crd }}
+  {{- if and (regexMatch `^\d+\.\d+\.\d+$` $installed) (semverCompare (printf "<%s" .Chart.AppVersion) $installed) }}
+    {{- fail (printf "crds.install is false, and the installed CRDs are those of %s: upgrade them to %s first, such as with `kubectl apply --server-side --force-conflicts -f crds/generated`" $installed .Chart.AppVersion) }}
+  {{- end }}
+{{- end }}
+
 {{- if or (.Values.vm).enabled (.Values.vm).member }}
   {{- if eq .Release.Namespace "holdfast-vm-system" }}
     {{- fail "the chart creates the namespace holdfast-vm-system: install the release in another one, such as holdfast-system" }}

@@ -274,6 +274,16 @@ if (IS_FULL)
       expect(JSON.stringify(await cluster.get('crd/gamedeployments.tkex.tencent.com'))).toContain('NEXT VERSION');
     });
 
+    test('refuses an upgrade that would leave the CRDs behind', async () => {
+      const next = join(stack.dir, 'later-chart');
+      cpSync(CHART, next, { recursive: true });
+      const file = join(next, 'Chart.yaml');
+      writeFileSync(file, readFileSync(file, 'utf8').replace(/^appVersion: .*/m, 'appVersion: 99.0.0'));
+      await expect(upgrade(next, { crds: { install: false } }, '--reuse-values')).rejects.toThrow(
+        /the installed CRDs are those of [\d.]+: upgrade them to 99.0.0 first/,
+      );
+    });
+
     test('does not fall back to the trial Temporal when an upgrade omits the address', async () => {
       await expect(upgrade(CHART, {})).rejects.toThrow('this release uses the Temporal at temporal:7233');
     });
