@@ -73,6 +73,8 @@ export const BLOCKER_REASONS = {
   /** Only a notice, because other nodes take the pods. Not `isRoutine`: 0.4.0 would replay such a history differently. */
   NodeFailing: { ...WAIT, degrades: true },
   FleetFull: { ...WAIT, isRoutine: true, stopsClock: true },
+  /** The rollout answers it by starting the step again. */
+  CanaryLost: WAIT,
   ClaimPolicyMissing: DEGRADED,
   Prewarming: { ...WAIT, stopsClock: true },
   PrewarmFailed: { ...DEGRADED, stopsClock: true, verbs: ['retry'] },

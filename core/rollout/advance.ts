@@ -80,7 +80,11 @@ export function pauseEntry(state: RolloutState): string {
 function passPart(state: RolloutState, nowMs: number): boolean {
   const step = currentStep(state);
   if (!step) return finish(state, nowMs);
-  if (state.isInterrupted && state.part !== 'hook') return repeatStep(state, nowMs);
+  if (state.isInterrupted && state.part !== 'hook')
+    return repeatStep(state, 'the canary lost its pods or its route', nowMs);
+  // No pod is updated during a pause, so its time would pass without a canary.
+  if (state.allowance.isTimed && state.blocked?.reason === 'CanaryLost')
+    return repeatStep(state, 'the canary lost its pods', nowMs);
   if (!isPartDone(state, step, nowMs)) return false;
   if (state.part === 'pause' && state.allowance.traffic && (step.hook ?? step.pause)) beginCheck(state, nowMs);
   else leavePart(state, nowMs);
@@ -97,8 +101,7 @@ function beginCheck(state: RolloutState, nowMs: number): void {
 }
 
 /** A hook runs to its end first, because it may be about to fail for the same cause. */
-function repeatStep(state: RolloutState, nowMs: number): true {
-  const reason = 'the canary lost its pods or its route';
+function repeatStep(state: RolloutState, reason: string, nowMs: number): true {
   closeEntry(state, pauseEntry(state), 'superseded', nowMs, { reason });
   addNotice(state, `step ${state.stepIndex} starts again, because ${reason}`, nowMs);
   addNote(state, `step ${state.stepIndex} starts again, because ${reason}`);

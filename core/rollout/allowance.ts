@@ -3,7 +3,7 @@
 import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
-import { isAwaitingAdmission, isMemberReturn, isPaused, type RolloutState } from './state.ts';
+import { isAwaitingAdmission, isHeld, isMemberReturn, isPaused, type RolloutState } from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Allowance, Step } from './types.ts';
@@ -50,8 +50,14 @@ export function allowanceOf(state: RolloutState): Allowance {
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const split = isUnlimited ? { partition: 0 } : effectiveSplit(state.steps, state.stepIndex);
   const traffic = isUnlimited ? undefined : effectiveTraffic(state.steps, state.stepIndex);
-  return { revision: state.toRevision, ...split, paused: isWaiting || isPaused(state), ...(traffic && { traffic }) };
+  const paused = isWaiting || isPaused(state);
+  const timed = isTimingCanary(state) && { isTimed: true as const };
+  return { revision: state.toRevision, ...split, paused, ...timed, ...(traffic && { traffic }) };
 }
+
+/** A Deployment replaces its canary pods during a pause too. */
+const isTimingCanary = (state: RolloutState): boolean =>
+  state.rulesVersion >= 11 && state.pause?.endsAtMs !== undefined && !isHeld(state) && hasSpecPartition(state);
 
 /** A weight stays in effect for the following steps, and `canaryReplicas` until the next weight. */
 export function effectiveTraffic(steps: Step[], index: number): Allowance['traffic'] {
@@ -69,6 +75,7 @@ export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.partition === right.partition &&
   left.canaryPods === right.canaryPods &&
   left.paused === right.paused &&
+  left.isTimed === right.isTimed &&
   canonicalJson(left.traffic) === canonicalJson(right.traffic);
 
 /** Schedules another `allow` signal, unless one is already waiting to be sent. */

@@ -194,6 +194,8 @@ export interface Allowance {
   /** This many pods are updated, whatever `replicas` is. The partition is then 100%, so that an older worker updates none. */
   canaryPods?: number;
   paused: boolean;
+  /** A timed pause is running, so the workload reports `CanaryLost`. */
+  isTimed?: true;
   /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */
   traffic?: Pick<Step, TrafficField> & { weight: number };
 }

@@ -7,12 +7,14 @@ import {
   describeContainerFailure,
   describeInitContainerFailure,
   readyConditionOf,
+  revisionOf,
 } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
-import type { PlanSnapshot } from './snapshot.ts';
-import type { Blocker } from './types.ts';
+import { getResolvedLimits, type PlanSnapshot } from './snapshot.ts';
+import { countByRevision } from './totals.ts';
+import type { Blocker, Move } from './types.ts';
 import { isBeingRolledOut, listUnreadyUpdates } from './unready-updates.ts';
 
 function describeCompletionWait({ stage, pod }: PodView): string | undefined {
@@ -85,6 +87,19 @@ export function getOnDeleteBlockers({ isPaused, target }: PlanSnapshot, remainin
       ? `Pod ${pod} does not run ${target} yet; ${consequence}.`
       : `${remaining.length} pods do not run ${target} yet, such as ${pod}; ${consequence}.`;
   return [{ reason: 'WaitsForDeletion', message, pod }];
+}
+
+/** Reports a timed pause whose last canary pod is gone and is not being replaced, as after a scale-in. */
+export function getLostCanaryBlockers(snapshot: PlanSnapshot, moves: Move[]): Blocker[] {
+  const { input, target } = snapshot;
+  const { replicas, partition } = getResolvedLimits(snapshot);
+  if (!input.allowance?.isTimed || partition >= replicas) return [];
+  const hasCanary =
+    input.pods.some((pod) => revisionOf(pod) === target) ||
+    countByRevision(input, 'any', []).has(target) ||
+    input.issued.some(({ revision }) => revision === target) ||
+    moves.some((move) => move.act === 'create' && move.revision === target);
+  return hasCanary ? [] : [{ reason: 'CanaryLost', message: `No pod runs ${target}, so the step starts again.` }];
 }
 
 /** Reports the unresolved writes that the API server rejected. Those that still have their message come first. */

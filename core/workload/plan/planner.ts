@@ -11,6 +11,7 @@ import { isGameStatefulSet } from '../../kinds.ts';
 import { hasOutageCondition } from '../outage/status.ts';
 import { isAdoption, planAdoptions, planOrphaning } from './adoption.ts';
 import {
+  getLostCanaryBlockers,
   getOnDeleteBlockers,
   getRejectedWriteBlockers,
   getUnavailableBlockers,
@@ -115,6 +116,8 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     reached,
     ...(trouble && { trouble }),
     blockers: summarizeBlockers([
+      // The rollout hears only of the first blocker.
+      ...getLostCanaryBlockers(snapshot, decision.moves),
       ...specErrors,
       ...getUpdateFailureBlockers(snapshot),
       ...creation.blockers,

@@ -17,6 +17,7 @@ import { deployment, IN_PLACE, type Scenario, type ScriptStep, statefulSet } fro
 import type { ScenarioWorkload } from './workload.ts';
 
 const HOOK = { hook: { templateName: 'drain' } };
+const TIMED = { pause: { duration: 120 } };
 
 /** The example from the BCS operators' documentation. */
 const BCS_EXAMPLE = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { duration: 60 } }, HOOK];
@@ -221,6 +222,18 @@ export const CANARIES: Scenario[] = [
       sendCommand('resume'),
       completed,
     ],
+  }),
+  statefulSet({
+    name: 'gsts-canary-lost-in-timed-pause',
+    title: 'A timed pause starts again when a scale-in removes its canary, but not when the canary is replaced',
+    spec: { replicas: 4, podManagementPolicy: 'Parallel', updateStrategy: steps([{ canaryReplicas: 1 }, TIMED]) },
+    script: [template('r2'), pausedAt(1), wait(30), scale(3), wait(30), kubectlDelete(2), completed],
+  }),
+  deployment({
+    name: 'gd-canary-lost-in-timed-pause',
+    title: 'A timed pause starts again when a stable pod replaces its canary',
+    spec: { replicas: 4, updateStrategy: steps([{ partition: 3 }, TIMED]) },
+    script: [template('r2'), pausedAt(1), wait(30), evict(0), completed],
   }),
   statefulSet({
     name: 'gsts-canary-scale-out',
