@@ -4,6 +4,7 @@ import { completeBinding, readTarget, resumesPastFailure } from '../client/comma
 import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
+import { readUnseenAtAbort } from '../client/workload/unseen-servers.ts';
 import { describeNoPodHooks } from '../core/commands/route.ts';
 import { isCompleted, readRecord } from '../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../core/errors.ts';
@@ -106,6 +107,12 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
   const needsObject = (commandName === 'resume' || binding.stage !== undefined) && (await hasKubeconfig(flags));
   const object = needsObject ? await useCluster((client) => readTarget(client, { ...target, namespace })) : undefined;
+  // Read before sending, because the abort may restart them. A command needs no permission to read pods.
+  const abortsGames = commandName === 'abort' && pod === undefined && kind.startsWith('Game');
+  const unseen =
+    abortsGames && (await hasKubeconfig(flags))
+      ? await useCluster((client) => readUnseenAtAbort(client, { ...target, namespace })).catch(() => [])
+      : [];
   const input = { ...completeBinding(commandName, binding, object), reason: flags.reason || undefined, pod };
   const update = { by: flags.by ?? getLocalUserName(), ...input };
   const response = await sendCommand(
@@ -122,6 +129,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
     throw await withRollbackHint(error, useCluster, { kind, namespace, name });
   });
   process.stdout.write(`${response}\n`);
+  unseen.forEach(warn);
   if (resumesPastFailure(commandName, binding, object))
     warn('passing a failure with resume is deprecated: use `holdfast skip`');
   if (input.stage !== undefined && input.step === undefined)

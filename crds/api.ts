@@ -91,7 +91,10 @@ export const LEAVING_LABEL = 'holdfast.dev/leaving';
 export const PLAYERS_LABEL = 'holdfast.dev/players';
 /** When the game began or ceased to answer. */
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
-/** "true" on a pod that has had no player since its update. It is removed if the pod stops answering after its rollout has finished. */
+/**
+ * "true" on a pod that has had no player since its update, and "unknown" while such a server works without answering.
+ * It is removed if the pod stops answering after its rollout has finished.
+ */
 export const UNPLAYED_ANNOTATION = 'holdfast.dev/unplayed';
 /** On a HookRun: when its pod began to wait for the stop. `spec.players.maxWaitSeconds` counts from then. */
 export const WAITING_SINCE_ANNOTATION = 'holdfast.dev/waiting-since';

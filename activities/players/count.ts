@@ -1,7 +1,8 @@
 /** The query that precedes a stop. */
 import type { Count } from '../../core/game-stop/types.ts';
-import { buildPlayerStatePatch } from '../../core/players/label.ts';
-import type { PlayerState } from '../../core/pods/player-state.ts';
+import { buildPlayerStatePatch, type Findings } from '../../core/players/label.ts';
+import { passesReadinessProbe } from '../../core/players/unseen.ts';
+import { isMuteSinceUpdate, type PlayerState } from '../../core/pods/player-state.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
@@ -9,13 +10,22 @@ import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 import { askServer, type RevisionPorts } from './ask-server.ts';
 
+interface Counted {
+  count: Count;
+  /** The server works without answering, although its pod still says that it is unplayed. */
+  isNewlyUnseen?: boolean;
+}
+
 export async function countPlayers(
   { queryPlayers, client, stores }: RevisionPorts & Pick<Ports, 'queryPlayers'>,
   pod: Pod,
   workload: GameWorkload,
-): Promise<Count> {
+): Promise<Counted> {
   const answer = queryPlayers && (await askServer({ queryPlayers, client, stores }, pod, workload));
-  return answer !== undefined && 'players' in answer ? answer.players : 'silent';
+  if (answer !== undefined && 'players' in answer) return { count: answer.players };
+  const isNewlyUnseen =
+    answer !== undefined && !answer.isTimeout && isMuteSinceUpdate(pod) && passesReadinessProbe(pod, workload);
+  return { count: 'silent', isNewlyUnseen };
 }
 
 /**
@@ -28,7 +38,12 @@ export async function labelIfOccupied(ports: LabelPorts, pod: Pod, count: Count 
 
 type LabelPorts = Pick<RevisionPorts, 'client'> & Pick<Ports, 'nowMs'>;
 
-export async function tryLabel({ client, nowMs }: LabelPorts, pod: Pod, state: PlayerState): Promise<Pod | undefined> {
-  const body = buildPlayerStatePatch(pod, state, nowMs()) as PatchBody | undefined;
+export async function tryLabel(
+  { client, nowMs }: LabelPorts,
+  pod: Pod,
+  state: PlayerState | undefined,
+  findings?: Findings,
+): Promise<Pod | undefined> {
+  const body = buildPlayerStatePatch(pod, state, nowMs(), findings) as PatchBody | undefined;
   return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }).catch(() => undefined));
 }

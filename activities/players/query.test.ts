@@ -62,7 +62,7 @@ test('gives up on a silent server, and asks from another port than the one that 
   await expect.poll(() => ports.size).toBe(1);
   const second = await ask(port);
   vi.advanceTimersByTime(2000);
-  expect([await first, second]).toEqual([{ problem: 'no reply within 2 s' }, { players: 2 }]);
+  expect([await first, second]).toEqual([{ problem: 'no reply within 2 s', isTimeout: true }, { players: 2 }]);
 });
 
 test('ignores a reply from another address', async () => {
@@ -82,7 +82,7 @@ test('ends the queries in flight when it is closed', async () => {
   const answer = ask(server.port);
   await expect.poll(() => server.queries).toBeGreaterThan(0);
   querier.close();
-  expect(await answer).toEqual({ problem: 'the request was canceled' });
+  expect(await answer).toEqual({ problem: 'the request was canceled', isTimeout: true });
 });
 
 test.each(['A2S', 'Minecraft', 'Bedrock', 'Quake3', 'Teeworlds', 'HTTP'] as const)(

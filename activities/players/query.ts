@@ -1,7 +1,7 @@
 /** Asks game servers for their players. Register a new protocol here. */
 import type { ConnectionGuard } from '../hooks/http/guard.ts';
 import { describeTransportError } from '../hooks/http/transport-errors.ts';
-import { type Conversation, converse } from '../hooks/sockets/converse.ts';
+import { type Conversation, converse, NoReply } from '../hooks/sockets/converse.ts';
 import { providerOf, type QueryAccess, QueryAuthorizer } from './authorized-query.ts';
 import { a2s } from './protocols/a2s.ts';
 import { bedrock } from './protocols/bedrock.ts';
@@ -56,7 +56,7 @@ export function createPlayerQuerier(guard: ConnectionGuard, access?: QueryAccess
         if (provider === undefined) return { players: await send(query) };
         return (await authorizer?.ask(query, provider, send)) ?? { problem: 'this process cannot read Secrets' };
       } catch (error) {
-        return { problem: describeTransportError(error) };
+        return { problem: describeTransportError(error), ...(error instanceof NoReply && { isTimeout: true }) };
       }
     },
     close() {

@@ -31,12 +31,16 @@ it.each([
   ['stopped', undefined, 'deleted'],
   ['waived', 0, 'deleted'],
   ['silent', undefined, 'deleted'],
-  ['silent', 0, 'starting'],
+  ['silent', 0, 'empty'],
+  ['unanswered', undefined, 'deleted'],
+  ['unanswered', 0, 'empty'],
   ['silent', 1, 'occupied'],
   // A move that 0.6.0 has planned.
   [undefined, 1, 'occupied'],
 ] as const)('with the permit %s and the answer %s, the pod is %s', async (check, players, state) => {
-  expect(await deleteWith(check, players)).toEqual({ state, events: [] });
+  const isUncounted = state === 'deleted' && players === undefined && check !== 'stopped';
+  const events = isUncounted ? [{ reason: check === 'silent' ? 'PlayersCutOff' : 'StoppedWithoutCount' }] : [];
+  expect(await deleteWith(check, players)).toMatchObject({ state, events });
 });
 
 it('a waived stop says how many players it cuts off', async () => {

@@ -1,15 +1,16 @@
 /** Asks a server for its players just before the write that would cut them off. */
-import { describeCutOff, mayCutOffPlayers, needsQuery, passesLastCheck } from '../../core/game-stop/last-check.ts';
+import { findStopWarning, needsQuery, needsSilence, passesLastCheck } from '../../core/game-stop/last-check.ts';
 import type { Count } from '../../core/game-stop/types.ts';
+import type { Findings } from '../../core/players/label.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
-import { playerStateOf } from '../../core/pods/player-state.ts';
+import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { updatesFurtherServer } from '../../core/workload/plan/rollout-hold.ts';
 import type { Move, StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { countPlayers, labelIfOccupied } from '../players/count.ts';
+import { countPlayers, tryLabel } from '../players/count.ts';
 import type { CheckContext } from './check-context.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { MoveOutcome } from './types.ts';
@@ -30,16 +31,20 @@ export async function withLastCheck(
   if (!needsQuery(item.permit)) return await write();
   const pod = await findCurrentPod(item, context);
   if (pod?.metadata.uid !== item.uid) return { item, outcome: { result: 'moved' } };
-  const count = await countPlayers(ports, pod, workload);
+  const { count, isNewlyUnseen } = await countPlayers(ports, pod, workload);
+  // The leader has yet to notice, as after its own restart. The next plan decides with this evidence.
+  if (isNewlyUnseen) {
+    await relabel(context, pod, playerStateOf(pod), { isWorking: true });
+    return { item, outcome: { result: 'moved' } };
+  }
   if (!passesLastCheck(item.permit, count)) {
-    await recordFailure(pod, count, context);
+    await recordFailure(item, pod, count, context);
     if (count === 'silent') await beginWait(item, context, perform);
     return { item, outcome: { result: 'moved' } };
   }
   const written = await write();
-  const hadPlayers = count === 'silent' ? playerStateOf(pod) !== 'starting' : count > 0;
-  if (mayCutOffPlayers(item.permit) && hadPlayers && hasStopped(written, pod) && ports.recorder)
-    recordWarning(ports.recorder, workload, 'Stop', describeCutOff(item.pod, count));
+  const warning = findStopWarning(item.permit, item.pod, count);
+  if (warning && hasStopped(written, pod) && ports.recorder) recordWarning(ports.recorder, workload, 'Stop', warning);
   return written;
 }
 
@@ -70,12 +75,23 @@ export async function findCurrentPod(
   return await ports.client.get(pods, { namespace, name: item.pod }).catch(() => undefined);
 }
 
+async function relabel(
+  { ports, tools, results }: CheckContext,
+  pod: Pod,
+  state: PlayerState | undefined,
+  findings?: Findings,
+): Promise<void> {
+  if (tools.fence.isOpen(false)) results.recordVersion('pods', await tryLabel(ports, pod, state, findings));
+}
+
 /** Takes back what the plan relied on, so that the next plan waits again (docs/adr/0016). */
-async function recordFailure(pod: Pod, count: Count, context: CheckContext): Promise<void> {
-  const { ports, tools, namespace, observed, results } = context;
-  if (tools.fence.isOpen(false)) results.recordVersion('pods', await labelIfOccupied(ports, pod, count));
+async function recordFailure({ permit }: StoppingMove, pod: Pod, count: Count, context: CheckContext): Promise<void> {
+  const { ports, tools, namespace, observed } = context;
+  if (count !== 'silent') await relabel(context, pod, count > 0 ? 'occupied' : 'empty');
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', pod.metadata.uid, observed.input.hookRuns);
-  if (run?.status?.phase !== 'Successful') return;
+  // A hook that got no answer runs again, now that the game answers.
+  const isOutdated = run?.status?.phase === 'Successful' || (run?.status?.phase === 'Error' && needsSilence(permit));
+  if (run === undefined || !isOutdated) return;
   const { name, uid = '' } = run.metadata;
   await terminateAndDeleteHookRun(tools, { namespace, name, uid, isFinished: true }, (err) =>
     ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),

@@ -27,7 +27,7 @@ async function askWitnesses({ ports, tools, observed, results }: CheckContext): 
     return node !== undefined && isNodeReady(node);
   };
   const answers = listWitnesses(pods, allowance.revision, hasReadyNode).map(async (pod) => {
-    const count = await countPlayers(ports, pod, observed.workload);
+    const { count } = await countPlayers(ports, pod, observed.workload);
     if (tools.fence.isOpen(false))
       results.recordVersion(
         'pods',

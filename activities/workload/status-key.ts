@@ -6,9 +6,9 @@ import type { ObservedState } from './plan-input.ts';
 
 export function buildStatusKeyInput(
   { workload, input }: Pick<ObservedState, 'workload' | 'input'>,
-  { counts, blockers, trouble }: Plan,
+  { counts, blockers, trouble, unseenServers }: Plan,
 ): StatusKeyInput {
   const { generation = 0 } = workload.metadata;
   const hooks = hashHookConditions(input.pods, input.hookRuns);
-  return { generation, counts, blockers, trouble, ...(hooks === undefined ? {} : { hooks }) };
+  return { generation, counts, blockers, trouble, unseenServers, ...(hooks === undefined ? {} : { hooks }) };
 }

@@ -49,7 +49,7 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
   };
 }
 
-async function listPods(client: KubernetesClient, { metadata }: GameWorkload): Promise<Pod[]> {
+export async function listPods(client: KubernetesClient, { metadata }: GameWorkload): Promise<Pod[]> {
   const { namespace, uid } = metadata;
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
   return items.filter((each) => isControlledBy(each, uid));

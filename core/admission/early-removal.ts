@@ -4,9 +4,10 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { fleetOf, isClaimed, isListedForDeletion } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
 import { isOccupied } from '../game-stop/evidence.ts';
-import { describeCutOff } from '../game-stop/last-check.ts';
+import { describeCutOff, describeUncounted } from '../game-stop/last-check.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { cannotStart, classifyContainers } from '../players/game.ts';
+import { hasUnseenPlayers } from '../players/unseen.ts';
 import { hasGivenUp } from '../players/wait.ts';
 import { conditionOf, isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -22,7 +23,11 @@ const RECENT_MS = 60_000;
 
 /** `stop` has the pod's last state before the removal, and `players` is the last count. */
 export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], players?: number): RemovalWarning[] {
-  if (decideStop({ ...stop, isOverridden: false }).next === 'stop') return [];
+  // Holdfast's own deletions have had their Warning, and carry no such condition.
+  const isUncounted =
+    conditionOf(stop.pod, 'DisruptionTarget')?.status === 'True' && hasUnseenPlayers(stop.pod, stop.workload);
+  const uncounted = isUncounted ? [describeUncounted(stop.pod.metadata.name)] : [];
+  if (decideStop({ ...stop, isOverridden: false }).next === 'stop') return uncounted;
   const passed = runs.filter(({ status }) => status?.phase === 'Successful');
   // Holdfast's own deletion has asked the server itself. An eviction's result may be newer than the label.
   const isAccountedFor = (run: HookRun): boolean =>
@@ -30,7 +35,7 @@ export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], playe
   const isCutOff = isOccupied(stop) && (stop.isOverridden || !passed.some(isAccountedFor));
   return [
     ...(passed.length === 0 ? describeUnfinished(stop) : []),
-    ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : []),
+    ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : uncounted),
   ];
 }
 
@@ -40,7 +45,7 @@ function describeUnfinished({ pod, workload }: Stop): RemovalWarning[] {
   ];
   if (isClaimed(pod) && !isListedForDeletion(pod, workload))
     return describe('RemovedWhileClaimed', 'while it was claimed');
-  // Holdfast itself removes these without their hook: a game that cannot start, and a fleet's idle server that is not ready.
+  // Holdfast itself may remove these without their hook: a game that cannot start, and a fleet's idle server that is not ready.
   const isCrashed = cannotStart(pod, classifyContainers(pod, workload).likely);
   if (!isClaimed(pod) && (isCrashed || (fleetOf(workload) !== undefined && !isReady(pod)))) return [];
   return asksBeforeStop(workload, 'eviction')

@@ -3,13 +3,7 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isOpen } from '../claims/claim.ts';
 import { decideStop } from '../game-stop/decide.ts';
-import {
-  describeCutOff,
-  describePlayers,
-  mayCutOffPlayers,
-  needsQuery,
-  passesLastCheck,
-} from '../game-stop/last-check.ts';
+import { describePlayers, findStopWarning, needsQuery, passesLastCheck } from '../game-stop/last-check.ts';
 import type { Count, Stop, StopRun } from '../game-stop/types.ts';
 import { getHookPath, getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isWaitRun } from '../hooks/names.ts';
@@ -56,8 +50,8 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const options = [...listRuns(input), undefined].map((run) => ({ run, decision: decideStop({ ...stop, run }) }));
   for (const { decision } of options) {
     if (decision.next !== 'stop' || (needsQuery(decision.permit) && !passesLastCheck(decision.permit, count))) continue;
-    const isCutOff = mayCutOffPlayers(decision.permit) && count !== 0;
-    return { action: 'allow', ...(isCutOff && { warning: describeCutOff(pod.metadata.name, count).message }) };
+    const warning = findStopWarning(decision.permit, pod.metadata.name, count)?.message;
+    return { action: 'allow', ...(warning && { warning }) };
   }
   // Without a controller, a run serves only to record since when the drain has waited.
   const hasClock = options.some(({ run }) => run !== undefined && run.hookRun === input.removalRun);

@@ -2,6 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
+import { getMoveMark } from '../pods/marks.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { isRetired, retiredBy, stateOf } from './claim.ts';
@@ -52,6 +53,7 @@ export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   const revision = revisionOf(pod);
   if (input.isListed) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (isRetired(pod)) return WHY_RETIRED[retiredBy(pod) ?? 'request'];
+  if (getMoveMark(pod)?.isFailedStart) return 'it has failed, although its game still runs';
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
   if (!isReleased(pod)) return undefined;
   // The new process has seen the claim at its start, and may have loaded that match.

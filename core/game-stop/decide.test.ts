@@ -30,7 +30,7 @@ const ROWS: Record<StopCause, string> = {
   recreate: 'an outdated pod',
   scaleIn: 'A scale-in',
   eviction: 'An eviction',
-  cleanup: 'A failed start',
+  cleanup: 'Any other failed start',
 };
 
 function describeHook(cause: StopCause): string {

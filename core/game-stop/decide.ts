@@ -8,6 +8,7 @@ import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
+import type { HookOutcome } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import {
   hasCountedPlayers,
@@ -36,11 +37,18 @@ export function decideStop(stop: Stop): StopDecision {
   const hook = judgeHook(stop);
   if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
   const check = countsPlayers ? judgePlayers(stop) : 'none';
-  // The last check may get the first answer since the hook was bypassed.
-  if (check === 'waived' && hook === 'bypassed' && judgeHook({ ...stop, count: 0 }) === 'due') return allow('silent');
+  // The last check may get the game's first answer, and then its hook must run after all.
+  if (check === 'waived' && needsHookIfAnswering(stop, hook)) return allow('silent');
+  if (check === 'notOccupied' && needsHookIfAnswering(stop, hook)) return allow('unanswered');
   if (check !== undefined) return allow(check);
   const isWaiting = run?.kind === 'wait' && (run.state === 'open' || run.state === 'missing');
   return { next: 'players', needsRun: !isWaiting, afterHook: hook };
+}
+
+function needsHookIfAnswering(stop: Stop, hook: HookOutcome | undefined): boolean {
+  if (hook === 'passed' || hook === 'skipped') return false;
+  const answered = judgeHook({ ...stop, count: 0 });
+  return answered === 'due' || answered === 'open';
 }
 
 /** Whether a hook or a query comes before such a stop of a healthy server. */

@@ -1,13 +1,17 @@
 /** The part of `decideStop` that concerns the user's hook. Nothing here can waive the check for players. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
+import { fleetOf, isClaimed } from '../claims/claim.ts';
+import { findExitedContainers } from '../claims/exit.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { getsNoAnswers } from '../hooks/unanswered.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
+import { classifyContainers } from '../players/game.ts';
 import { hasFoundEmpty, hasGivenUp, lastCountOf, wasOutlastedByPlayers } from '../players/wait.ts';
-import type { HookOutcome } from '../pods/marks.ts';
+import { containerStatusOf } from '../pods/containers.ts';
+import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -107,9 +111,9 @@ function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun
 }
 
 /** A game that hangs answers its hook no more than its query, and `maxWaitSeconds` must end the wait for it too. */
-function hasOutlastedDeadline({ pod, workload, run, nowMs }: Stop): boolean {
+function hasOutlastedDeadline({ pod, workload, run, count, nowMs }: Stop): boolean {
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
-  if (hookRun === undefined || !isUnanswered(playerStateOf(pod))) return false;
+  if (hookRun === undefined || !isUnanswered(playerStateOf(pod)) || typeof count === 'number') return false;
   return getsNoAnswers(hookRun) && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs);
 }
 
@@ -121,6 +125,7 @@ function mayBypass(stop: Stop): boolean {
   if (hasPlayers || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   const lacksAnswers = hookRun !== undefined && getsNoAnswers(hookRun);
+  if (hookRun !== undefined && hasFailedWithPod(stop, hookRun)) return true;
   const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop);
   if (!isCrashed && !seemsBrokenByUpdate(stop))
     return lacksAnswers && (isPendingAndUnanswered(stop) || hasShutDown(stop));
@@ -129,4 +134,12 @@ function mayBypass(stop: Stop): boolean {
   if (hookRun === undefined) return stop.isHookBlocked === true;
   // A game that runs may only be starting, and gets that time to answer.
   return (isCrashed && isTerminal(hookRun.status?.phase)) || getBypassTimeMs(hookRun) <= nowMs;
+}
+
+/** A fleet replaces an idle pod that will not become ready. Its hook may need the container that has failed, and a game that fails its probe may be unable to save. */
+function hasFailedWithPod({ pod, workload, cause }: Stop, hookRun: HookRun): boolean {
+  if (cause !== 'scaleIn' || fleetOf(workload) === undefined || isClaimed(pod)) return false;
+  if (!getMoveMark(pod)?.isFailedStart && findExitedContainers(pod).length === 0) return false;
+  const isGameReady = classifyContainers(pod, workload).likely.every((name) => containerStatusOf(pod, name)?.ready);
+  return getsNoAnswers(hookRun) || (isTerminal(hookRun.status?.phase) && !isGameReady);
 }

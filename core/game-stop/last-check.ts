@@ -5,9 +5,11 @@ import type { Count, LastCheck } from './types.ts';
 
 export const needsQuery = (check: LastCheck): boolean => check !== 'none' && check !== 'stopped';
 
+export const needsSilence = (check: LastCheck): boolean => check === 'silent' || check === 'unanswered';
+
 /** A move that 0.6.0 has planned names no check, and so gets the strictest. */
 export const passesLastCheck = (check: LastCheck, count: Count): boolean =>
-  check === 'silent'
+  needsSilence(check)
     ? count === 'silent'
     : count === 0 || check === 'waived' || (check === 'notOccupied' && count === 'silent');
 
@@ -36,3 +38,18 @@ export const describeCutOff = (pod: string, count: Count | undefined): { reason:
   reason: 'PlayersCutOff',
   message: `Stopping the game in pod ${pod} cuts off ${describePlayers(count)}.`,
 });
+
+export const describeUncounted = (pod: string): { reason: string; message: string } => ({
+  reason: 'StoppedWithoutCount',
+  message: `The game in pod ${pod} is stopped without a count of its players, because it does not answer the query of spec.players.`,
+});
+
+/** The Warning for a stop that has passed its last check. */
+export function findStopWarning(
+  check: LastCheck,
+  pod: string,
+  count: Count,
+): { reason: string; message: string } | undefined {
+  if (count === 0 || !needsQuery(check)) return undefined;
+  return mayCutOffPlayers(check) ? describeCutOff(pod, count) : describeUncounted(pod);
+}

@@ -57,10 +57,11 @@ export interface Stop {
  * - `stopped`: there is no query, because nothing runs that could have a player.
  * - `empty`: the server must report 0.
  * - `notOccupied`: silence will do too, because the game seems to be down.
+ * - `unanswered`: like `notOccupied`, but the server must not answer, because only its silence has bypassed its hook.
  * - `waived`: anything will do. The query only counts the players who are cut off.
  * - `silent`: like `waived`, but the server must not answer, because only its silence has bypassed its hook.
  */
-export type LastCheck = 'none' | 'stopped' | 'empty' | 'notOccupied' | 'waived' | 'silent';
+export type LastCheck = 'none' | 'stopped' | 'empty' | 'notOccupied' | 'unanswered' | 'waived' | 'silent';
 
 declare const isDecided: unique symbol;
 

@@ -7,6 +7,7 @@ import { imagePatchOf } from '../pods/in-place/state.ts';
 import { isUnanswered, isUnplayed, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
+import { worksUnseen } from './unseen.ts';
 
 /** A game does not answer while it loads a map or saves. */
 export const SILENT_AFTER_MS = 30_000;
@@ -50,25 +51,38 @@ export function nextPlayerState(
   return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
 }
 
-/**
- * Returns the merge patch, or undefined if the pod has that state. With `isProven`, the server has outlasted its rollout.
- * That is recorded only once it stops answering, which saves a write to every pod after each rollout.
- */
+export interface Findings {
+  /** The server has outlasted its rollout. That is recorded only once it stops answering, which saves a write to every pod after each rollout. */
+  isProven?: boolean;
+  /** Whether the server works although it does not answer. Absent if the pod's record of that stays. */
+  isWorking?: boolean;
+}
+
+/** Null removes the annotation. */
+function nextUnplayed(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
+  if (!isUnplayed(pod) && !worksUnseen(pod)) return undefined;
+  if (state === 'empty') return 'true';
+  if (!isUnanswered(state) || (findings.isProven && state !== playerStateOf(pod))) return null;
+  return (findings.isWorking ?? worksUnseen(pod)) ? 'unknown' : 'true';
+}
+
+/** Returns the merge patch, or undefined if the pod has that state. */
 export function buildPlayerStatePatch(
   pod: Pod,
   state: PlayerState | undefined,
   nowMs: number,
-  isProven = false,
+  findings: Findings = {},
 ): object | undefined {
   const current = playerStateOf(pod);
-  if (state === current) return undefined;
+  const unplayed = nextUnplayed(pod, state, findings);
+  const isChanged = unplayed !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
+  if (state === current && !(unplayed && isChanged)) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
   const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current);
-  const staysUnplayed = state === 'empty' || (isUnanswered(state) && !isProven);
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
-    ...(isUnplayed(pod) && !staysUnplayed && { [UNPLAYED_ANNOTATION]: null }),
+    ...(unplayed !== undefined && isChanged && { [UNPLAYED_ANNOTATION]: unplayed }),
   };
   const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };

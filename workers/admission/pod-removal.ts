@@ -21,6 +21,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { buildRefusalPatch } from '../../core/players/drain.ts';
+import { withWorksUnseen } from '../../core/players/unseen.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
@@ -190,8 +191,8 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, 
   // An override must work even if these reads do not.
   const { isUnattended, ...runs }: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
   // The query comes last, to leave a player the least time to join.
-  const count = workload.spec.players && (await countPlayers(ports, pod, workload));
-  const asked = { ...stop, count, isUnattended, nowMs: nowMs() };
+  const { count, isNewlyUnseen } = (workload.spec.players && (await countPlayers(ports, pod, workload))) ?? {};
+  const asked = { ...stop, pod: isNewlyUnseen ? withWorksUnseen(pod) : pod, count, isUnattended, nowMs: nowMs() };
   const decision = decideRemoval({ stop: asked, ...runs, cause, resultValidMs, temporalNamespace });
   if (decision.action === 'allow') {
     const skipped = isUnattended ? `No controller is left to run the pre-delete hook of pod ${name}.` : undefined;

@@ -11,9 +11,17 @@ import { isClaimed } from '../../core/claims/claim.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/players/game.ts';
-import { buildPlayerStatePatch, isOnProbation, nextPlayerState, SILENT_AFTER_MS } from '../../core/players/label.ts';
+import {
+  buildPlayerStatePatch,
+  type Findings,
+  isOnProbation,
+  nextPlayerState,
+  SILENT_AFTER_MS,
+} from '../../core/players/label.ts';
+import { passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
+import { getMoveMark } from '../../core/pods/marks.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -49,6 +57,8 @@ interface Server {
   /** From the last answer. */
   players?: number;
   unansweredSinceMs?: number;
+  /** Since when it has neither answered nor shown that it works. */
+  hangsSinceMs?: number;
   /** It has taken the place of another run, and the label does not show that yet. */
   isRestarted: boolean;
   /** The revision that was both its own and the stable one when it last answered, or when this record began. */
@@ -174,7 +184,8 @@ export class PlayerPoller {
     const server = this.#track(pod, listProcesses(pod, possible), workload);
     this.#forgetOutdatedProof(pod);
     const isProven = server.provenRevision === revisionOf(pod) || isClaimed(pod);
-    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal, isProven);
+    if (server.processes.length === 0)
+      return await this.#label(pod, 'starting', signal, { isProven, isWorking: false });
     // A last check may have counted a player since the last answer here.
     if (current === 'occupied' && server.players === 0) server.players = undefined;
     const answer = await askServer(this.#ports, pod, workload);
@@ -184,6 +195,7 @@ export class PlayerPoller {
     }
     const isWatched = isOnProbation(pod, workload, nowMs());
     const unansweredMs = recordAnswer(server, answer, nowMs());
+    const isWorking = judgeSilence(server, answer, pod, workload, nowMs());
     const state = nextPlayerState(current, {
       ...answer,
       hasStopped: server.isRestarted,
@@ -195,7 +207,7 @@ export class PlayerPoller {
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
-    await this.#label(pod, state, signal, isProven);
+    await this.#label(pod, state, signal, { isProven, isWorking });
     server.isRestarted = false;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
@@ -225,9 +237,9 @@ export class PlayerPoller {
   }
 
   /** The precondition is the version from before the query, so an answer never outlives a restart. */
-  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, isProven = false): Promise<undefined> {
+  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, findings?: Findings): Promise<undefined> {
     const { client, nowMs } = this.#ports;
-    const body = buildPlayerStatePatch(pod, state, nowMs(), isProven) as PatchBody | undefined;
+    const body = buildPlayerStatePatch(pod, state, nowMs(), findings) as PatchBody | undefined;
     if (body !== undefined)
       await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
   }
@@ -263,6 +275,23 @@ const findStableRevision = (pod: Pod, { status }: GameWorkload): string | undefi
 
 /** A key lives as long as its pod, so it must not keep an old version's metadata. */
 const toKey = ({ metadata: { namespace, name, uid } }: Pod): Key => ({ namespace, name, uid });
+
+/** Whether a server works without answering. Undefined during a short lapse of that evidence, as in a change of maps. */
+function judgeSilence(
+  server: Server,
+  answer: PlayerAnswer,
+  pod: Pod,
+  workload: GameWorkload,
+  nowMs: number,
+): boolean | undefined {
+  // A hook may fail the probe on purpose, to keep new players out.
+  const mark = getMoveMark(pod);
+  const isDraining = mark !== undefined && !mark.onlyWaits && worksUnseen(pod) && !server.isRestarted;
+  const isWorking = 'problem' in answer && !answer.isTimeout && (isDraining || passesReadinessProbe(pod, workload));
+  server.hangsSinceMs = isWorking || 'players' in answer ? undefined : (server.hangsSinceMs ?? nowMs);
+  if (server.hangsSinceMs === undefined) return isWorking;
+  return server.isRestarted || server.hangsSinceMs + SILENT_AFTER_MS <= nowMs ? false : undefined;
+}
 
 /** Returns for how long the server has not answered. */
 function recordAnswer(server: Server, answer: PlayerAnswer, nowMs: number): number {

@@ -11,13 +11,16 @@ export interface Conversation<T> {
   cancel(): void;
 }
 
+/** The conversation has ended on this side, before the game replied. */
+export class NoReply extends ExchangeError {}
+
 export function converse<T>(
   guard: ConnectionGuard,
   target: LinkTarget & { timeoutMs: number },
   talk: (wire: Wire) => Promise<T>,
 ): Conversation<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const expire = (): void => reject(new ExchangeError(`no reply within ${target.timeoutMs / 1000} s`));
+  const expire = (): void => reject(new NoReply(`no reply within ${target.timeoutMs / 1000} s`));
   const timer = setTimeout(expire, target.timeoutMs);
   let link: Link | undefined;
   let isOver = false;
@@ -34,7 +37,7 @@ export function converse<T>(
     clearTimeout(timer);
     link?.close();
   });
-  return { result, cancel: () => reject(new ExchangeError('the request was canceled')) };
+  return { result, cancel: () => reject(new NoReply('the request was canceled')) };
 }
 
 export const formatAddress = ({ host, port }: Pick<LinkTarget, 'host' | 'port'>): string =>

@@ -7,9 +7,11 @@ import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
 import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
 import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';
+import { classifyContainers, isAnyRunning } from '../../players/game.ts';
 import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { isWaitMark, type Mark } from '../../pods/marks.ts';
+import { isActive } from '../../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import {
   buildHookFailureBlocker,
@@ -115,6 +117,19 @@ export function permitCleanup({ workload, nodes, nowMs }: PlanSnapshot['input'],
   return decision.next === 'stop' ? decision.permit : undefined;
 }
 
+/** A game that still runs in a pod that has failed may have a world to save. */
+export const needsHookBeforeCleanup = ({ workload }: PlanSnapshot['input'], pod: Pod): boolean =>
+  findStopHookType(workload, 'scaleIn') !== undefined &&
+  isActive(pod) &&
+  isAnyRunning(pod, classifyContainers(pod, workload).possible);
+
+/** Starts the pre-delete hook of a fleet's failed pod. The mark makes the pod spent, so that a scale-in does the rest. */
+export function planFailedStartHook(snapshot: PlanSnapshot, view: PodView, reason: string): PodDecision {
+  const run = describeRun(snapshot, view, { cause: 'scaleIn' }, { next: 'hook', needsRun: true });
+  const blocker = findConfigurationError(snapshot, view, run);
+  return blocker ? { blocker } : { move: buildMarkMove(snapshot, view, { ...run, isFailedStart: true }, reason) };
+}
+
 /** Returns the deletion of a pod that does not serve, unless the pod must stay. */
 export function planCleanupDelete(
   { input }: PlanSnapshot,
@@ -156,6 +171,7 @@ function describeRun(
     if (afterHook === undefined) purpose.onlyWaits = true;
     else purpose.afterHook = afterHook;
   } else if (isFollowedByWait(snapshot, purpose)) purpose.untilEmpty = true;
+  if (view.mark?.isFailedStart) purpose.isFailedStart = true;
   if (snapshot.input.workload.spec.players !== undefined) purpose.waitingSince = findWaitStart(snapshot, view);
   return purpose;
 }

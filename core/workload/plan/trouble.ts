@@ -1,9 +1,12 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { classifyContainers, isAnyRunning } from '../../players/game.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
+import { describeUnseen, HOW_TO_RELEASE, hasUnseenPlayers, worksUnseen } from '../../players/unseen.ts';
 import { isUnplayed, playerStateOf } from '../../pods/player-state.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
@@ -46,7 +49,7 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
   });
 }
 
-/** A pod that has never answered is an ordinary unready one, until a move waits for it. */
+/** A pod that has never answered is an ordinary unready one, until it seems to work or a move waits for it. */
 function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
   const { input, unavailable, setAside } = snapshot;
   const { workload, nowMs } = input;
@@ -55,23 +58,37 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
     isNodeReady &&
     // It is about to be restarted, and must not make the fix look failed.
     !(isUnplayed(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
-    (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
+    (playerStateOf(pod) === 'silent' ||
+      (playerStateOf(pod) === 'starting' && (mark !== undefined || worksUnseen(pod)))) &&
     isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const others = silent.length > 1 ? `. In all, ${describeUnseen(silent.map(({ name }) => name))}` : '';
   return silent.map(({ pod, name }) => {
     // An updated server can be labeled at its first missed query.
     const earlyMs = revisionOf(pod) === input.stableRevision ? 0 : playersSinceMs(pod) + SILENT_AFTER_MS;
     const dueAtMs = playerStateOf(pod) === 'silent' ? earlyMs : examinePod(pod).dueAtMs;
-    const mayHaveStopped = !isAnyRunning(pod, classifyContainers(pod, workload).likely);
-    const remedy = mayHaveStopped
-      ? 'If its game has stopped, name only the game in spec.players.containers'
-      : 'If its game hangs, delete the pod';
-    const consequence = isUnplayed(pod)
-      ? 'and has had no player since its update. An abort, a rollback or a fix restarts it'
-      : `so it may have players and is kept. ${remedy}`;
-    const message = `Pod ${name} does not answer the query of spec.players, ${consequence}`;
+    const message = `Pod ${name} does not answer the query of spec.players, ${describeSilence(pod, workload)}${others}`;
     return dueAtMs <= nowMs ? { trouble: { reason: 'ServerSilent', message } } : { recheckAtMs: dueAtMs };
   });
+}
+
+function describeSilence(pod: Pod, workload: GameWorkload): string {
+  if (isUnplayed(pod)) return 'and has had no player since its update. An abort, a rollback or a fix restarts it';
+  const kept = 'so it may have players and is kept';
+  if (!isAnyRunning(pod, classifyContainers(pod, workload).likely))
+    return `${kept}. If its game has stopped, name only the game in spec.players.containers`;
+  return worksUnseen(pod)
+    ? `${kept}. Its readiness probe has passed. To let it go, ${HOW_TO_RELEASE}`
+    : `${kept}. If its game hangs, delete the pod`;
+}
+
+/** The pods that have yet to leave their revision, and whose players cannot be seen. */
+export function listUnseenServers({ input, unavailable, setAside, target }: PlanSnapshot): string[] {
+  if (input.workload.spec.players === undefined) return [];
+  const unseen = [...unavailable, ...setAside].filter(
+    ({ pod, revision }) => revision !== target && hasUnseenPlayers(pod, input.workload),
+  );
+  return unseen.map(({ name }) => name).sort();
 }
 
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */

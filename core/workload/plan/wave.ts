@@ -81,6 +81,7 @@ export interface StatusKeyInput {
   /** A key for the state of the pods' lifecycle hooks. Absent if no pod is waiting for a hook. */
   hooks?: string;
   trouble?: Plan['trouble'];
+  unseenServers?: string[];
 }
 
 /** Two plans with the same key produce the same status. */
@@ -90,11 +91,16 @@ export function computeStatusKey({
   blockers,
   hooks,
   trouble,
+  unseenServers,
 }: StatusKeyInput): string {
   const messages = blockers
     .slice(0, MAX_BLOCKERS)
     .map(({ reason, message }) => `${reason}: ${message.slice(0, KEY_MESSAGE_LENGTH)}`);
-  const optional = [hooks, trouble?.message.slice(0, KEY_MESSAGE_LENGTH)].filter((part) => part !== undefined);
+  const optional = [
+    hooks,
+    trouble?.message.slice(0, KEY_MESSAGE_LENGTH),
+    unseenServers?.join().slice(0, KEY_MESSAGE_LENGTH),
+  ].filter((part) => part !== undefined);
   return JSON.stringify([generation, counts, messages, ...optional]);
 }
 

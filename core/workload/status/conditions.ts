@@ -8,6 +8,7 @@
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
+import { describeUnseen, HOW_TO_RELEASE } from '../../players/unseen.ts';
 import { factsOf } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
@@ -135,17 +136,19 @@ function computeProgressing(assessment: WorkloadAssessment): ConditionResult {
 const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =>
   blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'ProgressDeadlineExceeded') ?? null;
 
-function describeAbort({ isAborted, workload, updateRevision, view }: WorkloadAssessment): Finding | null {
+function describeAbort({ isAborted, workload, updateRevision, view, plan }: WorkloadAssessment): Finding | null {
   if (!isAborted) return null;
   const retry = formatCommandHint(workload, 'retry', {
     revision: updateRevision,
     step: view?.stepIndex,
     temporalNamespace: view?.temporalNamespace,
   });
-  const summary =
+  const cause =
     view?.abortedBecause === undefined
       ? `The rollout to ${updateRevision} was aborted and pods return to the stable revision`
       : `Aborted because ${view.abortedBecause}: pods return from ${updateRevision} to the stable revision`;
+  const unseen = plan.unseenServers && `${describeUnseen(plan.unseenServers)} (if one is kept, ${HOW_TO_RELEASE})`;
+  const summary = unseen ? `${cause}, and ${unseen}` : cause;
   return {
     reason: 'RolloutAborted',
     message: `${summary}; ${formatAbortHint(retry)}`,

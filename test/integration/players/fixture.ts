@@ -45,7 +45,12 @@ export async function openGameNode(cluster: Commands, nodeName: string) {
       const labels = { app: name };
       const containers = [
         ...sidecars,
-        { name: 'game', image: 'game:1', ports: [{ name: 'query', containerPort: port, protocol: 'UDP' }] },
+        {
+          name: 'game',
+          image: 'game:1',
+          ports: [{ name: 'query', containerPort: port, protocol: 'UDP' }],
+          readinessProbe: { exec: { command: ['true'] } },
+        },
       ];
       const template = { metadata: { labels }, spec: { nodeName, containers, terminationGracePeriodSeconds: 1 } };
       const spec = {

@@ -1,4 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
+import { worksUnseen } from '../../../core/players/unseen.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import { type GameNode, openGameNode } from './fixture.ts';
@@ -47,4 +49,25 @@ test('maxWaitSeconds ends the wait for a server that never empties', async () =>
   await expect
     .poll(async () => (await cluster.get('events', '--field-selector=reason=PlayersCutOff')).items)
     .toMatchObject([{ message: expect.stringContaining(`${busy!.metadata.name} cuts off`) }]);
+});
+
+test('an abort keeps a canary that passes its probe and refuses the query, and says so', async () => {
+  const target = 'gamedeployment/mesh';
+  const canary = { steps: [{ partition: 0 }, { pause: {} }] };
+  const [pod] = await node.create('GameDeployment', 'mesh', {
+    replicas: 1,
+    updateStrategy: { type: 'InplaceUpdate', canary },
+  });
+  await cluster.setImage(target, 'game:2');
+  await expect.poll(() => node.imagesOf('mesh')).toEqual(['game:2']);
+  await node.serverOf(pod!).close();
+  await expect.poll(async () => worksUnseen(await node.read(pod!))).toBe(true);
+  const unseen = `the players of pod ${pod!.metadata.name} cannot be seen`;
+  const { stderr } = await cluster.tryHoldfast('abort', target);
+  expect(stderr).toContain(`${unseen}. Such a server may have players, so it is kept`);
+  await expect
+    .poll(async () => findCondition((await cluster.get(target)).status.conditions, 'NeedsAttention'))
+    .toMatchObject({ message: expect.stringContaining(unseen) });
+  await node.untilRun(pod!, 'Running');
+  expect(await node.imagesOf('mesh')).toEqual(['game:2']);
 });

@@ -34,6 +34,8 @@ const FEATURES = {
   leaveServices: [false, true],
   /** With `moves`, some revisions answer only at another path, and `spec.players` changes with the template. */
   query: ['same', 'moves'],
+  /** A game that hangs passes a `shallow` readiness probe. It fails a `deep` one, and has closed its port. */
+  probe: ['none', 'shallow', 'deep'],
   ...FLEET_FEATURES,
 } as const;
 
@@ -46,6 +48,8 @@ const FAULTS = [
   /** A game of a revision that is not stable hangs for good, after it has answered or before. */
   'versionFreeze',
   'versionMute',
+  /** Such a game works, but refuses the query for good, as behind a mesh. */
+  'versionRefusal',
   'hookFailure',
   'temporalOutage',
   'controllerOutage',

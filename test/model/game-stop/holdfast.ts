@@ -16,6 +16,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
+import type { EventNote } from '../../../kubernetes/event-format.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
@@ -39,6 +40,12 @@ export class Holdfast {
   onOffer = (_before: Pod, _after: Pod): void => {};
   /** Runs between the admission of an eviction and the deletion. */
   onAdmitted = (_name: string): void => {};
+  onUnwarned = (_pod: Pod): void => {};
+  /** The Warnings about stops, and those that an eviction returns. */
+  readonly warnings: string[] = [];
+  /** The pod that the current move or eviction has stopped without a count. */
+  #uncounted?: Pod;
+  #warningsBefore = 0;
   #poller?: PlayerPoller;
   readonly #world: World;
   readonly #ports;
@@ -73,7 +80,9 @@ export class Holdfast {
         gameStatefulSets: workloads,
       },
       log: { warn },
-      recorder: { record() {} },
+      recorder: {
+        record: ({ action, reason, note }: EventNote) => action === 'Stop' && this.warnings.push(`${reason}: ${note}`),
+      },
       nowMs: () => api.nowMs,
       monotonicMs: () => 0,
       newSeed: () => String(random.next()),
@@ -121,8 +130,14 @@ export class Holdfast {
     const verdict = await review({ ...request, object: { metadata: pod.metadata } }, signal);
     this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(verdict)}`);
     if (!verdict.allowed) return;
+    if (verdict.warning) this.warnings.push(verdict.warning);
     this.onAdmitted(pod.metadata.name);
     await this.#ports.client.delete(undefined, pod.metadata);
+    this.#begin(undefined);
+  }
+
+  expectWarning(pod: Pod): void {
+    this.#uncounted = pod;
   }
 
   /** Labels and offers lag. */
@@ -196,6 +211,8 @@ export class Holdfast {
   }
 
   #begin(acting: Move | 'eviction' | undefined): void {
+    if (this.#uncounted && this.warnings.length === this.#warningsBefore) this.onUnwarned(this.#uncounted);
+    [this.#uncounted, this.#warningsBefore] = [undefined, this.warnings.length];
     this.acting = acting;
     for (const pod of this.#world.api.pods) this.#world.serverOf(pod).lastCheck = undefined;
   }

@@ -51,7 +51,9 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
     ...(name === exposed ? [{ name: 'play', containerPort: 7000 }] : []),
     ...(name === queried ? [{ name: 'query', containerPort: 7001 }] : []),
   ];
+  const probe = draw.probe !== 'none' && { readinessProbe: { tcpSocket: { port: 7000 } } };
   const main = {
+    ...probe,
     name: 'game',
     image: `game:${game}`,
     ports: portsOf('game'),
@@ -59,7 +61,7 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
     volumeMounts: [{ name: 'settings' }],
   };
   const restartPolicy = draw.faults.includes('sidecarExit') ? 'Never' : undefined;
-  const helper = { name: 'side', image: `side:${side}`, ports: portsOf('side'), restartPolicy };
+  const helper = { ...probe, name: 'side', image: `side:${side}`, ports: portsOf('side'), restartPolicy };
   const containers = { none: [main], first: [helper, main], last: [main, helper] }[draw.sidecar];
   const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
   const spec = { terminationGracePeriodSeconds: 1, containers, volumes };

@@ -33,9 +33,11 @@ function isSilentAfterShutdown(world: World, { pod, cause }: Stop): boolean {
   return hasShutDown && (!isCounted || isUnattended || countedAtMs + 30_000 <= world.api.nowMs);
 }
 
+const seemsToHang = (world: World, pod: Pod) => world.serverOf(pod).isUnproven && !world.showsLife(pod);
+
 function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
-  const { players, lastCheck, isWaived, isUnproven } = world.serverOf(pod);
+  const { players, lastCheck, isWaived } = world.serverOf(pod);
   if (isOverdue(world, pod)) return undefined;
   if (world.draw.players === 'none' || isWaived || isOverridden(stop) || lastCheck === 0) return undefined;
   if (typeof lastCheck === 'number') return 'the last query found players';
@@ -46,7 +48,8 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   if (isSilentAfterShutdown(world, stop)) return undefined;
   if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
   // Only these explain a silence. They excuse whoever has joined since the last answer.
-  const isExplained = isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod) || isUnproven;
+  const isExplained =
+    isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod) || seemsToHang(world, pod);
   return isExplained ? undefined : 'silence was taken for empty';
 }
 
@@ -73,12 +76,10 @@ function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | und
 function checkHook(world: World, stop: Stop): string | undefined {
   const { pod, cause } = stop;
   const { draw, api } = world;
-  const { hooks, isWaived, isUnproven, lastCheck, isHookUnanswered, hasShutDown, hasHookErred } = world.serverOf(pod);
-  // After an outage of the controller, the label can lag behind a game that has begun to answer.
-  const isStarting = isUnproven && playerStateOf(pod) === 'starting';
-  const seemsDown = (lastCheck !== 0 || isHookUnanswered || isStarting) && isUnanswered(playerStateOf(pod));
+  const { hooks, isWaived, lastCheck, hasShutDown, hasHookErred } = world.serverOf(pod);
+  const seemsDown = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));
   // Its hook is tried, but cannot be expected to work.
-  if ((isUnproven || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
+  if ((seemsToHang(world, pod) || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
   // After Shutdown, a hook that gets no answer is bypassed.
   if (hasShutDown && hasHookErred) return undefined;
   const hook = findDueHook(world, stop);
@@ -86,8 +87,12 @@ function checkHook(world: World, stop: Stop): string | undefined {
   // The hook has preceded the first patch of this update.
   if (cause === 'restart' && isPatchPending(pod, api.nowMs)) return undefined;
   if (cause === 'eviction' && (world.has('controllerOutage') || world.has('kubeletOutage'))) return undefined;
-  const isUnready = pod.status?.containerStatuses?.some(({ ready }) => !ready) || world.has('kubeletOutage');
-  if (draw.kind === 'fleet' && cause === 'scaleIn' && isUnready) return undefined;
+  if (draw.kind === 'fleet' && cause === 'scaleIn') {
+    if (world.has('kubeletOutage')) return undefined;
+    const isUnready = (name?: string) =>
+      pod.status?.containerStatuses?.some((each) => !each.ready && each.name === (name ?? each.name));
+    if (hooks.size > 0 && ((hasHookErred && isUnready()) || isUnready('game'))) return undefined;
+  }
   // Without a host port or an answer, a first container that has never started may be the game.
   if (isUnheardOf(pod) && draw.ports === 'internal' && draw.sidecar === 'first') return undefined;
   // Only this hook can go unanswered beside a running game.

@@ -4,7 +4,7 @@ import { isClaimed, isClaimedForMatch, isShared } from '../../../core/claims/cla
 import { findExitedContainers } from '../../../core/claims/exit.ts';
 import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
-import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
@@ -49,6 +49,7 @@ export class Run {
       const pod = this.world.api.objects.get(name) as Pod;
       if (countRoom(pod) > 0) this.#claim(pod);
     };
+    this.#holdfast.onUnwarned = (pod) => this.#report('a stop without a count got no Warning', pod);
     this.#holdfast.onWave = () => {
       this.#doubtful = listDoubtfulServers(this.world, this.#holdfast.wanted);
     };
@@ -92,18 +93,21 @@ export class Run {
   #clearFrozenServers(): void {
     const { world } = this;
     const holdfast = this.#holdfast;
-    for (const pod of world.api.pods.filter((each) => world.serverOf(each).isFrozen)) {
+    for (const pod of world.api.pods.filter(
+      (each) => world.serverOf(each).isFrozen || world.serverOf(each).isRefusing,
+    )) {
       if (world.serverOf(pod).hasShutDown) continue;
       const isWanted = revisionOf(pod) === holdfast.wanted;
+      const awaitsRestart =
+        imagePatchOf(pod)?.pending !== undefined || pod.spec.containers.some(({ name }) => !isUp(pod, name));
       if (isWanted && holdfast.wanted !== world.stable) holdfast.isAborted = true;
-      else if ((isWanted && !isPatchPending(pod, world.api.nowMs)) || !this.#goesByItself(pod))
-        world.api.objects.delete(pod.metadata.name);
+      else if ((isWanted && !awaitsRestart) || !this.#goesByItself(pod)) world.api.objects.delete(pod.metadata.name);
     }
   }
 
   #goesByItself(pod: Pod): boolean {
-    const { isUnproven, hadMatch } = this.world.serverOf(pod);
-    return (isUnproven && !hadMatch) || this.world.draw.maxWait;
+    const { isUnproven, hadMatch, hasShownLife } = this.world.serverOf(pod);
+    return (isUnproven && !hadMatch && !hasShownLife) || this.world.draw.maxWait;
   }
 
   async #step(): Promise<void> {
@@ -258,6 +262,8 @@ export class Run {
     if (!isUp(pod, 'game') || !needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)))) return;
     const stop = this.#describe(pod);
     this.#stops += 1;
+    if (this.world.draw.players !== 'none' && typeof this.world.serverOf(pod).lastCheck !== 'number')
+      this.#holdfast.expectWarning(pod);
     for (const broken of findBrokenPromises(this.world, stop)) this.#report(`${stop.cause}: ${broken}`, pod);
     this.world.serverOf(pod).players = [];
   }

@@ -25,6 +25,7 @@ const PLAIN: Draw = {
   maxWait: false,
   leaveServices: false,
   query: 'same',
+  probe: 'none',
   claimsPerPod: undefined,
   claimSeconds: undefined,
   sdk: 'none',

@@ -12,7 +12,7 @@ import { conditionAt, withCondition } from '../api-server.ts';
 import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
-import { pathOf } from './manifests.ts';
+import { pathOf, rolesOf } from './manifests.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -33,6 +33,10 @@ export interface Server {
   wantedSinceMs?: number;
   /** The game's process will never answer again. */
   isFrozen?: boolean;
+  /** The game's process serves its players and its hooks, and refuses each query. */
+  isRefusing?: boolean;
+  /** See `showsLife`. */
+  hasShownLife?: boolean;
   hasShutDown?: boolean;
   /** After Shutdown, the game answers neither a query nor a hook. */
   awaitsSigterm?: boolean;
@@ -127,7 +131,8 @@ export class World {
     const server = this.serverOf(pod);
     const answers = this.answers(pod) && path === pathOf(this.draw, revisionOf(pod));
     server.lastCheck = answers ? server.players.length : 'silent';
-    if (server.lastCheck === 'silent') return { problem: 'no reply' };
+    if (server.lastCheck === 'silent')
+      return this.#refuses(pod) ? { problem: 'the connection is refused' } : { problem: 'no reply', isTimeout: true };
     server.isUnheard = false;
     const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
     if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
@@ -163,7 +168,26 @@ export class World {
   }
 
   answers(pod: Pod): boolean {
-    return this.listens(pod) && !this.has('silence', pod);
+    return this.listens(pod) && !this.serverOf(pod).isRefusing && !this.has('silence', pod);
+  }
+
+  /** Whether anybody can tell that the game works without answering. From outside, a relay with the only host port looks like the game. */
+  showsLife(pod: Pod): boolean {
+    const { status } = pod;
+    const reported = status?.containerStatuses?.find(({ name }) => name === rolesOf(this.draw).queried);
+    if (!this.#refuses(pod) && reported?.state?.running) return false;
+    const game = this.draw.players === 'named' ? 'game' : rolesOf(this.draw).exposed;
+    const running = status?.containerStatuses?.filter(({ state }) => state?.running) ?? [];
+    const isGame = ({ name }: ContainerStatus) => name === game || this.draw.ports === 'internal';
+    return this.draw.probe !== 'none' && running.some(isGame) && running.filter(isGame).every(({ ready }) => ready);
+  }
+
+  #refuses(pod: Pod): boolean {
+    return this.serverOf(pod).isRefusing === true || this.#failsProbe(pod);
+  }
+
+  #failsProbe(pod: Pod): boolean {
+    return this.draw.probe === 'deep' && this.serverOf(pod).isFrozen === true;
   }
 
   tick(): void {
@@ -173,15 +197,20 @@ export class World {
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8)) this.#sync(pod);
     }
-    for (const pod of this.api.pods) this.#freeze(pod);
+    for (const pod of this.api.pods) {
+      this.#freeze(pod);
+      this.serverOf(pod).hasShownLife ||= this.showsLife(pod);
+    }
   }
 
   #freeze(pod: Pod): void {
     const server = this.serverOf(pod);
-    if (this.draw.players === 'none' || revisionOf(pod) === this.stable || !isUp(pod, 'game') || server.isFrozen)
-      return;
+    if (this.draw.players === 'none' || revisionOf(pod) === this.stable || !isUp(pod, 'game')) return;
+    if (server.isFrozen || server.isRefusing) return;
     server.isFrozen = server.isUnheard ? this.has('versionMute') : this.has('versionFreeze');
     if (server.isFrozen) this.log(`${pod.metadata.name} freezes`);
+    else server.isRefusing = this.has('versionRefusal');
+    if (server.isRefusing) this.log(`${pod.metadata.name} refuses queries`);
   }
 
   /** A host port ignores readiness, and a game that misses queries still takes players. */
@@ -210,7 +239,7 @@ export class World {
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
     if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], matches: new Map() });
     if (actualStatusOf(next, 'game')?.containerID !== actualStatusOf(pod, 'game')?.containerID)
-      this.serverOf(pod).isFrozen = false;
+      Object.assign(this.serverOf(pod), { isFrozen: false, isRefusing: false, hasShownLife: false });
     if (JSON.stringify(next.status) === JSON.stringify(pod.status)) return;
     if (this.#isLate(pod))
       this.api.objects.set(pod.metadata.name, { ...pod, unreported: containerStatuses } as NodePod);
@@ -240,7 +269,7 @@ export class World {
     if (before?.containerID && this.has(name === 'side' ? 'sidecarCrash' : 'gameCrash', pod))
       return down({ waiting: { reason: 'CrashLoopBackOff' } });
     const { startedAt = now } = before?.state?.running ?? {};
-    if (before && isUp(pod, name)) return { ...before, ready: true };
+    if (before && isUp(pod, name)) return { ...before, ready: !this.#failsProbe(pod) };
     return {
       name,
       image,

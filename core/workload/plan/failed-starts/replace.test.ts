@@ -153,9 +153,16 @@ describe('a node on which two pods in a row have failed', () => {
 
 describe('a running pod that does not become ready', () => {
   const hook = { preDeleteUpdateStrategy: { hook: { templateName: 'missing' } } };
-  const fleet = { ...SETTLED, spec: { fleet: { maxPods: 9 }, ...hook } };
+  const fleet = { ...SETTLED, spec: { fleet: { maxPods: 9 } } };
+  const hooked = { ...SETTLED, spec: { ...fleet.spec, ...hook } };
 
-  it('is replaced, without the hook, once a container has exited for good', () => {
+  it('needs its hook only while its game runs', () => {
+    const pods = [withExited(aFreePod('r2').notReady(0).build(), 'logs')];
+    expect(plan({ ...hooked, pods }).moves).toEqual([]);
+    expect(deletes(plan({ ...hooked, pods: [crashing('r2', 30_000)] }))).toBe(1);
+  });
+
+  it('is replaced once a container has exited for good', () => {
     const pods = [withExited(aFreePod('r2').notReady(0).build(), 'logs')];
     expect(plan({ ...fleet, pods }).moves).toMatchObject([{ act: 'delete', cause: 'failed' }]);
   });

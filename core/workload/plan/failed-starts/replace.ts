@@ -1,13 +1,14 @@
-/** Decides when the pods that have failed to start are deleted, so that others take their places. They run no hook. */
+/** Decides when the pods that have failed to start are deleted, so that others take their places. Only a game that still runs gets its hook. */
 
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { hasUntoleratedTaint } from '../../../pods/node-taints.ts';
 import { formatRfc3339 } from '../../../util/timestamps.ts';
-import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
+import { buildMoveBase, type PodDecision } from '../hooks/lifecycle-hooks.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import type { Blocker, Move } from '../types.ts';
+import { needsHookBeforeCleanup, planFailedStartHook } from '../stops.ts';
+import type { Blocker } from '../types.ts';
 import { isBeingRolledOut } from '../unready-updates.ts';
 import { type FailedStart, findFailedStarts, hasServed } from './find.ts';
 import { findStreak, getNextRoundMs, getSuccessMs, recordRound } from './history.ts';
@@ -34,7 +35,7 @@ function isNodeOut({ input, revisions }: PlanSnapshot, { pod: { spec }, revision
   return node?.ready !== true || hasUntoleratedTaint(spec, node.leavingTaints);
 }
 
-function buildDelete({ view, state, permit }: FailedStart): Move {
+function planRemoval(snapshot: PlanSnapshot, { view, state, permit }: FailedStart): PodDecision {
   const detail = view.isTerminal ? (view.pod.status?.reason ?? view.pod.status?.phase) : 'a container has exited';
   const reason = {
     ended: `it will not run again (${detail})`,
@@ -42,13 +43,9 @@ function buildDelete({ view, state, permit }: FailedStart): Move {
     misnumbered: 'it cannot be scheduled, and is due for another host port',
     stuck: 'it does not become ready',
   }[state];
-  return {
-    act: 'delete',
-    ...buildMoveBase(view, reason),
-    spends: false,
-    permit,
-    cause: state === 'ended' ? 'failed' : 'stuck',
-  };
+  if (needsHookBeforeCleanup(snapshot.input, view.pod)) return planFailedStartHook(snapshot, view, reason);
+  const cause = state === 'ended' ? 'failed' : 'stuck';
+  return { move: { act: 'delete', ...buildMoveBase(view, reason), spends: false, permit, cause } };
 }
 
 /**
@@ -93,7 +90,10 @@ export function planReplacements(
   findRepeats: FindRepeats,
 ): Replacements {
   const { startFailures, input } = snapshot;
-  const found = findFailedStarts(snapshot, terminal);
+  // Outage mode cannot run a hook.
+  const found = findFailedStarts(snapshot, terminal).filter(
+    ({ view }) => !(input.isOutage && needsHookBeforeCleanup(input, view.pod)),
+  );
   // A canary that crashes during a pause must stay to be seen, although the stable revision would take its place.
   const givesWay = ({ view, trouble }: FailedStart): boolean =>
     view.revision !== snapshot.target && trouble.reason === 'PodsFailing';
@@ -120,6 +120,8 @@ export function planReplacements(
     else blockers.push(...describeWait(snapshot, pods, untilMs));
     deadlinesMs.push(untilMs);
   }
-  const moves = [...failed.filter((each) => !isRepeat(each)), ...round].map(buildDelete);
+  const removals = [...failed.filter((each) => !isRepeat(each)), ...round].map((each) => planRemoval(snapshot, each));
+  const moves = removals.flatMap(({ move }) => move ?? []);
+  blockers.push(...removals.flatMap(({ blocker }) => blocker ?? []));
   return { moves, blockers, deadlinesMs, failures: recordRound(startFailures, round, input.nowMs) };
 }

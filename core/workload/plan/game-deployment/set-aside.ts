@@ -19,7 +19,7 @@ import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import { permitCleanup, planCleanupDelete } from '../stops.ts';
+import { needsHookBeforeCleanup, permitCleanup, planCleanupDelete } from '../stops.ts';
 import { countTotal } from '../totals.ts';
 import type { Move, PlanInput } from '../types.ts';
 
@@ -113,8 +113,11 @@ function classify(input: PlanInput): SetAside {
       if (unwanted === undefined) aside.lost.add(pod);
       else aside.dead.set(pod, unwanted);
     } else if (unwanted !== undefined || mustLeave) {
-      if (findExitedContainers(pod).length > 0 && permitCleanup(input, pod)) aside.dead.set(pod, unwanted ?? LEAVING);
-      else if (unwanted !== undefined || isBeingMoved(pod, nowMs)) aside.spent.set(pod, unwanted ?? LEAVING);
+      const hasEnded = findExitedContainers(pod).length > 0;
+      if (hasEnded && !needsHookBeforeCleanup(input, pod) && permitCleanup(input, pod))
+        aside.dead.set(pod, unwanted ?? LEAVING);
+      else if (unwanted !== undefined || hasEnded || isBeingMoved(pod, nowMs))
+        aside.spent.set(pod, unwanted ?? LEAVING);
       else aside.leaving.add(pod);
     } else if (isKeptSilent(pod, input)) aside.silent.add(pod);
   };
