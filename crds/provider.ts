@@ -192,7 +192,7 @@ const execProviderSchema = z.object({
     .optional()
     .describe(
       'Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by ' +
-        "the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.",
+        "the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first of its template.",
     ),
   command: z
     .array(text)

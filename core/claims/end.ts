@@ -4,12 +4,12 @@ import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes.ts';
 import { isTerminal as hasResult } from '../hooks/phases.ts';
-import { containerStatusOf } from '../pods/containers.ts';
+import { containerStatusOf, ownContainersOf } from '../pods/containers.ts';
+import { classifyContainers, findExitedContainers, hasGameExited } from '../pods/game-containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion, retiredBy } from './claim.ts';
-import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
 import { formatClaimIds } from './matches.ts';
 import { OFFER_ANNOTATION, WHY_RETIRED } from './spent.ts';
 
@@ -61,11 +61,13 @@ function listRestarts(pod: Pod): Exit[] {
   const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number) ?? [];
   // The kubelet's timestamps are whole seconds, and a server can crash as soon as it reads its claim.
   const claimMs = Math.floor(claimedAtMs(pod) / 1000) * 1000;
-  return pod.spec.containers.flatMap(({ name }, index) => {
+  return ownContainersOf(pod).flatMap((container) => {
+    const { name } = container;
+    const countAtOffer = atOffer[pod.spec.containers.indexOf(container)] ?? 0;
     const { restartCount = 0, state, lastState } = containerStatusOf(pod, name) ?? {};
     const exit = lastState?.terminated;
     if (exit === undefined) return [];
-    const hasRestarted = restartCount > (atOffer[index] ?? 0) && parseTimestampMs(exit.finishedAt) >= claimMs;
+    const hasRestarted = restartCount > countAtOffer && parseTimestampMs(exit.finishedAt) >= claimMs;
     return hasRestarted || state?.waiting !== undefined ? [{ ...exit, container: name }] : [];
   });
 }
@@ -127,13 +129,11 @@ function hasExpired(pod: Pod, { workload, hookRuns, nowMs }: ClaimContext): bool
 export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: ClaimContext): ClaimEnd {
   if (after !== undefined && isSameClaim(before, after) && !isTerminating(after)) return judgeStop(after, context);
   // Exits in `after` may be the result of its deletion.
-  const exits = [...listRestarts(before), ...before.spec.containers.flatMap((each) => currentExitOf(before, each))];
+  const exits = [...listRestarts(before), ...ownContainersOf(before).flatMap((each) => currentExitOf(before, each))];
   const cause = describeCrash(exits);
   if (cause !== undefined) return { reason: 'failed', cause };
-  if (
-    findGameContainers(before, context.workload).every(({ name }) => exits.some(({ container }) => container === name))
-  )
-    return { reason: 'completed' };
+  const { ending } = classifyContainers(before, context.workload);
+  if (ending.every((name) => exits.some(({ container }) => container === name))) return { reason: 'completed' };
   if (after === undefined) return { reason: 'unknown' };
   if (retiredBy(after) === 'shutdown') return { reason: 'completed' };
   if (retiredBy(after) === 'unhealthy') return { reason: 'failed', cause: WHY_RETIRED.unhealthy };

@@ -9,11 +9,11 @@ import {
 } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { keepNodeWith, managedKeysOf } from '../pods/autoscaler-annotations.ts';
+import { hasGameExited } from '../pods/game-containers.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { buildClaimPatch, buildUnclaimPatch, claimDataOf, claimedAtMs, isClaimed, isFree, isShared } from './claim.ts';
-import { hasGameExited } from './exit.ts';
 
 export interface NewClaim {
   /** A label value. */

@@ -13,9 +13,10 @@ import {
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Container, Node, Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isPastStart, planAddress } from '../pods/address.ts';
-import { containerStatusOf } from '../pods/containers.ts';
+import { containerStatusOf, ownContainersOf } from '../pods/containers.ts';
+import { classifyContainers } from '../pods/game-containers.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
@@ -35,7 +36,6 @@ import {
   isRetired,
   isShared,
 } from './claim.ts';
-import { findGameContainers } from './exit.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
 import { isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
@@ -69,14 +69,17 @@ function hasRestartedSince({ pod, workload }: OfferInput, claimedMs: number): bo
   if (atOffer === undefined || !isActive(pod)) return false;
   // The kubelet's timestamps are whole seconds, so an exit in the second of the claim may have preceded it.
   const claimMs = Math.floor(claimedMs / 1000) * 1000;
-  const exitOf = ({ name }: Container) => containerStatusOf(pod, name)?.lastState?.terminated;
-  const restarted = pod.spec.containers.filter((container, index) => {
-    const { restartCount = 0 } = containerStatusOf(pod, container.name) ?? {};
-    return restartCount > (atOffer[index] ?? restartCount) && parseTimestampMs(exitOf(container)?.finishedAt) > claimMs;
-  });
+  const exitOf = (name: string) => containerStatusOf(pod, name)?.lastState?.terminated;
+  const hasRestarted = (name: string): boolean => {
+    const { restartCount = 0 } = containerStatusOf(pod, name) ?? {};
+    const countAtOffer = atOffer[pod.spec.containers.findIndex((each) => each.name === name)] ?? restartCount;
+    return restartCount > countAtOffer && parseTimestampMs(exitOf(name)?.finishedAt) > claimMs;
+  };
   // A container with a host port may be a proxy, whose crash the match survives. Only a game exits on purpose.
-  const hasFinished = (game: Container): boolean => restarted.includes(game) && exitOf(game)?.exitCode === 0;
-  return restarted.length === pod.spec.containers.length || findGameContainers(pod, workload).every(hasFinished);
+  return (
+    ownContainersOf(pod).every(({ name }) => hasRestarted(name)) ||
+    classifyContainers(pod, workload).ending.every((name) => hasRestarted(name) && exitOf(name)?.exitCode === 0)
+  );
 }
 
 /** A failed resize keeps its record, but the pod serves as it did before. */

@@ -1,14 +1,18 @@
 /** What a pod shows about its game. A counted player outranks what only seems so, but not `isStopped`. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimedForMatch, retiredBy } from '../claims/claim.ts';
-import { hasGameExited } from '../claims/exit.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
-import { cannotStart, classifyContainers, isAnyRunning } from '../players/game.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
-import { findNamedContainers } from '../pods/game-containers.ts';
+import {
+  cannotStart,
+  classifyContainers,
+  findNamedContainers,
+  hasGameExited,
+  isAnyRunning,
+} from '../pods/game-containers.ts';
 import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
 import { isMuteSinceUpdate, isUnanswered, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';

@@ -2,15 +2,14 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { fleetOf, isClaimed } from '../claims/claim.ts';
-import { findExitedContainers } from '../claims/exit.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { getsNoAnswers } from '../hooks/unanswered.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
-import { classifyContainers } from '../players/game.ts';
 import { hasFoundEmpty, hasGivenUp, lastCountOf, wasOutlastedByPlayers } from '../players/wait.ts';
 import { containerStatusOf } from '../pods/containers.ts';
+import { classifyContainers, findExitedContainers } from '../pods/game-containers.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';

@@ -3,10 +3,10 @@ import { UNPLAYED_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
+import { classifyContainers, isAnyRunning } from '../pods/game-containers.ts';
 import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
 import { truncateList } from '../util/truncate.ts';
-import { classifyContainers, isAnyRunning } from './game.ts';
 
 const MAX_NAMES = 10;
 

@@ -1,9 +1,30 @@
-/** What the spec says about which containers are the game. Claims and player counts draw their own conclusions from it. */
+/** Tells the game's containers from its helpers, and whether they run. The game is always among the template's containers. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
-import { findContainer } from './containers.ts';
-import { listDeclaredPorts } from './declared-ports.ts';
+import type { Container, Pod } from '../../crds/kubernetes.ts';
+import {
+  containerStatusOf,
+  DEFAULT_CONTAINER_ANNOTATION,
+  defaultContainerOf,
+  findContainer,
+  ownContainersOf,
+} from './containers.ts';
+import { findDeclaredPort, listDeclaredPorts } from './declared-ports.ts';
 import { getHostPorts } from './host-ports.ts';
+import { keepsFailingToStart } from './predicates.ts';
+
+/** Container names. No list is empty. */
+export interface GameContainers {
+  /** Those that players depend on. */
+  all: string[];
+  /** Nobody plays once all of these have stopped. */
+  possible: string[];
+  /** The best guess at the game. */
+  likely: string[];
+  /** A match is over once all of these have exited. A wrong guess would end one, so only a port narrows them. */
+  ending: string[];
+  /** A port of `spec.hostPorts` or `spec.players` backs the guess. */
+  isIdentified: boolean;
+}
 
 /** Undefined if players depend on all containers. That includes a pod from before one of them was renamed. */
 export function findNamedContainers(pod: Pod, workload: GameWorkload | undefined): string[] | undefined {
@@ -11,10 +32,68 @@ export function findNamedContainers(pod: Pod, workload: GameWorkload | undefined
   return names?.every((name) => findContainer(pod.spec, name) !== undefined) ? names : undefined;
 }
 
-/** The containers and sidecars with a port of `spec.hostPorts`. */
-export function listExposedContainers(pod: Pod): string[] {
-  const numbers = getHostPorts(pod);
-  return listDeclaredPorts(pod.spec).flatMap(({ name = '', container }) =>
-    Object.hasOwn(numbers, name) ? container : [],
-  );
+export function findQueriedContainer(pod: Pod, workload: GameWorkload | undefined): string | undefined {
+  const { players, template } = workload?.spec ?? {};
+  return players && findDeclaredPort(pod.spec, players.port, template?.spec)?.container;
+}
+
+export function classifyContainers(pod: Pod, workload: GameWorkload | undefined): GameContainers {
+  const named = findNamedContainers(pod, workload);
+  const all = named ?? ownContainersOf(pod).map(({ name }) => name);
+  const among = (names: (string | undefined)[]): string[] => all.filter((name) => names.includes(name));
+  const orAll = (names: string[]): string[] => (names.length > 0 ? names : all);
+  const ports = listDeclaredPorts(pod.spec);
+  const hostPorts = getHostPorts(pod);
+  const exposed = among(ports.map(({ name = '', container }) => (Object.hasOwn(hostPorts, name) ? container : '')));
+  const queried = findQueriedContainer(pod, workload);
+  // Any helper can serve HTTP.
+  const identified = workload?.spec?.players?.protocol === 'HTTP' ? exposed : among([...exposed, queried]);
+  if (identified.length > 0) {
+    const possible = named ?? among([...identified, queried]);
+    const ending = named && exposed.length > 0 ? identified : orAll(exposed);
+    return { all, possible, likely: identified, ending, isIdentified: true };
+  }
+  const main = defaultContainerOf(pod);
+  const isAnnotated = pod.metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION] === main;
+  const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
+  const possible = isAnnotated && !named ? among([...likely, queried]) : all;
+  return { all, possible, likely, ending: all, isIdentified: false };
+}
+
+/** The IDs of those of the containers that run. */
+export const listProcesses = (pod: Pod, containers: readonly string[]): string[] =>
+  containers.flatMap((name) => {
+    const status = containerStatusOf(pod, name);
+    return status?.state?.running === undefined ? [] : [status.containerID ?? name];
+  });
+
+export const isAnyRunning = (pod: Pod, containers: readonly string[]): boolean =>
+  listProcesses(pod, containers).length > 0;
+
+function hasExited(pod: Pod, container: Container): boolean {
+  const exit = containerStatusOf(pod, container.name)?.state?.terminated;
+  // Rules restart a container for some exit codes, whatever its policy says.
+  if (exit === undefined || container.restartPolicyRules !== undefined) return false;
+  const policy = container.restartPolicy ?? pod.spec.restartPolicy;
+  return policy === 'Never' || (policy === 'OnFailure' && exit.exitCode === 0);
+}
+
+/** Those that have exited for good. With any such container, the pod will never be Ready again. Sidecars always restart. */
+export const findExitedContainers = (pod: Pod): Container[] =>
+  pod.spec.containers.filter((container) => hasExited(pod, container));
+
+/** Whether no player can reach the pod any more, although another container may keep it Running. */
+export function hasGameExited(pod: Pod, workload: GameWorkload | undefined): boolean {
+  const exited = findExitedContainers(pod).map(({ name }) => name);
+  return exited.length > 0 && classifyContainers(pod, workload).ending.every((name) => exited.includes(name));
+}
+
+/** Whether each of the containers keeps failing to start, or has exited for good. False for none. */
+export function cannotStart(pod: Pod, containers: readonly string[]): boolean {
+  const isDown = (name: string): boolean => {
+    const status = containerStatusOf(pod, name);
+    if (status === undefined) return false;
+    return keepsFailingToStart(status) || findExitedContainers(pod).some((exited) => exited.name === name);
+  };
+  return containers.length > 0 && containers.every(isDown);
 }

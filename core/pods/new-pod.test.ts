@@ -38,7 +38,7 @@ describe('newPod', () => {
         'controller-revision-hash': 'lobby-5f6',
         'tkex.bkbcs.tencent.com/gamedeployment-instance-id': 'x7k2p',
       },
-      annotations: { team: 'a' },
+      annotations: { team: 'a', 'holdfast.dev/template-containers': 'game' },
       finalizers: ['example.com/hold'],
       ownerReferences: [
         {

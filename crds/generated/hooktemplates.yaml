@@ -612,7 +612,7 @@ spec:
                             type: object
                             properties:
                               container:
-                                description: Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.
+                                description: Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first of its template.
                                 type: string
                                 maxLength: 63
                               command:

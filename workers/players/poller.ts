@@ -10,7 +10,6 @@ import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/k
 import { isClaimed } from '../../core/claims/claim.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
-import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/players/game.ts';
 import {
   buildPlayerStatePatch,
   type Findings,
@@ -20,6 +19,7 @@ import {
 } from '../../core/players/label.ts';
 import { passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
+import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';

@@ -19,7 +19,7 @@ import {
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
 import { withManagedKeysReleased } from '../autoscaler-annotations.ts';
-import { buildContainersPatch } from '../containers.ts';
+import { buildContainersPatch, ownContainersOf, recordOwnContainers } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
@@ -88,7 +88,10 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
     hasLoader(pod) ? withEvictableVolumes(metadata?.annotations, LOADER_LOCAL_VOLUMES) : metadata?.annotations;
   return {
     labels: changedKeys(before?.labels, to.metadata?.labels),
-    annotations: withManagedKeysReleased(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
+    annotations: {
+      ...withManagedKeysReleased(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
+      ...(ownContainersOf(pod).length > to.spec.containers.length && recordOwnContainers(to.spec)),
+    },
   };
 }
 

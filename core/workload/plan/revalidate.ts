@@ -7,7 +7,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { asksBeforeStop } from '../../game-stop/decide.ts';
-import { classifyContainers, isAnyRunning } from '../../players/game.ts';
+import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
 import { canOpenReadinessGate, inPlaceStageOf, listSlotsToWrite, patchStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import { playerStateOf } from '../../pods/player-state.ts';

@@ -1,10 +1,10 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
 import { fleetOf } from '../../claims/claim.ts';
-import { findExitedContainers } from '../../claims/exit.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { updatesInPlace } from '../../kinds.ts';
 import { hasAgonesSdk } from '../../pods/agones-sdk.ts';
+import { findExitedContainers } from '../../pods/game-containers.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,

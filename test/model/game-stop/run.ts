@@ -1,9 +1,9 @@
 /** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end by itself. */
 import { isDeepStrictEqual } from 'node:util';
 import { isClaimed, isClaimedForMatch, isShared } from '../../../core/claims/claim.ts';
-import { findExitedContainers } from '../../../core/claims/exit.ts';
 import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
+import { findExitedContainers } from '../../../core/pods/game-containers.ts';
 import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';

@@ -1,7 +1,7 @@
-import { findExitedContainers } from '../../../claims/exit.ts';
 import type { StopPermit } from '../../../game-stop/types.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
+import { findExitedContainers } from '../../../pods/game-containers.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { isAvailableOrClaimed, type PodView } from '../pod-view.ts';

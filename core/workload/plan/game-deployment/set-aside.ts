@@ -6,12 +6,12 @@
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { isClaimed, isFree, isRetired } from '../../../claims/claim.ts';
 import { describeFinalCrash } from '../../../claims/end.ts';
-import { findExitedContainers } from '../../../claims/exit.ts';
 import { formatClaimIds } from '../../../claims/matches.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { hasExited } from '../../../game-stop/evidence.ts';
 import { resolveReplicas } from '../../../kinds.ts';
+import { findExitedContainers } from '../../../pods/game-containers.ts';
 import { inPlaceStageOf } from '../../../pods/in-place/state.ts';
 import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
 import { isUnplayed, playerStateOf } from '../../../pods/player-state.ts';
