@@ -69,6 +69,11 @@ export interface TransferReport {
   message?: string;
   /** What the other agent needs, such as a public key and ports. The controller passes it on unread. */
   details?: string;
+  /**
+   * The public key with which the target began the attempt. The target keeps it with its disk, so another key means that
+   * its storage was lost. The source names the key of the target that it copies to. Absent for the agents before 0.8.
+   */
+  targetKey?: string;
   /** Only the source. Each change costs a status write and events in a workflow history. */
   progress?: TransferProgress;
   /** True while the agent reads the disk for `check`. */
@@ -82,5 +87,12 @@ export interface TransferReport {
 /** The reason of a source whose disk has failed `check`. */
 export const DISK_DAMAGED = 'Damaged';
 
-/** The reason of a target that cannot tell whether it had accepted. */
-export const TARGET_DISK_LOST = 'TargetDiskLost';
+/** The failure of a target that cannot tell whether it had accepted. */
+export const TARGET_DISK_LOST = {
+  reason: 'TargetDiskLost',
+  message: "The target's storage has lost the disk that it received. Anything that the guest wrote to it there is gone",
+};
+
+/** False if either key is unknown, so that a migration with an agent before 0.8 still completes. */
+export const isOtherKey = (a: string | undefined, b: string | undefined): boolean =>
+  a !== undefined && b !== undefined && a !== b;

@@ -64,6 +64,9 @@ export const migrationSchema = z.object({
   targetInstanceId: name
     .optional()
     .describe('The instance ID of the target. It identifies the migration to the agents.'),
+  targetKey: name
+    .optional()
+    .describe('The public key that the target reported first. A target with another one has lost its storage.'),
   progress: transferProgressSchema.optional().describe('The latest report of the source.'),
   peer: placementSchema
     .optional()

@@ -2145,6 +2145,10 @@ spec:
                       description: The instance ID of the target. It identifies the migration to the agents.
                       type: string
                       maxLength: 253
+                    targetKey:
+                      description: The public key that the target reported first. A target with another one has lost its storage.
+                      type: string
+                      maxLength: 253
                     progress:
                       description: The latest report of the source.
                       type: object

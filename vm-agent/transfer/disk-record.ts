@@ -4,7 +4,7 @@
  *   <disk>.<id>.yielded    the source's disk, which it may not boot
  *   root.<id>.incoming     what the target has received so far
  *   root.<id>.refused      that file after a refusal, or an empty one
- *   transfer.<id>.target   created after `.incoming`. If it is the only one of the three, the target has accepted
+ *   transfer.<id>.target   created after `.incoming`. If the root disk has taken that file's place, the target has accepted
  */
 import { readdirSync } from 'node:fs';
 import { rename, truncate, writeFile } from 'node:fs/promises';
@@ -20,6 +20,13 @@ export type TargetRecord = 'none' | 'incoming' | Answer;
 const YIELDED = /^(root\.qcow2|root\.raw|disk\.img)\.([0-9a-f-]{36})\.yielded$/;
 const INCOMING = /^root\.([0-9a-f-]{36})\.incoming$/;
 const RECORD = /\.(yielded|incoming|refused|target)$/;
+
+/** A marker without a disk proves nothing: the storage has lost a file, before or after the commit. */
+export function readTargetRecord(id: string, names: readonly string[], hasOwnDisk: () => boolean): TargetRecord {
+  if (names.includes(`root.${id}.refused`)) return 'refused';
+  if (names.includes(`root.${id}.incoming`)) return 'incoming';
+  return names.includes(`transfer.${id}.target`) && hasOwnDisk() ? 'accepted' : 'none';
+}
 
 export class DiskRecord {
   readonly #directory: string;
@@ -55,9 +62,7 @@ export class DiskRecord {
   }
 
   targetState(id: string): TargetRecord {
-    if (this.#names.includes(`root.${id}.refused`)) return 'refused';
-    if (this.#names.includes(`root.${id}.incoming`)) return 'incoming';
-    return this.#names.includes(`transfer.${id}.target`) ? 'accepted' : 'none';
+    return readTargetRecord(id, this.#names, () => this.hasOwnDisk());
   }
 
   hasOwnDisk(): boolean {
@@ -86,7 +91,7 @@ export class DiskRecord {
       await truncate(this.#refusedPath(other));
     }
     if (this.targetState(id) === 'none') await writeFile(this.incomingPath(id), '', { flag: 'wx' });
-    // Alone, the marker would mean that the disk was accepted.
+    // Without that file, the marker would make any root disk look accepted.
     await fsync(this.#directory);
     await writeFile(join(this.#directory, `transfer.${id}.target`), '');
   }

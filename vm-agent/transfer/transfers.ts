@@ -13,13 +13,13 @@ import { QmpSilence } from '../qemu/qmp.ts';
 import { DiskCheck } from './disk-check.ts';
 import { DiskRecord, type TargetRecord } from './disk-record.ts';
 import { cutConnections } from './helper.ts';
-import { createKey, isSigned, PSK_FILE, sign } from './keys.ts';
+import { createKey, isSigned, PSK_FILE, publicKeyOf, sign } from './keys.ts';
 import { SIGNATURE_HEADER } from './peer-call.ts';
 import { ATTEMPT_FILE } from './presence.ts';
 import { holdWhileYielded } from './source/report.ts';
 import { Source } from './source/source.ts';
 import type { SourceAttempt } from './source/types.ts';
-import type { TargetAttempt } from './target/decide.ts';
+import { directAnswer, type TargetAttempt } from './target/decide.ts';
 import { Target } from './target/target.ts';
 import type { AgentSetup, Context, Decision, StepInput, TransferResult } from './types.ts';
 
@@ -113,8 +113,9 @@ export class Transfers {
 
   #answerWaitingCall({ report }: TransferResult): void {
     const { attempt } = this.#store;
-    if (!attempt || (report?.state !== 'accepted' && report?.state !== 'refused')) return;
-    this.#call?.writeHead(200, { [SIGNATURE_HEADER]: sign(attempt, report.state) }).end();
+    const answer = directAnswer(report);
+    if (!attempt || !answer) return;
+    this.#call?.writeHead(200, { [SIGNATURE_HEADER]: sign(attempt, answer) }).end();
     this.#call = undefined;
   }
 
@@ -138,7 +139,9 @@ export class Transfers {
     if (!wanted) return undefined;
     const record = this.#record.targetState(wanted.id);
     const previous = status.transfer;
-    this.#store.save(beginAttempt({ request: wanted, previous, record, privateKey: createKey(), nowMs: Date.now() }));
+    const privateKey = createKey();
+    const keys = { privateKey, publicKey: publicKeyOf(privateKey) };
+    this.#store.save(beginAttempt({ request: wanted, previous, record, ...keys, nowMs: Date.now() }));
     return this.#store.attempt;
   }
 
@@ -224,17 +227,13 @@ function failureOf(error: unknown, { role }: AnyAttempt): Cause {
   return { reason, message: message.slice(0, 1000) };
 }
 
-const DISK_LOST: Cause = {
-  reason: TARGET_DISK_LOST,
-  message: "The target's storage has lost the disk that it received. Anything that the guest wrote to it there is gone",
-};
-
 interface BeginInput {
   request: TransferRequest;
   /** The last report that was stored with the disk. */
   previous?: TransferReport;
   record: TargetRecord;
   privateKey: string;
+  publicKey: string;
   nowMs: number;
 }
 
@@ -242,7 +241,7 @@ interface BeginInput {
  * The first state of an attempt that this process does not know. An attempt that had begun has lost its keys and its qemu.
  * Unless the files say otherwise, it has failed.
  */
-export function beginAttempt({ request, previous, record, privateKey, nowMs }: BeginInput): AnyAttempt {
+export function beginAttempt({ request, previous, record, privateKey, publicKey, nowMs }: BeginInput): AnyAttempt {
   const { id, role, mode, order } = request;
   const known = previous?.id === id ? previous : undefined;
   const interrupted: Cause = {
@@ -253,12 +252,15 @@ export function beginAttempt({ request, previous, record, privateKey, nowMs }: B
   const earlier = known?.reason === undefined ? undefined : { reason: known.reason, message: known.message };
   const failure = hasEnded || order ? earlier : interrupted;
   const base = { id, mode, privateKey };
-  // A source yields only to a target that has a record.
-  if (role === 'Target' && !known && record === 'none' && request.peer?.id === id && request.peer.state === 'yielded')
-    return { ...base, role, stage: 'refusing', failure: DISK_LOST };
-  if (role === 'Target')
-    return known || record !== 'none' ? { ...base, role, stage: 'refusing', failure } : { ...base, role, stage: 'new' };
-  return { ...base, role, sinceMs: nowMs, ...(known ? { stage: 'rolledBack', failure } : { stage: 'new' }) };
+  if (role === 'Source') {
+    const source = { ...base, role, sinceMs: nowMs };
+    return known ? { ...source, stage: 'rolledBack', failure, peerKey: known.targetKey } : { ...source, stage: 'new' };
+  }
+  const target = { ...base, role, targetKey: known ? known.targetKey : publicKey };
+  // A target listens only once it has a record, and a source yields only to one that listens.
+  const hadRecord = known?.details !== undefined || (request.peer?.id === id && request.peer.state === 'yielded');
+  if (record === 'none' && hadRecord) return { ...target, stage: 'refusing', failure: TARGET_DISK_LOST };
+  return known || record !== 'none' ? { ...target, stage: 'refusing', failure } : { ...target, stage: 'new' };
 }
 
 /** Keeps the current attempt, with its private key, in the run directory, which is in memory. */

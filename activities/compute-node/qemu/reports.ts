@@ -41,6 +41,7 @@ const transferSchema = z.object({
   reason: reason.optional(),
   message: shortText.optional(),
   details: z.string().max(MAX_DETAILS_LENGTH).optional(),
+  targetKey: z.string().max(253).optional(),
   progress: transferProgressSchema.optional().catch(undefined),
   isChecking: z.boolean().optional(),
   checksum: z.hash('sha256').optional(),

@@ -115,12 +115,22 @@ test('a target that cannot mount a claim says so', () => {
   });
 });
 
-const refusing = (reason: string) => ({ agent: { transfer: { id: 't', state: 'refused', reason } } });
+const refusing = (reason?: string, targetKey?: string) => ({
+  agent: { transfer: { id: 't', state: 'refused', reason, targetKey } },
+});
 const FENCED = { pod: undefined, agent: undefined, node: 'NotReady', isFenced: true };
 
 test.for<[string, object, object, true | undefined]>([
   ['refuses', refusing('TargetRestarted'), {}, undefined],
   ['has lost its record', refusing('TargetDiskLost'), { reason: 'PodLost' }, true],
+  ['refuses with its first key', refusing('TargetRestarted', 'first'), { targetKey: 'first' }, undefined],
+  ['refuses with another key', refusing(undefined, 'second'), { reason: 'Aborted', targetKey: 'first' }, true],
+  [
+    'has another key after a doubt',
+    refusing('TargetFull', 'second'),
+    { reason: 'MigrationInDoubt', targetKey: 'first' },
+    true,
+  ],
   ['is fenced', FENCED, { isForced: true }, true],
 ])('if the target %s, the take-back says whether the memory is stale', ([, peer, fields, isMemoryStale]) => {
   const { request } = move({ source: 'yielded', peer, migration: { mode: 'Live', phase: 'Aborting', ...fields } });

@@ -4,9 +4,10 @@ import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findMountProblem } from '../disks/claim-problems.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
+import { TARGET_DISK_LOST } from '../transfer.ts';
 import { mustLeave } from './cordon.ts';
-import { isAlive, reportOf } from './peer.ts';
-import { keepsVolumeClaim, msInPhase } from './record.ts';
+import { isAlive, reportOf, reportsOf } from './peer.ts';
+import { hasLostDisk, keepsVolumeClaim, msInPhase } from './record.ts';
 
 export interface Clock {
   nowMs: number;
@@ -44,6 +45,7 @@ export const isSymptom = ({ reason }: { reason?: string }): boolean =>
   reason === AGENT_GAVE_UP.reason || reason === 'CopyFailed' || reason === 'MigrationFailed';
 
 export function findReportedFailure(vm: PlacedVm, instance: Instance): Cause | undefined {
+  if (hasLostDisk(vm.status.migration ?? {}, reportsOf(vm, instance))) return TARGET_DISK_LOST;
   const reports = [reportOf(vm, instance.peer), reportOf(vm, instance)];
   const failures = reports.filter((report) => report?.reason !== undefined);
   const { reason, message = '' } = failures.find((report) => report && !isSymptom(report)) ?? failures[0] ?? {};

@@ -44,6 +44,18 @@ test('the source gets its disk back, and the target is removed, only if the targ
         }
 });
 
+test('a source that has heard of the commit takes its disk back from a target with another key', () => {
+  const reporting = (state: string, targetKey: string) => ({ transfer: { id: 't', state, targetKey } });
+  const withTarget = (state: string, targetKey: string) =>
+    plan({ agent: reporting('accepted', 'first'), peer: { agent: reporting(state, targetKey) } });
+  expect(withTarget('copying', 'first').step).toBe('adoptVmTarget');
+  expect(withTarget('copying', 'second')).toMatchObject({ phase: 'Aborting', step: 'relayVmMigration' });
+  expect(withTarget('refused', 'second')).toMatchObject({
+    reason: 'TargetDiskLost',
+    toSource: { transfer: { order: 'TakeBack' } },
+  });
+});
+
 test.for<[string, MigrationChanges, object]>([
   ['runs', { source: 'copying' }, { phase: 'Copying', step: undefined, toSource: { transfer: { role: 'Source' } } }],
   [

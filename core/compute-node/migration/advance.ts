@@ -10,7 +10,7 @@ import { usesExistingDisk } from '../disks/disk.ts';
 import { getsGracePeriod } from '../disks/expiry.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
-import { TARGET_DISK_LOST, type TransferState } from '../transfer.ts';
+import type { TransferState } from '../transfer.ts';
 import {
   AGENT_GAVE_UP,
   type Clock,
@@ -22,12 +22,14 @@ import {
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
 import { findLiveBlocker, findMigrationBlocker, findObstacle, type Obstacle } from './eligibility.ts';
-import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
+import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf, reportsOf } from './peer.ts';
 import {
   ABORTED,
   enterPhase,
   hasEnded,
+  hasLostDisk,
   hasStaleMemory,
+  isCommitted,
   MIGRATION_IN_DOUBT,
   msInPhase,
   TRANSFER_PHASES,
@@ -81,7 +83,7 @@ function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: 
 
 function withBestCause(vm: PlacedVm, source: Instance, migration: Migration): Migration {
   // This reason decides whether the guest may resume.
-  const isDiskLost = reportOf(vm, source.peer)?.reason === TARGET_DISK_LOST;
+  const isDiskLost = hasLostDisk(migration, reportsOf(vm, source));
   const cause = isSymptom(migration) || isDiskLost ? findReportedFailure(vm, source) : undefined;
   return cause === undefined || cause === AGENT_GAVE_UP ? migration : withCause(migration, cause);
 }
@@ -135,14 +137,16 @@ export const withCause = (migration: Migration, cause: Cause | undefined): Migra
 });
 
 export const isAccepted = (vm: PlacedVm, source: Instance): boolean =>
-  [source, source.peer].some((side) => reportOf(vm, side)?.state === 'accepted');
+  isCommitted(vm.status.migration ?? {}, reportsOf(vm, source));
 
 function advanceTransfer(vm: PlacedVm, source: Instance, before: Migration, clock: Clock): Migration {
   const { nowMs } = clock;
   // The VM is being deleted, and its pods went before the migration was decided.
   if (before.peer === undefined) return fail(before, source, nowMs);
   const report = reportOf(vm, source);
-  let migration: Migration = { ...before, progress: report?.progress ?? before.progress };
+  // The status is stored before any relay, so the source cannot copy to a target whose key is not recorded.
+  const targetKey = before.targetKey ?? reportOf(vm, source.peer)?.targetKey;
+  let migration: Migration = { ...before, targetKey, progress: report?.progress ?? before.progress };
   if (isAccepted(vm, source)) return reachPhase(migration, 'Yielded', nowMs);
   migration = reachPhase(migration, report && PHASE_OF_SOURCE[report.state], nowMs);
   const cause = migration.phase === 'Aborting' ? undefined : findAbortCause(vm, source, migration, clock);

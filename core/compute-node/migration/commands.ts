@@ -61,7 +61,7 @@ function abort(
   const aborted = withCause(migration, { reason: ABORTED, message });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
   // `hasStaleMemory` reads that reason.
-  if (phase === 'Refused') return migration.reason === TARGET_DISK_LOST ? migration : aborted;
+  if (phase === 'Refused') return migration.reason === TARGET_DISK_LOST.reason ? migration : aborted;
   // Without a copy there is no disk to take back.
   if (keepsVolumeClaim(vm)) return enterPhase(aborted, 'Aborting', nowMs);
   if (force && !instance?.peer?.isFenced)

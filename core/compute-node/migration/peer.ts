@@ -8,7 +8,7 @@ import { listSharedDisks } from '../disks/sharing.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
 import type { Cause, Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
-import { activeMigration } from './record.ts';
+import { activeMigration, type Reports } from './record.ts';
 
 /**
  * Only one pod can have a VM's fixed address, and only a live migration hands data disks from one qemu to the other. Any
@@ -73,6 +73,11 @@ export function reportOf({ status }: ComputeNode, instance?: Pick<Instance, 'age
   const report = instance?.agent?.transfer;
   return report?.id === status?.migration?.targetInstanceId ? report : undefined;
 }
+
+export const reportsOf = (vm: ComputeNode, source: Instance): Reports => ({
+  source: reportOf(vm, source),
+  target: reportOf(vm, source.peer),
+});
 
 /** The target gets a new disk of the same kind as the source's, under a new name that no earlier cleanup can hit. */
 export function toTargetPlacement(

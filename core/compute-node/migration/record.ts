@@ -1,7 +1,7 @@
 /** Reads and writes `status.migration`. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
-import { TARGET_DISK_LOST } from '../transfer.ts';
+import { isOtherKey, TARGET_DISK_LOST, type TransferReport } from '../transfer.ts';
 
 export const MIGRATION_IN_DOUBT = 'MigrationInDoubt';
 /** The reason of a migration that a user has aborted. */
@@ -29,7 +29,25 @@ export const isUndecided = (migration: Migration | undefined): boolean =>
 export const hasStaleMemory = (
   { mode, isForced, reason }: Pick<Migration, 'mode' | 'isForced' | 'reason'>,
   hasDataDisks: boolean,
-): boolean => hasDataDisks && mode === 'Live' && (isForced === true || reason === TARGET_DISK_LOST);
+): boolean => hasDataDisks && mode === 'Live' && (isForced === true || reason === TARGET_DISK_LOST.reason);
+
+export interface Reports {
+  source?: TransferReport;
+  target?: TransferReport;
+}
+
+/** The key of the target that has the data. A source of 0.7.0 names none, and the CRDs of 0.7.0 store none. */
+export const expectedKey = (migration: Pick<Migration, 'targetKey'>, source?: TransferReport): string | undefined =>
+  source?.targetKey ?? migration.targetKey;
+
+/** A target that returns with empty storage does not know that it has lost anything, and can refuse for any reason. */
+export const hasLostDisk = (migration: Pick<Migration, 'targetKey'>, { source, target }: Reports): boolean =>
+  target?.state !== 'accepted' &&
+  (target?.reason === TARGET_DISK_LOST.reason || isOtherKey(expectedKey(migration, source), target?.targetKey));
+
+/** If the target has lost the disk since it told the source, the source has the only copy. */
+export const isCommitted = (migration: Pick<Migration, 'targetKey'>, reports: Reports): boolean =>
+  [reports.source, reports.target].some((report) => report?.state === 'accepted') && !hasLostDisk(migration, reports);
 
 export function activeMigration({ status }: ComputeNode): Migration | undefined {
   return status?.migration === undefined || hasEnded(status.migration) ? undefined : status.migration;

@@ -6,7 +6,7 @@ import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
 import { isReceiver, isTarget } from './peer.ts';
-import { hasStaleMemory, isLastLiveAttempt, isUndecided } from './record.ts';
+import { expectedKey, hasStaleMemory, isLastLiveAttempt, isUndecided } from './record.ts';
 
 type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 
@@ -22,6 +22,7 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
     return { ...toPowerRequest(power), transfer: { id, role: 'Source', mode, order: 'TakeBack', isMemoryStale } };
   }
   if (!isUndecided(migration)) return toPowerRequest(power);
+  const peer = toPeer(instance.peer, id);
   return {
     state: isReceiver(instance.pod) ? 'Stopped' : frozen.state,
     sequence: frozen.sequence,
@@ -33,7 +34,7 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
       role: isTarget(vm) ? 'Target' : 'Source',
       order: migration.phase === 'Aborting' ? 'Abort' : undefined,
       isLastLiveAttempt: isLastLiveAttempt(migration) || undefined,
-      peer: toPeer(instance.peer, id),
+      peer: peer && isTarget(vm) ? { ...peer, targetKey: expectedKey(migration, peer) } : peer,
     },
   };
 }

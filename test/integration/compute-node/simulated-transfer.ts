@@ -1,8 +1,13 @@
 /** The part of a simulated agent that takes part in a migration or a backup. It learns of its peer only through the controller. */
 import type { SnapshotReport, SnapshotRequest } from '../../../core/compute-node/snapshot.ts';
-import type { TransferReport, TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
+import {
+  isOtherKey,
+  type TransferReport,
+  type TransferRequest,
+  type TransferState,
+} from '../../../core/compute-node/transfer.ts';
 
-/** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, and `silent` never accepts. On a backup's pod, `damaged` changes its disk. */
+/** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, `silent` never accepts, and `wiped` loses the target's storage at the yield. On a backup's pod, `damaged` changes its disk. */
 export const BEHAVIOR_LABEL = 'test.holdfast.dev/transfer';
 
 export const CHECKSUM = 'c4'.repeat(32);
@@ -11,10 +16,14 @@ export function simulateTransfer(request: TransferRequest, before?: TransferRepo
   const { id, role, mode, order, check, peer } = request;
   const state = before?.id === id ? before.state : 'preparing';
   if (before?.id === id && ['accepted', 'refused', 'rolledBack'].includes(state)) return before;
-  const report = (next: TransferState): TransferReport => ({ id, state: next });
+  // Like one of 0.7.0, the source names no key.
+  const targetKey = role === 'Target' ? 'first' : undefined;
+  const report = (next: TransferState): TransferReport => ({ id, state: next, targetKey });
   if (role === 'Target') {
     if (behavior === 'silent') return report(state);
     if (order !== undefined) return report('refused');
+    if (behavior === 'wiped' && peer?.state === 'yielded' && isOtherKey('second', peer.targetKey))
+      return { id, state: 'refused', targetKey: 'second' };
     return peer?.state === 'yielded' ? { id, state: 'accepted', checksum: check && CHECKSUM } : report(state);
   }
   if (behavior === 'damaged' && check?.checksum === CHECKSUM) return { id, state: 'rolledBack', reason: 'Damaged' };

@@ -14,6 +14,8 @@ interface Qemu extends SourceQemu {
   isFinishing?: boolean;
   isPressed?: boolean;
   isLimited?: boolean;
+  /** The key of the target that its connections lead to. */
+  peerKey?: string;
 }
 
 /** The mirror catches up with a `busy` guest once its writes are limited, and with a `flooding` one once it is off. */
@@ -26,6 +28,8 @@ export class SourcePod {
   /** The number of writes on the disk. */
   writes = 0;
   load: GuestLoad = 'idle';
+  /** An agent of 0.7.0 decides alike, but does not name its target. */
+  isOutdated = false;
   qemu?: Qemu;
   /** Stored with the disk. */
   report?: TransferReport;
@@ -53,7 +57,7 @@ export class SourcePod {
 
   /** The agent is killed at each point at which `isKilled` returns true. */
   step(request: TransferRequest, nowMs: number, isKilled: () => boolean): void {
-    const input = { request, previous: this.report, record: 'none' as const, privateKey: '', nowMs };
+    const input = { request, previous: this.report, record: 'none' as const, privateKey: '', publicKey: '', nowMs };
     const previous = this.#attempt ?? (beginAttempt(input) as SourceAttempt);
     const qemu = this.qemu?.id === previous.processId ? this.qemu : undefined;
     const process = qemu ? { state: 'started' as const } : { state: 'exited' as const, cause: { reason: 'Crashed' } };
@@ -73,10 +77,15 @@ export class SourcePod {
     });
     this.#attempt = attempt;
     if (!this.#survives(isKilled)) return;
-    const result = action ? this.#perform(action, attempt, nowMs) : attempt;
+    // The real action saves the target's key, and connects in a second call.
+    const isMeeting = action === 'startMirrors' && attempt.peerKey === undefined;
+    const met = isMeeting ? { ...attempt, peerKey: request.peer?.details } : attempt;
+    const result = action && !isMeeting ? this.#perform(action, attempt, nowMs) : met;
     if (!this.#survives(isKilled)) return;
     this.#attempt = result;
-    this.report = { id: request.id, state: sourceState(result, this.disk, request.order), details: result.details };
+    const { id, details, peerKey } = result;
+    const targetKey = this.isOutdated ? undefined : peerKey;
+    this.report = { id, state: sourceState(result, this.disk, request.order), details, targetKey };
     if (this.disk === 'present' && !holdWhileSwitching(result)) this.#boot();
   }
 
@@ -90,7 +99,7 @@ export class SourcePod {
     else if (qemu.migration.status === 'active') this.#setMigration('pre-switchover', 'finish-migrate');
     else if (qemu.migration.status === 'device') {
       this.#setMigration('completed', 'postmigrate');
-      this.#target.receiveGuest();
+      this.#target.receiveGuest(qemu.peerKey);
     }
   }
 
@@ -128,9 +137,9 @@ export class SourcePod {
     Object.assign(this.qemu!, { migration: { status }, runState });
   }
 
-  #advanceMirror({ isFinishing, isLimited }: Qemu, job: MirrorJob): void {
+  #advanceMirror({ isFinishing, isLimited, peerKey }: Qemu, job: MirrorJob): void {
     if (this.isGuestRunning && (this.load === 'flooding' || (this.load === 'busy' && !isLimited))) return;
-    if (this.#target.receiveWrites(this.writes)) job.state = isFinishing ? 'concluded' : 'ready';
+    if (this.#target.receiveWrites(this.writes, peerKey)) job.state = isFinishing ? 'concluded' : 'ready';
     else this.failMirror();
   }
 
@@ -141,7 +150,7 @@ export class SourcePod {
     }
     if (action === 'offer') return enter({ ...attempt, details: 'offer', drives: ['root'] }, 'offered', nowMs);
     if (action === 'yield' || action === 'takeBack') this.disk = action === 'yield' ? 'yielded' : 'present';
-    if (action === 'callTarget' && attempt.details) this.#answer ??= this.#target.call();
+    if (action === 'callTarget') this.#answer ??= this.#target.call(attempt.peerKey);
     if (action === 'endProcess') this.qemu = undefined;
     if (action === 'release') this.#release();
     if (action === 'endProcess' || action === 'release') return { ...attempt, isReleased: true };
@@ -150,6 +159,7 @@ export class SourcePod {
 
   #command(qemu: Qemu, action: SourceAction, attempt: SourceAttempt, nowMs: number): SourceAttempt {
     if (action === 'startMirrors') {
+      qemu.peerKey = attempt.peerKey;
       qemu.jobs[0] ??= { drive: 'root', state: 'copying', doneBytes: 0, remainingBytes: 0 };
       return enter(attempt, 'mirroring', nowMs);
     }

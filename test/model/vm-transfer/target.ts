@@ -1,8 +1,10 @@
 /** The target's pod in the model of a migration: the real state machine, with a model of qemu and of the actions. */
 import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
-import type { TargetRecord } from '../../../vm-agent/transfer/disk-record.ts';
+import { readTargetRecord, type TargetRecord } from '../../../vm-agent/transfer/disk-record.ts';
 import {
+  abandoned,
   decideTarget,
+  directAnswer,
   type TargetAction,
   type TargetAttempt,
   targetState,
@@ -10,12 +12,18 @@ import {
 import { beginAttempt } from '../../../vm-agent/transfer/transfers.ts';
 import type { Answer } from '../../../vm-agent/transfer/types.ts';
 
+/** The parts of the target's state, which can be lost apart. `pod` is its memory and its qemu. */
+export const TARGET_PARTS = ['pod', 'disk', 'marker', 'status'] as const;
+export type TargetPart = (typeof TARGET_PARTS)[number];
+
 export class TargetPod {
-  record: TargetRecord = 'none';
+  disk?: 'incoming' | 'refused' | 'root';
+  /** An agent of 0.7.0 decides alike while it has its files, but neither has a key nor checks one. */
+  isOutdated = false;
   /** The number of writes on the disk. */
   writes = -1;
   qemu?: 'queued' | 'waiting' | 'arrived' | 'running';
-  /** Stored with the disk. */
+  /** In the pod's annotation, which outlasts the storage. */
   report?: TransferReport;
   /** Whether direct calls get through. */
   isReachable = true;
@@ -23,6 +31,15 @@ export class TargetPod {
   hasLostMemory = false;
   #attempt?: TargetAttempt;
   #wasCalled = false;
+  #hasMarker = false;
+  /** The report that is stored with the disk. */
+  #stored?: TransferReport;
+  #keys = 0;
+
+  get record(): TargetRecord {
+    const names = [`root.id.${this.disk}`, ...(this.#hasMarker ? ['transfer.id.target'] : [])];
+    return readTargetRecord('id', names, () => this.disk === 'root');
+  }
 
   losePod(): void {
     this.qemu = undefined;
@@ -30,40 +47,40 @@ export class TargetPod {
     this.#wasCalled = false;
   }
 
-  /** As when the node comes back with an empty disk. */
-  loseStorage(): void {
-    this.losePod();
-    Object.assign(this, { record: 'none', report: undefined, writes: -1 });
+  lose(parts: readonly TargetPart[]): void {
+    if (parts.includes('pod')) this.losePod();
+    if (parts.includes('disk')) Object.assign(this, { disk: undefined, writes: -1 });
+    if (parts.includes('marker')) this.#hasMarker = false;
+    if (parts.includes('status')) this.#stored = undefined;
   }
 
-  receiveWrites(writes: number): boolean {
-    if (this.qemu === 'waiting') this.writes = writes;
-    return this.qemu === 'waiting';
+  receiveWrites(writes: number, key: string | undefined): boolean {
+    const isReceived = this.qemu === 'waiting' && this.#has(key);
+    if (isReceived) this.writes = writes;
+    return isReceived;
   }
 
-  receiveGuest(): void {
-    if (this.qemu === 'waiting') this.qemu = 'arrived';
+  receiveGuest(key: string | undefined): void {
+    if (this.qemu === 'waiting' && this.#has(key)) this.qemu = 'arrived';
   }
 
-  call(): Answer | undefined {
-    if (!this.isReachable || !this.#attempt?.peerKey) return undefined;
+  call(key: string | undefined): Answer | undefined {
+    if (!this.isReachable || !this.#has(key)) return undefined;
     this.#wasCalled = true;
-    const state = this.report?.state;
-    return state === 'accepted' || state === 'refused' ? state : undefined;
+    return directAnswer(this.#stored);
   }
 
   /** The agent is killed at each point at which `isKilled` returns true. */
   step(request: TransferRequest, nowMs: number, isKilled: () => boolean): void {
     const { record, qemu } = this;
-    const input = { request, previous: this.report, record, privateKey: '', nowMs };
-    const previous = this.#attempt ?? (beginAttempt(input) as TargetAttempt);
+    const previous = this.#attempt ?? this.#begin(request, nowMs);
     const alive = { state: qemu === 'queued' ? ('queued' as const) : ('started' as const) };
     const process = qemu ? alive : { state: 'exited' as const, cause: { reason: 'Crashed' } };
     const { attempt, action } = decideTarget(previous, {
       nowMs,
       request,
       record,
-      hasOwnDisk: record === 'accepted',
+      hasOwnDisk: this.disk === 'root',
       launcher: 'ready',
       process: previous.processId === undefined ? undefined : process,
       wasCalled: this.#wasCalled,
@@ -74,9 +91,24 @@ export class TargetPod {
     const result = action ? this.#perform(action, attempt) : attempt;
     if (!this.#survives(isKilled)) return;
     this.#attempt = result;
-    const { details, failure } = result;
-    this.report = { id: request.id, state: targetState(result, this.record), details, reason: failure?.reason };
+    const { id, details, targetKey, failure } = result;
+    const state = targetState(result, this.record);
+    this.report = { id, state, targetKey, ...(state === 'refused' ? { reason: failure?.reason } : { details }) };
+    this.#stored = this.report;
     if (this.record === 'accepted' && result.isReleased) this.qemu = 'running';
+  }
+
+  /** Here a private key is its own public key. */
+  #begin(request: TransferRequest, nowMs: number): TargetAttempt {
+    const key = `key-${++this.#keys}`;
+    const input = { request, previous: this.#stored, record: this.record, privateKey: key, publicKey: key, nowMs };
+    const attempt = beginAttempt(input) as TargetAttempt;
+    return this.isOutdated ? { ...attempt, targetKey: undefined } : attempt;
+  }
+
+  /** TLS and the signature of a call work only with the key that the source has met. */
+  #has(key: string | undefined): boolean {
+    return this.#attempt?.peerKey !== undefined && this.#attempt.privateKey === key;
   }
 
   #survives(isKilled: () => boolean): boolean {
@@ -88,20 +120,24 @@ export class TargetPod {
   #perform(action: TargetAction, attempt: TargetAttempt): TargetAttempt {
     switch (action) {
       case 'prepare':
-        Object.assign(this, { record: 'incoming', qemu: 'queued', writes: -1 });
+        Object.assign(this, { disk: 'incoming', qemu: 'queued', writes: -1 });
+        this.#hasMarker = true;
         return { ...attempt, stage: 'launched', processId: 1, peerKey: 'key' };
       case 'start':
         this.qemu = 'waiting';
         return attempt;
       case 'listen':
-        return { ...attempt, stage: 'listening', details: 'endpoint' };
+        return { ...attempt, stage: 'listening', details: attempt.privateKey };
       case 'accept':
         this.hasLostMemory = attempt.mode === 'Live' && this.qemu !== 'arrived';
-        this.record = 'accepted';
+        this.disk = 'root';
         return attempt;
       case 'refuse':
-        this.record = 'refused';
+        this.disk = 'refused';
         return attempt;
+      case 'abandon':
+        this.qemu = undefined;
+        return abandoned(attempt);
       default:
         this.qemu = action === 'activate' ? 'running' : undefined;
         return { ...attempt, isReleased: true };

@@ -84,6 +84,7 @@ const PAST_BUGS = [
   'integration/restore/deleted',
   'integration/release/left-out.shared',
   'integration/upgrade/downgrade',
+  'integration/vm-agent/transfer-wiped-target',
   'integration/vm-install/deletion',
   'integration/workers/slow-replay',
 ];

@@ -157,6 +157,7 @@ export class Source {
       report: {
         id,
         state,
+        targetKey: attempt.peerKey,
         ...(attempt.stage === 'rolledBack' && state !== 'yielded' ? failure : { details }),
         progress,
         capture: attempt.capture,

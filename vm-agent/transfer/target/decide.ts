@@ -1,15 +1,23 @@
 /** The target's state machine. It is pure. */
-import type { TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
+import {
+  isOtherKey,
+  TARGET_DISK_LOST,
+  type TransferReport,
+  type TransferRequest,
+  type TransferState,
+} from '../../../core/compute-node/transfer.ts';
 import type { Cause } from '../../failure.ts';
 import type { PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { Offer } from '../details.ts';
 import type { TargetRecord } from '../disk-record.ts';
-import type { Decision, TransferAttempt } from '../types.ts';
+import type { Answer, Decision, TransferAttempt } from '../types.ts';
 
 export interface TargetAttempt extends TransferAttempt {
   role: 'Target';
   stage: 'new' | 'launched' | 'listening' | 'refusing';
+  /** As in `TransferReport`. Absent if an agent before 0.8 has begun the attempt. */
+  targetKey?: string;
   offer?: Offer;
   /** When the target learned that the source has yielded. */
   yieldedAtMs?: number;
@@ -31,7 +39,7 @@ export interface TargetObservation {
   hasGuestArrived: boolean;
 }
 
-export type TargetAction = 'prepare' | 'start' | 'listen' | 'accept' | 'refuse' | 'activate' | 'discard';
+export type TargetAction = 'prepare' | 'start' | 'listen' | 'accept' | 'refuse' | 'activate' | 'abandon' | 'discard';
 
 type TargetDecision = Decision<TargetAttempt, TargetAction>;
 
@@ -43,6 +51,16 @@ export const refusing = (attempt: TargetAttempt, failure?: Cause): TargetAttempt
   stage: 'refusing',
   failure,
 });
+
+/** For an attempt whose files are gone, once its qemu has ended. */
+export const abandoned = (attempt: TargetAttempt): TargetAttempt =>
+  refusing({ ...attempt, isReleased: false }, TARGET_DISK_LOST);
+
+/** A source resumes its guest on a direct refusal. After a lost disk, only the controller knows whether it may. */
+export const directAnswer = (report: TransferReport | undefined): Answer | undefined =>
+  report?.state === 'accepted' || (report?.state === 'refused' && report.reason !== TARGET_DISK_LOST.reason)
+    ? report.state
+    : undefined;
 
 /** Without an `.incoming` file no source can have yielded, so storage that is too full for a record may refuse too. */
 export function targetState({ stage }: TargetAttempt, record: TargetRecord): TransferState {
@@ -56,6 +74,8 @@ export function decideTarget(attempt: TargetAttempt, observation: TargetObservat
   if (record === 'accepted') return { attempt, action: attempt.isReleased ? undefined : 'activate' };
   if (record === 'refused') return { attempt, action: attempt.isReleased ? undefined : 'discard' };
   if (attempt.stage === 'refusing') return { attempt, action: 'refuse' };
+  // The files are gone from under the pod, whose guest may be running.
+  if (record === 'none' && attempt.stage !== 'new') return { attempt, action: 'abandon' };
   const isCalledOff = !request || request.order !== undefined || request.peer?.state === 'rolledBack';
   const failure = isCalledOff ? undefined : findFailure(attempt, observation);
   if (isCalledOff || failure) return { attempt: refusing(attempt, failure), action: 'refuse' };
@@ -66,8 +86,11 @@ export function decideTarget(attempt: TargetAttempt, observation: TargetObservat
   return { attempt, action: canBegin ? 'prepare' : undefined };
 }
 
-function findFailure({ yieldedAtMs }: TargetAttempt, observation: TargetObservation): Cause | undefined {
-  const { hasOwnDisk, launcher, process, nowMs, hasGuestArrived } = observation;
+function findFailure(attempt: TargetAttempt, observation: TargetObservation): Cause | undefined {
+  const { hasOwnDisk, launcher, process, nowMs, hasGuestArrived, request } = observation;
+  const { yieldedAtMs } = attempt;
+  // A node that returns with empty storage begins again from its old request, and its new disk gets no data.
+  if (isOtherKey(attempt.targetKey, request?.peer?.targetKey)) return TARGET_DISK_LOST;
   if (hasOwnDisk)
     return { reason: 'DiskExists', message: "The target's storage already has a root disk, which is never replaced" };
   if (launcher === 'terminating') return { reason: 'TargetStopped', message: "The target's pod is being stopped" };

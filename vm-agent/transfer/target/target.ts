@@ -4,7 +4,7 @@ import type { Summary } from '../../power/summarize.ts';
 import type { DiskRecord } from '../disk-record.ts';
 import { HELPER_ID, killProcess } from '../helper.ts';
 import type { Context, Decision, TransferResult } from '../types.ts';
-import { decideTarget, refusing, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
+import { abandoned, decideTarget, refusing, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
 import { prepare } from './prepare.ts';
 import { hasGuestArrived, listen, resumeGuest } from './qemu.ts';
 import { findShortage, measureSpace } from './space.ts';
@@ -66,6 +66,11 @@ export class Target {
         return attempt;
       case 'activate':
         return { ...attempt, isReleased: await this.#activate(attempt, context) };
+      case 'abandon': {
+        // A guest that has booted since the commit has another qemu.
+        const hasEnded = await killProcess(context.machine, context.power.boot?.id ?? attempt.processId!);
+        return hasEnded ? abandoned(attempt) : attempt;
+      }
       case 'discard':
         return { ...attempt, isReleased: await this.#discard(attempt, context) };
     }
@@ -80,11 +85,14 @@ export class Target {
   }
 
   describe(attempt: TargetAttempt): TransferResult {
-    const { id, failure, details, isReleased, processId } = attempt;
+    const { id, failure, details, isReleased, processId, targetKey } = attempt;
     const state = targetState(attempt, this.#record.targetState(id));
     if (state === 'refused')
-      return { report: { id, state, ...failure }, hold: { state: 'failed', reason: 'TransferRefused', ...failure } };
-    const report = { id, state, details };
+      return {
+        report: { id, state, targetKey, ...failure },
+        hold: { state: 'failed', reason: 'TransferRefused', ...failure },
+      };
+    const report = { id, state, targetKey, details };
     // An accepted guest can be stopped even if its qemu hangs.
     if (state === 'accepted' && isReleased) return { report };
     if (state === 'accepted' && processId !== HELPER_ID)

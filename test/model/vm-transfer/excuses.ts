@@ -1,0 +1,26 @@
+/** What the model of a migration lets pass. A new row changes the product's promise. */
+const page = 'docs/reference/vm-migration.md';
+
+export const EXCUSES = {
+  rebootAfterCrash: { page, sentence: "If the source's qemu or pod dies, the guest boots again." },
+  forcedAbort: { page, sentence: 'the root disk lacks what the guest wrote on the target.' },
+  writesLostWithStorage: {
+    page,
+    sentence: 'If the target loses its storage after the handover, the root disk lacks what the guest wrote there.',
+  },
+  rebootAfterLostTarget: {
+    page,
+    sentence:
+      'If the target is lost after the handover, the guest boots again if it has data disks or if the target had already answered.',
+  },
+  diskLostAfterCommit: {
+    page,
+    sentence: 'the controller learns only of the acceptance, the VM has lost its disk as on any other node.',
+  },
+  storageLostDuringUpgrade: {
+    page,
+    sentence: 'During an upgrade from 0.7.0, a target that has lost its storage can still accept an empty disk.',
+  },
+};
+
+export type Excuse = keyof typeof EXCUSES;

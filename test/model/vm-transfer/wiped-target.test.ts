@@ -1,0 +1,155 @@
+/** The target loses its storage, or a part of it, while the controller is away. */
+import { describe, expect, test } from 'vitest';
+import { Random } from '../random.ts';
+import { Move } from './move.ts';
+import type { Setup } from './setup.ts';
+import type { TargetPart } from './target.ts';
+
+/** Returns once the copy has begun. The last request that the target has got is the one with the offer. */
+function script(setup: Setup) {
+  const random = new Random(1);
+  const move = new Move(setup, random);
+  const { source, target } = move;
+  const actions = {
+    source: () => move.stepAgent('Source'),
+    target: () => move.stepAgent('Target'),
+    qemu: () => source.advanceQemu(random),
+    write: () => move.write(),
+    relayToSource: () => move.relayTo('Source'),
+    relayToTarget: () => move.relayTo('Target'),
+  };
+  const runUntil = (isDone: () => boolean, names = Object.keys(actions) as (keyof typeof actions)[]) => {
+    for (let step = 0; step < 1000 && !isDone(); step++) {
+      actions[names[step % names.length]!]();
+      expect(move.findViolation()).toBeUndefined();
+    }
+    expect(isDone()).toBe(true);
+  };
+  const runAloneUntil = (isDone: () => boolean) => runUntil(isDone, ['source', 'target', 'qemu', 'write']);
+  runUntil(() => source.report?.details !== undefined, ['source']);
+  move.relayTo('Target');
+  runUntil(() => source.report?.state === 'copying', ['target', 'relayToSource', 'source']);
+  return {
+    move,
+    source,
+    target,
+    runUntil,
+    runAloneUntil,
+    yieldDisk: () => runAloneUntil(() => source.report?.state === 'yielded'),
+    /** The call arrives, but its answer does not. */
+    commitUnheard() {
+      target.isReachable = true;
+      runUntil(() => source.report?.state === 'yielded', ['source', 'qemu']);
+      move.stepAgent('Source');
+      target.isReachable = false;
+      runUntil(() => target.qemu === 'running', ['target']);
+      move.write();
+    },
+    /** The target begins again from its old request, and listens with a new disk. */
+    wipe() {
+      move.loseTargetParts();
+      runUntil(() => target.qemu === 'waiting', ['target']);
+      move.stepAgent('Target');
+      expect([target.report?.state, target.writes]).toEqual(['copying', -1]);
+    },
+    expectRollBack() {
+      runUntil(() => source.report?.state === 'rolledBack' && (setup.mode === 'Stopped' || source.isGuestRunning));
+      runUntil(() => target.record === 'refused');
+      expect(source.disk).toBe('present');
+    },
+  };
+}
+
+const LIVE = { mode: 'Live', hasDataDisk: true } as const;
+
+describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of 0.7.0', (outdated) => {
+  test.each(['Stopped', 'Restart', 'Live'] as const)('a %s move refuses the new disk of a wiped target', (mode) => {
+    const { yieldDisk, wipe, expectRollBack, move, target } = script({ mode, outdated });
+    yieldDisk();
+    wipe();
+    move.relayTo('Target');
+    expectRollBack();
+    expect([move.controller.order, target.writes]).toEqual(['TakeBack', -1]);
+  });
+
+  test('a wiped target hears of the yield while it prepares its new disk', () => {
+    const { yieldDisk, expectRollBack, runUntil, move, target } = script({ mode: 'Stopped', outdated });
+    yieldDisk();
+    // The request is late, so the controller has not seen the new key.
+    move.loseTargetParts();
+    const late = move.controller.reconcile('Target', { source: move.source.report, target: target.report });
+    runUntil(() => target.record === 'incoming', ['target']);
+    move.deliver(late);
+    runUntil(() => target.record !== 'incoming', ['target']);
+    expect(target.report).toMatchObject({ state: 'refused', reason: 'TargetDiskLost' });
+    expectRollBack();
+  });
+
+  test('the target is wiped between the end of the copy and the yield', () => {
+    const { runAloneUntil, yieldDisk, wipe, expectRollBack, source } = script({ mode: 'Restart', outdated });
+    runAloneUntil(() => source.qemu?.jobs[0]?.state === 'concluded');
+    wipe();
+    yieldDisk();
+    expectRollBack();
+  });
+
+  test('the new disk is refused although the source has lost its pod too', () => {
+    const { yieldDisk, wipe, expectRollBack, move, source } = script({ mode: 'Stopped', outdated });
+    yieldDisk();
+    source.losePod();
+    move.stepAgent('Source');
+    wipe();
+    expectRollBack();
+  });
+
+  test('the source keeps its disk if the target is wiped after it has answered the call', () => {
+    const { runAloneUntil, wipe, expectRollBack, source } = script({ ...LIVE, outdated, isTargetReachable: true });
+    runAloneUntil(() => source.report?.state === 'accepted');
+    wipe();
+    expectRollBack();
+  });
+
+  test('a guest that wrote to a data disk there boots again, although the target refuses because of an abort', () => {
+    const { commitUnheard, wipe, expectRollBack, move, source, target } = script({ ...LIVE, outdated });
+    commitUnheard();
+    wipe();
+    move.abort();
+    expectRollBack();
+    expect([target.report?.reason, source.qemu?.id]).toEqual([undefined, 2]);
+  });
+
+  test('a guest with a data disk keeps its memory if the target has lost only its pod', () => {
+    const { yieldDisk, expectRollBack, source, target } = script({ ...LIVE, outdated });
+    yieldDisk();
+    target.losePod();
+    expectRollBack();
+    expect(source.qemu?.id).toBe(1);
+  });
+});
+
+describe.each<TargetPart[][]>([
+  [['disk']],
+  [['disk', 'pod']],
+  [['disk', 'marker', 'pod']],
+  [['disk', 'marker', 'status']],
+])('a target that loses %j', (parts) => {
+  test('during the copy does not report a commit', () => {
+    const { expectRollBack, move, target } = script({ mode: 'Stopped' });
+    move.loseTargetParts(parts);
+    move.stepAgent('Target');
+    expectRollBack();
+    expect(target.report?.reason).toBe('TargetDiskLost');
+  });
+
+  test('after the commit ends its guest, and the source does not resume on its answer', () => {
+    const { commitUnheard, runUntil, expectRollBack, move, source, target } = script(LIVE);
+    commitUnheard();
+    move.loseTargetParts(parts);
+    runUntil(() => target.record === 'refused', ['target', 'write']);
+    target.isReachable = true;
+    move.stepAgent('Source');
+    move.stepAgent('Source');
+    expectRollBack();
+    expect(source.qemu?.id).toBe(2);
+  });
+});
