@@ -28,12 +28,13 @@ function dryRunCreate(
   { client, limiter, busyboxImage, agonesSdk, stores }: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
-  options: DryRunOptions,
+  { name, ...options }: DryRunOptions & { name?: string },
 ) {
   const plain = withAnyHostPorts(newPod(workload, revision, dryRunPodName(workload)), workload);
   const pod = injectSdk(injectLoader(plain, revision, { busyboxImage, stores }), workload, agonesSdk);
   const { namespace = '' } = workload.metadata;
-  const send = (): Promise<Pod> => client.create(pods, pod, { ...options, dryRun: true });
+  const metadata = { ...pod.metadata, name: name ?? pod.metadata.name };
+  const send = (): Promise<Pod> => client.create(pods, { ...pod, metadata }, { ...options, dryRun: true });
   return limiter.runDryRun(namespace, () => options.signal.aborted, send);
 }
 
@@ -47,7 +48,8 @@ export async function getAdmittedPod(ports: DryRunPorts, workload: GameWorkload,
       ports,
       workload,
       { name: DRY_RUN_ID, number: 0, template: workload.spec.template },
-      { signal },
+      // A dry run fails too if its name is taken, as that of a GameStatefulSet's pod is.
+      { signal, name: `${workload.metadata.name}-${DRY_RUN_ID}` },
     );
   } catch (error) {
     if (isApiError(error, ...REJECTION_REASONS)) return undefined;
