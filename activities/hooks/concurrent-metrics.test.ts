@@ -43,7 +43,7 @@ describe('parallel metrics', () => {
   });
 
   it('an internal error in one metric does not affect the others', async () => {
-    const get = fixture.api.client.get;
+    const get = fixture.api.client.get.bind(fixture.api.client);
     const faulty: typeof get = (type, ...rest) =>
       type === secrets ? Promise.reject(new TypeError('bug')) : get(type, ...rest);
     Object.assign(fixture.api.client, { get: faulty });

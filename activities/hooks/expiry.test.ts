@@ -35,6 +35,7 @@ const podWith = (hookRun: string, uid = 'p1') =>
       ...{ name: 'lobby-abcde', namespace: 'default', uid },
       annotations: { 'holdfast.dev/move': JSON.stringify({ kind: 'delete', attempt: '1', hookRun }) },
     },
+    spec: { containers: [] },
   }) as unknown as Pod;
 
 describe('a finished run', () => {
@@ -65,7 +66,7 @@ describe('a finished run', () => {
   });
 
   it('is kept while the move annotation of its pod references it', async () => {
-    api.pod = podWith('drain');
+    api.client.put('pods', podWith('drain'));
     expect(await expireAfter(9999)).toEqual({
       state: 'waiting',
       againInMs: 60_000,
@@ -77,9 +78,12 @@ describe('a finished run', () => {
   it.each([
     ['the pod references a later attempt', podWith('drain-2')],
     ['the pod was recreated', podWith('drain', 'p2')],
-    ['the annotation was removed', { metadata: { name: 'lobby-abcde', uid: 'p1' } } as Pod],
+    [
+      'the annotation was removed',
+      { metadata: { name: 'lobby-abcde', namespace: 'default', uid: 'p1' }, spec: { containers: [] } },
+    ],
   ])('is deleted if %s', async (_title, pod) => {
-    api.pod = pod;
+    api.client.put('pods', pod);
     expect(await expireAfter(9999)).toMatchObject({ outcome: { phase: 'Gone' } });
     expect(api.run).toBeUndefined();
   });
@@ -95,7 +99,10 @@ describe('the run of a canary step', () => {
     const step = { 'hookrun-type': 'canary-step', 'canary-step-index': '1', 'workload-revision': 'lobby-2' };
     api.run!.metadata.labels = step;
     api.run!.spec.ttlSecondsAfterFinished = 0;
-    api.workload = { metadata: { name: 'lobby', uid }, status } as GameWorkload;
+    api.client.put('gamedeployments', {
+      metadata: { namespace: 'default', name: 'lobby', uid },
+      status,
+    } as GameWorkload);
   };
   const held = { state: 'waiting', againInMs: 60_000, message: 'step 1 of GameDeployment lobby still needs it' };
 
@@ -133,7 +140,7 @@ describe('the run of a canary step', () => {
 
   it('is deleted once its workload is gone', async () => {
     given({});
-    api.workload = undefined;
+    api.client.remove('gamedeployments', 'lobby');
     expect(await expireAfter(300)).toMatchObject({ outcome: { phase: 'Gone' } });
   });
 });

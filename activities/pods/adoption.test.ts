@@ -269,7 +269,7 @@ describe('releasing pods', () => {
     expect(await planMoves(fixture)).toEqual(['release lobby-b']);
     await moveOnce(fixture);
     expect(ownersOf(fixture, 'lobby-b')).toEqual([HELM]);
-    expect(fixture.cluster.pod('lobby-b')?.metadata.annotations).not.toHaveProperty('holdfast.dev/move');
+    expect(fixture.cluster.pod('lobby-b')?.metadata.annotations ?? {}).not.toHaveProperty('holdfast.dev/move');
     expect(await planMoves(fixture)).toEqual([expect.stringMatching(/^create /)]);
     await moveOnce(fixture);
     expect(await planMoves(fixture)).toEqual([]);

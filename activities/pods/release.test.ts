@@ -61,7 +61,7 @@ describe('releasePods', () => {
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
     putRun(fixture, 'another pod');
     await releasePods(portsOf(fixture), request, anAttempt());
-    expect(fixture.cluster.pod('lobby-a')!.metadata.annotations).toEqual({});
+    expect(fixture.cluster.pod('lobby-a')!.metadata.annotations).toBeUndefined();
     expect(fixture.cluster.all('hookruns')).toMatchObject([{ metadata: { name: 'predelete-a' } }]);
   });
 

@@ -9,13 +9,14 @@ const MERGE_KEYS: Readonly<Record<string, string>> = {
   ownerReferences: 'uid',
 };
 
-export function merge(target: unknown, patch: unknown, field = ''): unknown {
-  if (Array.isArray(patch)) return mergeList(Array.isArray(target) ? target : [], patch, MERGE_KEYS[field]);
+/** With empty `keys`, lists are replaced whole, as by a JSON merge patch. */
+export function merge(target: unknown, patch: unknown, keys = MERGE_KEYS, field = ''): unknown {
+  if (Array.isArray(patch)) return mergeList(Array.isArray(target) ? target : [], patch, keys[field]);
   if (typeof patch !== 'object' || patch === null) return patch;
   const result: PatchBody = { ...(typeof target === 'object' && target !== null ? target : {}) };
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = merge(result[key], value, key);
+    else result[key] = merge(result[key], value, keys, key);
   }
   return result;
 }

@@ -35,7 +35,8 @@ function createFixture() {
   /** Resolves to whether the erase pod may start. */
   const run = async () => {
     await vi.advanceTimersByTimeAsync(7000);
-    return !isGated(client.pod(erasePodRef(ID).name)!);
+    const pod = client.pod(erasePodRef(ID).name);
+    return pod !== undefined && !isGated(pod);
   };
   return { client, cache, record, run };
 }
@@ -50,10 +51,11 @@ test('a VM that comes after the gate is removed does not get the disk', async ()
 test.each([
   ['a VM names the disk', (client: FakeCluster) => client.put('computenodes', TAKER)],
   ['a VM that is gone has taken the disk', (client: FakeCluster) => client.put('pods', renderRetainPod(DISK, IMAGE))],
-])('the gate stays if %s', async (_, take) => {
+])('the gated pod is deleted if %s', async (_, take) => {
   const { client, record, run } = createFixture();
   take(client);
   expect(await run()).toBe(false);
+  expect(client.requests).toContain(`delete pods ${erasePodRef(ID).name}`);
   expect(record).not.toHaveBeenCalled();
 });
 
@@ -62,9 +64,7 @@ test('a VM that comes between the check and the removal of the gate deletes the 
   const patch = client.patch.bind(client);
   client.patch = async (type, ref, body) => {
     await stopErasure(client, ID);
-    expect(client.pod(ref.name)?.metadata.deletionTimestamp).toBeDefined();
-    // The API server removes a pod without a node at once.
-    client.remove('pods', ref.name);
+    expect(client.pod(ref.name)).toBeUndefined();
     client.put('computenodes', TAKER);
     return patch(type, ref, body);
   };

@@ -168,8 +168,8 @@ describe('the readiness gate opener', () => {
     const fixture = new PodActivityFixture();
     fixture.adopt(podWithoutConditions());
     const patch = fixture.cluster.patch.bind(fixture.cluster);
-    fixture.cluster.patch = (type, ref, body) =>
-      body.kind === 'apply' ? Promise.reject(apiError('unavailable')) : patch(type, ref, body);
+    fixture.cluster.patch = (type, ref, body, options) =>
+      body.kind === 'apply' ? Promise.reject(apiError('unavailable')) : patch(type, ref, body, options);
     expect(await isOpened(fixture)).toBe(true);
   });
 

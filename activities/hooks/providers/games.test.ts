@@ -46,7 +46,8 @@ async function setUp(output: (command: string) => string | undefined = () => 'Sa
   const { port, commands, logins } = await startRconServer('Minecraft', output);
   const pod = buildPod({ query: game.port, rcon: port });
   const workload = { metadata: { uid: 'w' }, spec: { players: { protocol: 'A2S', port: 'query' }, template: {} } };
-  const api = Object.assign(new FakeHookApi(), { pod });
+  const api = new FakeHookApi();
+  api.client.put('pods', pod);
   const fixture = new ProviderFixture(rules);
   fixture.secrets.rcon = {
     password: RCON_PASSWORD,
@@ -92,8 +93,8 @@ describe.each<[string, MetricProvider]>([
     [/is not running/, ({ status }) => ({ status: { ...status, phase: 'Failed' } })],
     [/the pod has no IP address/, ({ status }) => ({ status: { ...status, podIP: undefined } })],
   ])('and reports %s', async (message, change) => {
-    const { pod, measure, game, commands } = await setUp();
-    Object.assign(pod, change(pod));
+    const { pod, api, measure, game, commands } = await setUp();
+    api.client.put('pods', Object.assign(pod, change(pod)));
     expect([await measure(provider), game.queries, commands]).toEqual([expect.stringMatching(message), 0, []]);
   });
 

@@ -3,10 +3,11 @@ import { listConfigMapNames } from '../../../core/config-maps/references.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
 import { getReadinessGateState, isReady } from '../../../core/pods/predicates.ts';
-import type { ConfigMap, Container, ContainerStatus, KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
-import { ApiError } from '../../../kubernetes/errors.ts';
+import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
+import { configMaps, pods } from '../../../kubernetes/resource-types.ts';
+import { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
+import { FakeClient, type Request } from '../../support/fixtures/fake-client.ts';
 import { iso, NOW } from '../../support/fixtures/pods.ts';
-import { merge } from '../../support/strategic-merge.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import type { Random } from '../random.ts';
 
@@ -26,68 +27,35 @@ interface Sandbox {
   processes: Map<string, Process>;
 }
 
-function fail(reason: 'conflict' | 'notFound' | 'alreadyExists'): never {
-  throw new ApiError(reason, { reason, status: reason === 'notFound' ? 404 : 409, sent: true });
-}
-
 export class ConfigCluster {
   nowMs = NOW;
   hasFaults = false;
   /** Called when a request hangs. Its worker then counts as dead, although it may go on later. */
   onHang = (): void => {};
-  readonly objects = new Map<string, KubernetesObject>();
+  readonly server = new FakeApiServer();
+  readonly client = new FakeClient(this.server, (request, handle) => this.#send(request, handle));
   readonly sandboxes = new Map<string, Sandbox>();
   /** Hangs between a copy's write and the patch of its pod. */
   interruptions = 0;
   readonly #random: Random;
   readonly #hanging: (() => void)[] = [];
-  #version = 0;
   #lastWritten?: string;
-
-  readonly client = {
-    get: (_: unknown, { name }: { name: string }) => this.#send(() => this.objects.get(name) ?? fail('notFound')),
-    create: (_: unknown, object: KubernetesObject) =>
-      this.#send(() => (this.objects.has(object.metadata.name) ? fail('alreadyExists') : this.create(object))),
-    patch: (
-      _: unknown,
-      { name }: { name: string },
-      { body, kind }: { body: KubernetesObject; kind: string },
-      options?: { dryRun?: boolean },
-    ) =>
-      options?.dryRun
-        ? Promise.resolve(merge(this.#expect(name), body))
-        : this.#send(() => {
-            const before = this.#expect(name, body.metadata.resourceVersion);
-            if (kind === 'apply' && getReadinessGateState(before as Pod) !== 'absent') fail('conflict');
-            const generation = before.metadata.generation! + ('spec' in body ? 1 : 0);
-            if (!('status' in body)) this.sandboxes.get(name)?.refreshAtMs.push(this.nowMs + this.#random.below(1_500));
-            this.#lastWritten = before.kind;
-            return this.#put(merge(merge(before, body), { metadata: { generation } }) as KubernetesObject);
-          }),
-    delete: (_: unknown, { name }: { name: string }, options?: { resourceVersion?: string }) =>
-      this.#send(() => void this.objects.delete(this.#expect(name, options?.resourceVersion).metadata.name)),
-  };
 
   constructor(random: Random) {
     this.#random = random;
+    this.server.nowMs = () => this.nowMs;
+    this.server.admitPod = ({ metadata }, _, { dryRun, subresource }) => {
+      if (!dryRun && !subresource)
+        this.sandboxes.get(metadata.name)?.refreshAtMs.push(this.nowMs + this.#random.below(1_500));
+    };
   }
 
   get pods(): Pod[] {
-    return [...this.objects.values()].filter((object): object is Pod => object.kind === 'Pod');
+    return this.server.list(pods);
   }
 
-  create(object: KubernetesObject): KubernetesObject {
-    const metadata = {
-      ...object.metadata,
-      uid: `uid-${this.#version}`,
-      generation: 1,
-      creationTimestamp: iso(this.nowMs),
-    };
-    return this.#put({ ...object, metadata });
-  }
-
-  readCopies = (pod: Pod) =>
-    listConfigMapNames(pod.spec).map((name) => (this.objects.get(name) as ConfigMap)?.data?.value);
+  readCopies = ({ metadata: { namespace }, spec }: Pod) =>
+    listConfigMapNames(spec).map((name) => this.server.find(configMaps, { namespace, name })?.data?.value);
 
   tick(): void {
     this.nowMs += TICK_MS;
@@ -95,26 +63,18 @@ export class ConfigCluster {
     for (const pod of this.pods) this.#sync(pod);
   }
 
-  async #send<T>(request: () => T): Promise<T> {
-    const followsCopy = this.#lastWritten === 'ConfigMap';
+  async #send<T>({ verb, plural }: Request, handle: () => T): Promise<T> {
+    if (verb === 'dryRunPatch') return handle();
+    const followsCopy = this.#lastWritten === configMaps.plural;
     this.#lastWritten = undefined;
     if (this.hasFaults && this.#random.chance(0.12)) {
       if (followsCopy) this.interruptions += 1;
       this.onHang();
       await new Promise<void>((resume) => this.#random.chance(0.7) && this.#hanging.push(resume));
     }
-    return request();
-  }
-
-  #expect(name: string, version?: string): KubernetesObject {
-    const found = this.objects.get(name) ?? fail('notFound');
-    return version === undefined || version === found.metadata.resourceVersion ? found : fail('conflict');
-  }
-
-  #put(object: KubernetesObject): KubernetesObject {
-    const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(++this.#version) } };
-    this.objects.set(stored.metadata.name, stored);
-    return stored;
+    const result = handle();
+    if (verb === 'patch') this.#lastWritten = plural;
+    return result;
   }
 
   #sync(pod: Pod): void {
@@ -143,7 +103,7 @@ export class ConfigCluster {
     const ready = containerStatuses.every((each) => each.ready) && getReadinessGateState(next) !== 'closed';
     if (ready !== isReady(pod) || !pod.spec.nodeName)
       next = withCondition(next, conditionAt('Ready', ready ? 'True' : 'False', this.nowMs));
-    if (JSON.stringify(next.status) !== JSON.stringify(pod.status)) this.#put(next);
+    if (JSON.stringify(next.status) !== JSON.stringify(pod.status)) this.server.put(pods, next);
   }
 
   /** A tag has moved each time it is pulled. A game that has read the setting `bad` never gets ready. */

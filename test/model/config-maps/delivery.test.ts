@@ -10,6 +10,7 @@ import { planGameDeployment } from '../../../core/workload/plan/game-deployment/
 import type { Plan } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
+import { configMaps } from '../../../kubernetes/resource-types.ts';
 import { aWorkload, planInput } from '../../support/fixtures/pods.ts';
 import { seeds } from '../../support/tier.ts';
 import { Random } from '../random.ts';
@@ -62,7 +63,10 @@ class Rollouts {
     const updateStrategy = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0, inPlaceUpdateStrategy } as const;
     this.#workload = aWorkload({ replicas: 2, updateStrategy, disableReadinessGate: random.chance(0.3) });
     for (const source of Object.values(VERSIONS).flat().map(holding))
-      this.cluster.create(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.#workload));
+      this.cluster.server.put(
+        configMaps,
+        buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.#workload),
+      );
   }
 
   async run(): Promise<void> {

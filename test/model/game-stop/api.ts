@@ -1,48 +1,49 @@
-/** An API server in memory, which reports each write to a pod before it stores it. */
+/** The world's access to the fake API server. Names are unique across kinds, and a deleted pod goes at once. */
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
-import { ApiError } from '../../../kubernetes/errors.ts';
-import { iso, NOW } from '../../support/fixtures/pods.ts';
+import * as types from '../../../kubernetes/resource-types.ts';
+import { FakeApiServer, keyOf } from '../../support/fixtures/fake-api-server.ts';
+import { FakeClient } from '../../support/fixtures/fake-client.ts';
+import { NOW } from '../../support/fixtures/pods.ts';
 import { merge } from '../../support/strategic-merge.ts';
 
-type Ref = { name: string };
+const TYPES = new Map(Object.values(types).flatMap((each) => ('kind' in each ? [[each.kind, each] as const] : [])));
+const typeOf = (kind?: string) => TYPES.get(kind as string) as types.ResourceType;
 
-const ERRORS = {
-  notFound: new ApiError('notFound', { reason: 'notFound', status: 404, sent: true }),
-  conflict: new ApiError('conflict', { reason: 'conflict', status: 409, sent: true }),
-  alreadyExists: new ApiError('alreadyExists', { reason: 'alreadyExists', status: 409, sent: true }),
-};
-
-/** Names are unique across kinds. */
 export class MemoryApi {
   nowMs = NOW;
-  /** `after` is undefined for a deletion. */
+  /** Reports each write of Holdfast before it is stored. `after` is undefined for a deletion. */
   onPodWrite = (_before: Pod, _after?: Pod): void => {};
-  readonly objects = new Map<string, KubernetesObject>();
-  #version = 0;
+  readonly server = new FakeApiServer();
+  readonly client = new FakeClient(this.server);
+  readonly #byName = new Map<string, KubernetesObject>();
 
-  readonly client = {
-    get: async (_: unknown, { name }: Ref) => this.#expect(name),
-    create: async (_: unknown, object: KubernetesObject) => {
-      if (this.objects.has(object.metadata.name)) throw ERRORS.alreadyExists;
-      const metadata = { uid: `uid-${this.#version}`, generation: 1, creationTimestamp: iso(this.nowMs) };
-      return this.update(object, { metadata });
+  readonly objects = {
+    get: (name: string) => this.#byName.get(name),
+    has: (name: string) => this.#byName.has(name),
+    delete: (name: string): void => {
+      const object = this.#byName.get(name);
+      if (object !== undefined) this.server.remove(typeOf(object.kind), object);
     },
-    patch: async (_: unknown, { name }: Ref, { body }: { body: KubernetesObject }, options?: { dryRun?: boolean }) => {
-      const before = this.#expect(name, body.metadata.resourceVersion);
-      const after = merge(before, body) as Pod;
-      if (options?.dryRun) return after;
-      if (before.kind === 'Pod') this.onPodWrite(before as Pod, after);
-      return this.update(after, { metadata: { generation: before.metadata.generation! + Number('spec' in body) } });
-    },
-    delete: async (_: unknown, { name }: Ref, options?: { resourceVersion?: string }) => {
-      const before = this.#expect(name, options?.resourceVersion);
-      if (before.kind === 'Pod') this.onPodWrite(before as Pod);
-      this.objects.delete(name);
+    /** For what only a kubelet knows: there is no new resourceVersion, and no watch event. */
+    set: (name: string, pod: Pod): void => {
+      this.server.objectsOf(types.pods).set(keyOf(pod.metadata), pod);
+      this.#byName.set(name, pod);
     },
   };
 
+  constructor() {
+    this.server.nowMs = () => this.nowMs;
+    this.server.admitPod = (before, after, { dryRun }) => dryRun || this.onPodWrite(before, after);
+    this.server.listeners.push((_, event, object) => {
+      const { name, deletionTimestamp } = object.metadata;
+      if (event === 'DELETED') this.#byName.delete(name);
+      else this.#byName.set(name, object);
+      if (event !== 'DELETED' && deletionTimestamp !== undefined) this.objects.delete(name);
+    });
+  }
+
   list<T extends KubernetesObject>(kind: string): T[] {
-    return [...this.objects.values()].filter((object): object is T => object.kind === kind);
+    return [...this.server.objectsOf(typeOf(kind)).values()] as T[];
   }
 
   get pods(): Pod[] {
@@ -51,16 +52,6 @@ export class MemoryApi {
 
   /** Stores the object, with no precondition and no report. */
   update<T extends KubernetesObject>(object: T, patch: object = {}): T {
-    const stored = merge(object, patch) as T;
-    stored.metadata = { ...stored.metadata, resourceVersion: String(++this.#version) };
-    this.objects.set(stored.metadata.name, stored);
-    return stored;
-  }
-
-  #expect(name: string, version?: string): KubernetesObject {
-    const found = this.objects.get(name);
-    if (found === undefined) throw ERRORS.notFound;
-    if (version !== undefined && version !== found.metadata.resourceVersion) throw ERRORS.conflict;
-    return found;
+    return this.server.put(typeOf(object.kind), merge(object, patch) as T) as T;
   }
 }

@@ -17,6 +17,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
+import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
@@ -55,7 +56,8 @@ export class Holdfast {
     this.#world = world;
     this.revisions = buildRevisions(draw);
     this.workload = api.update(buildWorkload(draw));
-    for (const each of [{ metadata: { name: 'default' } }, ...Object.values(HOOK_TEMPLATES)]) api.update(each);
+    api.update({ kind: 'Namespace', metadata: { name: 'default' } });
+    for (const each of Object.values(HOOK_TEMPLATES)) api.update(each, { metadata: { namespace: 'default' } });
     for (const source of SETTINGS)
       api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
 
@@ -100,12 +102,15 @@ export class Holdfast {
     const world = this.#world;
     this.acting = undefined;
     const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
-    const node = { metadata: { name: 'node-1' }, status: { conditions } } as Node;
+    const node = { kind: 'Node', metadata: { name: 'node-1' }, status: { conditions } } as Node;
     // The planner sees the cordon only while it matters, or no pod could be replaced.
     world.api.update(node, { spec: { unschedulable: true } });
     const [isDown, isOutage] = [world.has('controllerOutage'), world.has('temporalOutage')];
     world.api.update(
-      { metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } } },
+      {
+        kind: 'Lease',
+        metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
+      },
       { spec: { renewTime: iso(isDown ? 0 : world.api.nowMs) } },
     );
     if (isDown) {
@@ -132,7 +137,7 @@ export class Holdfast {
     if (!verdict.allowed) return;
     if (verdict.warning) this.warnings.push(verdict.warning);
     this.onAdmitted(pod.metadata.name);
-    await this.#ports.client.delete(undefined, pod.metadata);
+    await this.#ports.client.delete(podType, pod.metadata);
     this.#begin(undefined);
   }
 

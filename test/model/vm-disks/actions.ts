@@ -13,6 +13,7 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import * as types from '../../../kubernetes/resource-types.ts';
 import { BEHAVIOR_LABEL } from '../../integration/compute-node/simulated-transfer.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
+import { FakeClient } from '../../support/fixtures/fake-client.ts';
 import { type Cluster, type Machine, NAMESPACE, POD_GC_MS } from './cluster.ts';
 import { checkDrained, checkRecovery, checkRefusedUndo, WITHOUT_VIRTIO } from './invariants.ts';
 
@@ -126,7 +127,7 @@ const takeBack = onOne(
 const restore = onOne(
   (cluster) => (cluster.isNamespaceTerminating ? [] : cluster.api.list(types.computeNodeBackups)),
   async (cluster, backup) => {
-    const client = cluster.api.connect();
+    const client = new FakeClient(cluster.api);
     const plan = await planRestore(client, { namespace: NAMESPACE, backup: backup.metadata.name }).catch((error) => {
       if (!(error instanceof UserFacingError)) throw error;
     });

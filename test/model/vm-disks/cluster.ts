@@ -1,4 +1,6 @@
 /** Kubernetes around one controller: nodes, the scheduler, kubelets, claims, evictions and the namespace's deletion. */
+
+import { randomUUID } from 'node:crypto';
 import { diskName, listMountedDisks, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import { isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
@@ -10,8 +12,8 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ConditionStatus, KubernetesObject, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
+import { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
 import { mount, reportNode, runCleanup, runVmAgent } from './agents.ts';
-import { ApiServer } from './api-server.ts';
 import { Controller } from './controller.ts';
 import { checkDeparture, checkProgress } from './fences.ts';
 import { destroy, type Loss } from './invariants.ts';
@@ -47,7 +49,7 @@ export interface Machine {
 export class Cluster {
   readonly world: World;
   readonly name: string;
-  readonly api = new ApiServer();
+  readonly api = Object.assign(new FakeApiServer(), { newUid: () => randomUUID() });
   readonly controller: Controller;
   readonly machines = new Map<string, Machine>();
   readonly keepsDeletedDisks: boolean;
@@ -86,7 +88,7 @@ export class Cluster {
     const { api } = this;
     api.create(types.namespaces, { metadata: { name: NAMESPACE, finalizers: ['kubernetes'] } });
     api.create(types.secrets, { metadata: { namespace: NAMESPACE, name: 'offsite' }, data: CREDENTIALS });
-    api.create(types.computeBackupRepositories, { ...offsite(), status: undefined });
+    api.create(types.computeBackupRepositories, offsite());
     api.create(types.computeBackupSchedules, nightly({ cron: '* * * * *', keep: { last: 1 } }));
   }
 
@@ -96,11 +98,11 @@ export class Cluster {
     const status = { ...readiness('True'), allocatable: this.#allocatable };
     this.api.create(types.nodes, { metadata: { name }, spec: {}, status });
     const containerOf = (container: string) => [{ name: container, image: container }];
-    this.api.create(types.pods, {
+    const { metadata } = this.api.create(types.pods, {
       metadata: { namespace: names.SYSTEM_NAMESPACE, name, labels: { [names.NODE_AGENT_LABEL]: 'true' } },
       spec: { nodeName: name, initContainers: containerOf('vm'), containers: containerOf('agent') },
-      status: { phase: 'Running', ...readiness('True') },
     } as Pod);
+    this.api.update(types.pods, metadata, { status: { phase: 'Running', ...readiness('True') } });
   }
 
   get #allocatable() {

@@ -25,8 +25,9 @@ import * as types from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { type DiskSyncPorts, syncComputeDisks } from '../../../workers/compute-node/compute-disks.ts';
 import { expireDisks } from '../../../workers/compute-node/disk-expiry.ts';
+import type { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
+import { FakeClient, isWrite } from '../../support/fixtures/fake-client.ts';
 import type { Random } from '../random.ts';
-import type { ApiServer } from './api-server.ts';
 
 type Activities = Record<string, (key: VmKey) => Promise<{ next?: string }>>;
 
@@ -56,17 +57,20 @@ export class Controller {
   readonly #next = new Map<string, string | undefined>();
   /** The version at which each object was last checked. Checking all of them in every tick would take most of the time. */
   readonly #checked = new Map<string, unknown>();
-  readonly #api: ApiServer;
+  readonly #api: FakeApiServer;
   readonly #log: (line: string) => void;
   #leaderTasks: (() => void)[] = [];
 
-  constructor(api: ApiServer, options: ControllerOptions) {
+  constructor(api: FakeApiServer, options: ControllerOptions) {
     const isUp = () => this.isUp;
-    const ports = createPorts(
-      api,
-      api.connect(isUp, () => this.writesLeft--),
-      options,
-    );
+    const client = new FakeClient(api, async (request, handle) => {
+      await Promise.resolve();
+      if (!isUp()) throw new Error('the process has ended');
+      const result = handle();
+      if (isWrite(request)) this.writesLeft--;
+      return result;
+    });
+    const ports = createPorts(api, client, options);
     const record = (event: EventNote) => options.onEvent(event, !isUp());
     this.#ports = { ...ports, recorder: { record } } as unknown as VmPorts & DiskSyncPorts;
     ports.computeNodes.onChange((change) => {
@@ -150,7 +154,7 @@ export class Controller {
 }
 
 function createPorts(
-  api: ApiServer,
+  api: FakeApiServer,
   client: VmPorts['client'],
   { clusterUid: uid, keepsDeletedDisks }: ControllerOptions,
 ) {

@@ -35,6 +35,7 @@ export class Controller {
 
   constructor() {
     this.cluster.hasKubelet = false;
+    this.cluster.server.nowMs = () => this.nowMs;
     // As in workers/caches.ts, the cache has little or nothing of other controllers' pods.
     const { pods } = this.cluster.stores;
     const apply = pods.apply.bind(pods);

@@ -72,7 +72,7 @@ export class Servers {
     for (const pod of this.pods.filter((each) => !this.isLost(each))) {
       const server = this.running.get(pod.metadata.uid);
       if (!pod.metadata.deletionTimestamp) {
-        if (pod.status?.phase === undefined && this.#random.chance(0.7)) this.start(pod, nowMs);
+        if ((pod.status?.phase ?? 'Pending') === 'Pending' && this.#random.chance(0.7)) this.start(pod, nowMs);
       } else if (server === undefined) this.remove(pod);
       else if (server.savedAtMs! <= nowMs) this.end(pod, 'Succeeded');
     }
