@@ -29,6 +29,8 @@ function buildWorkload(kind: string, version: string, spec: object = {}) {
     env: [{ name: 'VERSION', value: version }],
     ports: [{ containerPort: 25565 }],
     volumeMounts: [{ name: 'world', mountPath: '/data' }],
+    // The volume belongs to root.
+    securityContext: { runAsUser: 0 },
     command: ['sh', '-c', GAME],
   };
   const volumes = [{ name: 'world', persistentVolumeClaim: { claimName: 'world' } }];
@@ -70,7 +72,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world on a volume', () => {
   const readLog = async (pod: string) =>
     (await cluster.kubectl('exec', pod, '--', 'cat', '/data/log')).trim().split('\n').join(', ');
 
-  test('is saved before the next server loads it, in an update, a deletion and a new workload', async () => {
+  test('is saved before the next server loads it, in an update, a drain and a new workload', async () => {
     const noSurge = { updateStrategy: { maxSurge: 0 } };
     await cluster.apply(buildWorkload('GameDeployment', '1', noSurge));
     const first = await waitForServer();
@@ -86,7 +88,12 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world on a volume', () => {
     const second = await waitForServer(first);
     expect(await readLog(second)).toBe('1 loaded, 1 saved, 2 loaded');
 
-    await cluster.kubectl('delete', 'pod', second, '--wait=false');
+    // Holdfast is down when the save begins.
+    await cluster.controller.stop();
+    const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=world');
+    await expect.poll(async () => (await cluster.get('pod', second)).metadata.deletionTimestamp).toBeDefined();
+    await cluster.kubectl('uncordon', 'real-1');
+    await Promise.all([cluster.controller.start(), drain]);
     const third = await waitForServer(second);
 
     await cluster.kubectl('delete', WORKLOAD);

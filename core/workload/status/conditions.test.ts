@@ -60,6 +60,18 @@ it('a failing node sets Degraded, and leaves the workload Ready', () => {
   expect(statuses).toMatchObject({ Ready: 'True', Degraded: 'True' });
 });
 
+it('an invalid template does not hide who holds the volume', () => {
+  const trouble = { reason: 'WaitsForVolume', message: 'Pod backup mounts it.' } as const;
+  const invalid = { revision: 'lobby-new', message: 'No.', sinceMs: NOW_MS };
+  const input = makeInput({ blockers: [trouble] }, { invalid });
+  expect(makeConditions({ ...input, plan: { ...input.plan, trouble } })).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ type: 'Stalled', reason: 'InvalidTemplate' }),
+      expect.objectContaining({ type: 'Degraded', status: 'True', ...trouble }),
+    ]),
+  );
+});
+
 describe('the start time in a condition message', () => {
   const reasons = Object.keys(BLOCKER_REASONS).filter(
     (reason) => reason !== 'HotPatchRestarted' && reason !== 'NodeFailing',

@@ -1,9 +1,13 @@
 /** Plays one seed, and checks the promises of docs/reference/workloads.md#one-server-for-each-world. */
+import { isDeepStrictEqual } from 'node:util';
 import { workloadTypeOf } from '../../../activities/workload/kinds.ts';
+import { summarizeNodes } from '../../../activities/workload/sources.ts';
+import { fleetOf } from '../../../core/claims/claim.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
+import { withOffer } from '../../../core/preview/claims.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
 import { INSTANCE_ID_LABEL, REVISION_LABEL } from '../../../core/well-known-keys.ts';
-import type { Plan } from '../../../core/workload/plan/types.ts';
+import type { Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -88,6 +92,7 @@ export class Run {
     this.#cluster.catchUp();
     this.#cluster.isWatchPaused = isCacheLagging;
     this.#servers.tick(this.#controller.nowMs);
+    this.#offerPods();
     const allowance = { revision: this.#target, partition: 0, paused: false };
     const rollout = this.#isOutage ? { allowance: null, isOutage: true as const } : { allowance };
     const plan = await this.#controller.reconcile(this.#workload, { ...rollout, stableRevision: this.#stable });
@@ -97,6 +102,17 @@ export class Run {
       this.#edit({});
     }
     return plan;
+  }
+
+  /** The leader does this for a fleet. */
+  #offerPods(): void {
+    if (fleetOf(this.#workload) === undefined) return;
+    for (const pod of this.#own) {
+      const input = { workload: this.#workload, nodes: summarizeNodes(this.#cluster.stores, [pod]) } as PlanInput;
+      const { labels } = withOffer(pod, input, this.#controller.nowMs).metadata;
+      if (!isDeepStrictEqual(labels, pod.metadata.labels))
+        this.#cluster.touch(pod.metadata.name, ({ metadata }) => Object.assign(metadata, { labels }));
+    }
   }
 
   /** Nothing waits without need, and a wait names its pod and its claim. */
