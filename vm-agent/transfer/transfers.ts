@@ -257,8 +257,10 @@ export function beginAttempt({ request, previous, record, privateKey, publicKey,
     return known ? { ...source, stage: 'rolledBack', failure, peerKey: known.targetKey } : { ...source, stage: 'new' };
   }
   const target = { ...base, role, targetKey: known ? known.targetKey : publicKey };
+  if (record === 'accepted') return { ...target, stage: 'accepted' };
   // A target listens only once it has a record, and a source yields only to one that listens.
-  const hadRecord = known?.details !== undefined || (request.peer?.id === id && request.peer.state === 'yielded');
+  const hasYielded = request.peer?.id === id && request.peer.state === 'yielded';
+  const hadRecord = hasYielded || known?.state === 'copying' || known?.state === 'accepted';
   if (record === 'none' && hadRecord) return { ...target, stage: 'refusing', failure: TARGET_DISK_LOST };
   return known || record !== 'none' ? { ...target, stage: 'refusing', failure } : { ...target, stage: 'new' };
 }

@@ -141,6 +141,19 @@ describe.each<TargetPart[][]>([
     expect(target.report?.reason).toBe('TargetDiskLost');
   });
 
+  test('after the commit and a restart of its pod ends its guest, and is not adopted', () => {
+    const { runUntil, runAloneUntil, expectRollBack, move, source, target } = script({
+      ...LIVE,
+      isTargetReachable: true,
+    });
+    runAloneUntil(() => source.report?.state === 'accepted');
+    target.losePod();
+    runUntil(() => target.qemu === 'running', ['target']);
+    move.loseTargetParts(parts);
+    runUntil(() => target.report?.state === 'refused', ['target']);
+    expectRollBack();
+  });
+
   test('after the commit ends its guest, and the source does not resume on its answer', () => {
     const { commitUnheard, runUntil, expectRollBack, move, source, target } = script(LIVE);
     commitUnheard();

@@ -15,7 +15,8 @@ import type { Answer, Decision, TransferAttempt } from '../types.ts';
 
 export interface TargetAttempt extends TransferAttempt {
   role: 'Target';
-  stage: 'new' | 'launched' | 'listening' | 'refusing';
+  /** Only a pod that finds the commit in its files begins as `accepted`. */
+  stage: 'new' | 'launched' | 'listening' | 'refusing' | 'accepted';
   /** As in `TransferReport`. Absent if an agent before 0.8 has begun the attempt. */
   targetKey?: string;
   offer?: Offer;

@@ -68,7 +68,7 @@ export class Target {
         return { ...attempt, isReleased: await this.#activate(attempt, context) };
       case 'abandon': {
         // A guest that has booted since the commit has another qemu.
-        const hasEnded = await killProcess(context.machine, context.power.boot?.id ?? attempt.processId!);
+        const hasEnded = await killProcess(context.machine, context.power.boot?.id ?? attempt.processId ?? HELPER_ID);
         return hasEnded ? abandoned(attempt) : attempt;
       }
       case 'discard':
