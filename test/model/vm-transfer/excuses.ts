@@ -1,9 +1,11 @@
 /** What the model of a migration lets pass. A new row changes the product's promise. */
-const page = 'docs/reference/vm-migration.md';
+import { Excuses } from '../excuses.ts';
 
-export const EXCUSES = {
+const page = 'reference/vm-migration.md';
+
+const TABLE = {
   rebootAfterCrash: { page, sentence: "If the source's qemu or pod dies, the guest boots again." },
-  forcedAbort: { page, sentence: 'the root disk lacks what the guest wrote on the target.' },
+  forcedAbort: { page, sentence: 'After `--abort --force`, the root disk lacks what the guest wrote on the target.' },
   writesLostWithStorage: {
     page,
     sentence: 'If the target loses its storage after the handover, the root disk lacks what the guest wrote there.',
@@ -15,7 +17,8 @@ export const EXCUSES = {
   },
   diskLostAfterCommit: {
     page,
-    sentence: 'the controller learns only of the acceptance, the VM has lost its disk as on any other node.',
+    sentence:
+      'If the target loses its storage after it has accepted the disk, and the controller learns only of the acceptance, the VM has lost its disk as on any other node.',
   },
   storageLostDuringUpgrade: {
     page,
@@ -23,4 +26,6 @@ export const EXCUSES = {
   },
 };
 
-export type Excuse = keyof typeof EXCUSES;
+export type Excuse = keyof typeof TABLE;
+
+export const excuses = new Excuses(TABLE);

@@ -26,6 +26,9 @@ export class Move {
   #wasGivenUp = false;
   #wasCommitted = false;
   #hasLostStorage = false;
+  /** The target's last report before it lost the disk that it had accepted. */
+  #beforeLoss?: Pick<TargetPod, 'report'>;
+  #wasAdoptedDespiteLoss = false;
   /** Why the source's guest may boot again. */
   #rebootExcuse?: Excuse;
 
@@ -79,7 +82,10 @@ export class Move {
 
   /** Each pod gets its request at another time. */
   relayTo(role: Role): void {
-    this.deliver(this.controller.reconcile(role, { source: this.source.report, target: this.target.report }));
+    const { source, target, controller } = this;
+    const couldKnow = !controller.isAdopted && this.#beforeLoss && this.#beforeLoss.report !== target.report;
+    this.deliver(controller.reconcile(role, { source: source.report, target: target.report }));
+    if (couldKnow && controller.isAdopted) this.#wasAdoptedDespiteLoss = true;
   }
 
   deliver(request: TransferRequest): void {
@@ -102,7 +108,9 @@ export class Move {
   loseTargetParts(parts: readonly TargetPart[] = TARGET_PARTS): void {
     this.target.lose(parts);
     this.#hasLostStorage ||= parts.some((part) => part !== 'pod');
-    if (this.#wasCommitted && !this.#isAccepted) this.#giveUpWrites('writesLostWithStorage');
+    if (!this.#wasCommitted || this.#isAccepted) return;
+    this.#beforeLoss ??= { report: this.target.report };
+    this.#giveUpWrites('writesLostWithStorage');
   }
 
   findViolation(): string | undefined {
@@ -126,6 +134,7 @@ export class Move {
     const { source, target, controller } = this;
     if (target.hasLostMemory) return "the target has accepted without the guest's memory";
     if ((this.#isAccepted ? target : source).writes !== this.#acknowledged) return 'a write is lost';
+    if (this.#wasAdoptedDespiteLoss) return 'a target was adopted that had reported since it lost the disk';
     if (controller.isAdopted && !this.#isAccepted) this.excuses.add('diskLostAfterCommit');
     return undefined;
   }
