@@ -3,8 +3,8 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { fleetOf, isClaimed, isListedForDeletion } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
-import { isOccupied } from '../game-stop/evidence.ts';
 import { describeCutOff, describeUncounted } from '../game-stop/last-check.ts';
+import { readServerState } from '../game-stop/server-state.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { hasUnseenPlayers } from '../players/unseen.ts';
 import { hasGivenUp } from '../players/wait.ts';
@@ -32,7 +32,7 @@ export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], playe
   // Holdfast's own deletion has asked the server itself. An eviction's result may be newer than the label.
   const isAccountedFor = (run: HookRun): boolean =>
     !isRemovalRun(run) || (!hasGivenUp(run) && stop.nowMs < parseTimestampMs(run.status?.finishedAt) + RECENT_MS);
-  const isCutOff = isOccupied(stop) && (stop.isOverridden || !passed.some(isAccountedFor));
+  const isCutOff = readServerState(stop).players === 'occupied' && (stop.isOverridden || !passed.some(isAccountedFor));
   return [
     ...(passed.length === 0 ? describeUnfinished(stop) : []),
     ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : uncounted),

@@ -3,8 +3,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { fleetOf, isClaimed, isOffered, isOpen, isRetired } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
-import { hasCrashedEntirely, hasExited } from '../game-stop/evidence.ts';
 import { needsQuery } from '../game-stop/last-check.ts';
+import { readServerState } from '../game-stop/server-state.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
 import { conditionOf, hasStarted, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
@@ -46,7 +46,7 @@ export function getProtection(stop: Stop): Protection {
   // An offer outlasts `spec.fleet` until the leader withdraws it.
   const isClaimable =
     isOffered(pod) || isOpen(pod) || (fleetOf(workload) !== undefined && !isRetired(pod) && !isClaimed(pod));
-  const mayServe = stop.isNodeReady && hasStarted(pod) && !hasCrashedEntirely(stop) && !hasExited(stop);
+  const mayServe = hasStarted(pod) && !['lost', 'down', 'restarting'].includes(readServerState(stop).process);
   return { ...(isClaimable && mayServe && !stop.isOverridden && { mustRetire: true }), ...(mustAsk && { mustAsk }) };
 }
 

@@ -23,7 +23,7 @@ import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { imagePatchOf, inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
-import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
+import { isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
@@ -96,7 +96,7 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node)) return false;
   const { minReadySeconds = 0 } = workload.spec;
-  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || mayBeOccupied(playerStateOf(pod)))
+  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || isOccupiedOrSilent(playerStateOf(pod)))
     return false;
   const whySpent = findWhySpent(pod, {
     workload,
@@ -108,7 +108,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
 
 /** An idle server that hangs is not claimed, or an abort could not take it back. */
 const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
-  offersPods(workload) && (isClaimed(pod) ? mayBeOccupied(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
+  offersPods(workload) && (isClaimed(pod) ? isOccupiedOrSilent(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
 
 /** The planner would leave a claimed pod in the middle of its update, so until that ends its hook protects it. */
 function planClaimForPlayers(input: OfferInput): Changes | undefined {

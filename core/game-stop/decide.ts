@@ -6,24 +6,11 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
-import { isDelivering } from '../pods/in-place/delivery.ts';
-import { imagePatchOf } from '../pods/in-place/state.ts';
 import type { HookOutcome } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
-import {
-  hasCountedPlayers,
-  hasCrashedEntirely,
-  hasExitedCleanly,
-  hasMatch,
-  hasShutDown,
-  isOccupied,
-  isPendingAndUnanswered,
-  isStopped,
-  listGameRestarts,
-  seemsBrokenByUpdate,
-  seemsCrashed,
-} from './evidence.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
+import { isSilenceEmpty } from './rules.ts';
+import { hasMatch, listGameRestarts, readServerState, type ServerState } from './server-state.ts';
 import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
 
 const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check as StopPermit });
@@ -33,10 +20,11 @@ export function decideStop(stop: Stop): StopDecision {
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');
   if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none');
-  if (isHeldByClaim(stop)) return { next: 'claim' };
-  const hook = judgeHook(stop);
+  const server = readServerState(stop);
+  if (isHeldByClaim(stop, server)) return { next: 'claim' };
+  const hook = judgeHook(stop, server);
   if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
-  const check = countsPlayers ? judgePlayers(stop) : 'none';
+  const check = countsPlayers ? judgePlayers(stop, server) : 'none';
   // The last check may get the game's first answer, and then its hook must run after all.
   if (check === 'waived' && needsHookIfAnswering(stop, hook)) return allow('silent');
   if (check === 'notOccupied' && needsHookIfAnswering(stop, hook)) return allow('unanswered');
@@ -47,8 +35,9 @@ export function decideStop(stop: Stop): StopDecision {
 
 function needsHookIfAnswering(stop: Stop, hook: HookOutcome | undefined): boolean {
   if (hook === 'passed' || hook === 'skipped') return false;
-  const answered = judgeHook({ ...stop, count: 0 });
-  return answered === 'due' || answered === 'open';
+  const answered = { ...stop, count: 0 };
+  const progress = judgeHook(answered, readServerState(answered));
+  return progress === 'due' || progress === 'open';
 }
 
 /** Whether a hook or a query comes before such a stop of a healthy server. */
@@ -56,20 +45,20 @@ export const asksBeforeStop = (workload: GameWorkload, cause: StopCause): boolea
   (workload.spec.players ?? findStopHookType(workload, cause)) !== undefined;
 
 /** Only a matchmaker's claim counts. The check for players covers a pod that Holdfast has claimed for them. */
-function isHeldByClaim(stop: Stop): boolean {
-  const { pod, workload, cause, isNodeReady, nowMs } = stop;
+function isHeldByClaim(stop: Stop, { process, players }: ServerState): boolean {
+  const { pod, workload, cause, nowMs } = stop;
   if (!hasMatch(stop)) return false;
-  if (cause === 'eviction' ? !isNodeReady || hasCrashedEntirely(stop) : isListedForDeletion(pod, workload))
+  if (cause === 'eviction' ? process === 'lost' || players === 'none' : isListedForDeletion(pod, workload))
     return false;
   // Only the server can tell that the match of an expired claim is over.
   return nowMs < claimExpiresAtMs(pod, fleetOf(workload)) || !asksBeforeStop(workload, 'scaleIn');
 }
 
 /** Undefined while the stop must wait for players. */
-function judgePlayers(stop: Stop): LastCheck | undefined {
-  if (isStopped(stop)) return 'stopped';
+function judgePlayers(stop: Stop, server: ServerState): LastCheck | undefined {
+  if (server.players === 'none') return 'stopped';
   if (isWaived(stop)) return 'waived';
-  if (isSilenceExplained(stop)) return 'notOccupied';
+  if (isSilenceEmpty(server)) return 'notOccupied';
   return seemsEmpty(stop) ? 'empty' : undefined;
 }
 
@@ -79,21 +68,6 @@ function isWaived({ run, isUnattended, pod, workload, nowMs }: Stop): boolean {
   // Nobody is left to end the run at its deadline.
   if (isUnattended && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs)) return true;
   return state === 'skipped' ? skipEndsWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
-}
-
-function isSilenceExplained(stop: Stop): boolean {
-  const { cause, isNodeReady } = stop;
-  const isLost = !isNodeReady && (cause === 'eviction' || cause === 'cleanup');
-  // Such a server may never answer again, so only the label `occupied` keeps it. Without a controller, that label is stale.
-  if (isLost || hasExitedCleanly(stop) || hasShutDown(stop)) return stop.isUnattended === true || !isOccupied(stop);
-  if (hasCountedPlayers(stop)) return false;
-  return isPendingAndUnanswered(stop) || seemsCrashed(stop) || isHalfRestarted(stop) || seemsBrokenByUpdate(stop);
-}
-
-/** Once one of its containers has restarted, a game may be silent until all of them have. */
-function isHalfRestarted({ cause, pod }: Stop): boolean {
-  const patch = cause === 'nextContainer' ? imagePatchOf(pod) : undefined;
-  return patch?.pending !== undefined && !isDelivering(patch.delivery);
 }
 
 /** Whether the last check is worth trying. Once a stop has a HookRun, its result says so, and until then the label. */

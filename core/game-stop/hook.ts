@@ -14,18 +14,8 @@ import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import {
-  hasCountedPlayers,
-  hasCrashedEntirely,
-  hasExited,
-  hasShutDown,
-  isOccupied,
-  isPendingAndUnanswered,
-  restartsOnlyCrashed,
-  seemsBrokenByUpdate,
-  seemsCrashed,
-  seemsUnstarted,
-} from './evidence.ts';
+import { findHookNeed, type HookNeed } from './rules.ts';
+import type { ServerState } from './server-state.ts';
 import type { Stop, StopCause, StopRun } from './types.ts';
 
 /** The first of `types` that the workload has is the one that runs. */
@@ -59,24 +49,20 @@ export const getBypassTimeMs = ({ metadata }: HookRun): number =>
 type HookProgress = HookOutcome | 'due' | 'open';
 
 /** Undefined if the stop has no hook. */
-export function judgeHook(stop: Stop): HookProgress | undefined {
-  if (findStopHookType(stop.workload, stop.cause) === undefined || isExempt(stop)) return undefined;
-  const progress = readProgress(stop);
-  return (progress === 'due' || progress === 'open') && (mayBypass(stop) || hasOutlastedDeadline(stop))
-    ? 'bypassed'
-    : progress;
+export function judgeHook(stop: Stop, server: ServerState): HookProgress | undefined {
+  const need = findHookNeed(server, stop.cause);
+  if (findStopHookType(stop.workload, stop.cause) === undefined || stop.isUnattended || need === 'nothing')
+    return undefined;
+  const progress = readProgress(stop, server);
+  const isOpen = progress === 'due' || progress === 'open';
+  return isOpen && (mayBypass(stop, server, need) || hasOutlastedDeadline(stop)) ? 'bypassed' : progress;
 }
 
-function isExempt(stop: Stop): boolean {
-  if (stop.isUnattended) return true;
-  const isOutOfReach = stop.cause === 'eviction' && (!stop.isNodeReady || hasCrashedEntirely(stop) || hasExited(stop));
-  return (isOutOfReach && !isOccupied(stop)) || (seemsUnstarted(stop) && !hasCountedPlayers(stop));
-}
-
-function readProgress(stop: Stop): HookProgress {
+function readProgress(stop: Stop, { process, players }: ServerState): HookProgress {
   const { run, cause } = stop;
+  const isOccupied = players === 'occupied';
   // The hook has run before the update's first patch, and runs again only for somebody who has joined since.
-  if (run === undefined) return cause === 'nextContainer' && !isOccupied(stop) ? 'passed' : 'due';
+  if (run === undefined) return cause === 'nextContainer' && !isOccupied ? 'passed' : 'due';
   if (run.kind === 'wait') {
     if (run.afterHook === 'bypassed' && answersAgain(stop, run)) return 'due';
     if (run.afterHook !== 'passed') return run.afterHook ?? 'due';
@@ -84,7 +70,7 @@ function readProgress(stop: Stop): HookProgress {
     if (run.state === 'missing' || run.state === 'retried') return 'due';
     // After Shutdown, the stop does not need the wait to pass.
     const isOver =
-      run.state === 'passed' || stop.workload.spec.players === undefined || (hasShutDown(stop) && !isOccupied(stop));
+      run.state === 'passed' || stop.workload.spec.players === undefined || (process === 'shutDown' && !isOccupied);
     return isOver && isOutdated(stop, run) ? 'due' : 'passed';
   }
   if (run.state === 'retried' || (run.state === 'passed' && isOutdated(stop, run))) return 'due';
@@ -116,23 +102,18 @@ function hasOutlastedDeadline({ pod, workload, run, count, nowMs }: Stop): boole
   return getsNoAnswers(hookRun) && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs);
 }
 
-/** The hook of a game that cannot start, or that its update has silenced, must not hold up a revert or a fix. */
-function mayBypass(stop: Stop): boolean {
+function mayBypass(stop: Stop, { players }: ServerState, need: HookNeed): boolean {
   const { pod, cause, run, nowMs } = stop;
-  // After Shutdown the label `silent` may last for good, so as in the check for players, only `occupied` counts.
-  const hasPlayers = hasShutDown(stop) ? isOccupied(stop) : hasCountedPlayers(stop);
-  if (hasPlayers || (isReady(pod) && cause !== 'eviction')) return false;
+  if (players === 'occupied' || players === 'silent' || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
-  const lacksAnswers = hookRun !== undefined && getsNoAnswers(hookRun);
-  if (hookRun !== undefined && hasFailedWithPod(stop, hookRun)) return true;
-  const isCrashed = seemsCrashed(stop) || restartsOnlyCrashed(stop);
-  if (!isCrashed && !seemsBrokenByUpdate(stop))
-    return lacksAnswers && (isPendingAndUnanswered(stop) || hasShutDown(stop));
-  // A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
-  if (lacksAnswers || cause === 'scaleIn' || cause === 'eviction') return lacksAnswers;
-  if (hookRun === undefined) return stop.isHookBlocked === true;
-  // A game that runs may only be starting, and gets that time to answer.
-  return (isCrashed && isTerminal(hookRun.status?.phase)) || getBypassTimeMs(hookRun) <= nowMs;
+  const hasTimeLimit = need === 'briefly' || need === 'once';
+  if (hookRun === undefined) return hasTimeLimit && stop.isHookBlocked === true;
+  return (
+    hasFailedWithPod(stop, hookRun) ||
+    (need !== 'passed' && getsNoAnswers(hookRun)) ||
+    (hasTimeLimit && getBypassTimeMs(hookRun) <= nowMs) ||
+    (need === 'once' && isTerminal(hookRun.status?.phase))
+  );
 }
 
 /** A fleet replaces an idle pod that will not become ready. Its hook may need the container that has failed, and a game that fails its probe may be unable to save. */

@@ -1,6 +1,6 @@
 /** What follows from the last query before a stop. A host port ignores readiness, so a player can join at any time. */
 import type { Pod } from '../../crds/kubernetes.ts';
-import { mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import { isOccupiedOrSilent, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import type { Count, LastCheck } from './types.ts';
 
 export const needsQuery = (check: LastCheck): boolean => check !== 'none' && check !== 'stopped';
@@ -20,7 +20,7 @@ export const mayCutOffPlayers = (check: LastCheck): boolean => check === 'waived
  * but a patch that leaves the game alone must not erase its players.
  */
 export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean): PlayerState | undefined {
-  if (check === 'none' || (check === 'stopped' && mayBeOccupied(playerStateOf(pod)))) return undefined;
+  if (check === 'none' || (check === 'stopped' && isOccupiedOrSilent(playerStateOf(pod)))) return undefined;
   if (hasRestart) return 'starting';
   return check === 'empty' ? 'empty' : undefined;
 }

@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import { isUnanswered, isUnplayed, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import { isOccupiedOrSilent, isUnanswered, isUnplayed, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { worksUnseen } from './unseen.ts';
@@ -46,7 +46,7 @@ export function nextPlayerState(
   { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
-  if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !mayBeOccupied(current))))
+  if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current))))
     return 'starting';
   return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
 }

@@ -17,14 +17,16 @@ export const isUnanswered = (state: PlayerState | undefined): state is 'starting
   state === 'starting' || state === 'silent';
 
 /** Silence never means empty. */
-export const mayBeOccupied = (state: PlayerState | undefined): boolean => state === 'occupied' || state === 'silent';
+export const isOccupiedOrSilent = (state: PlayerState | undefined): boolean =>
+  state === 'occupied' || state === 'silent';
 
 export const isUnplayed = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'true';
 
 /** The pod's new version is the likely cause of this silence, and nobody is known to have played on it. */
 export const isMuteSinceUpdate = (pod: Pod): boolean => isUnanswered(playerStateOf(pod)) && isUnplayed(pod);
 
-export const mayHavePlayers = (pod: Pod): boolean => mayBeOccupied(playerStateOf(pod)) && !isMuteSinceUpdate(pod);
+/** Judges by the label alone, for budgets, the order of moves and messages. Only `decideStop` lets a server go. */
+export const mayHavePlayers = (pod: Pod): boolean => isOccupiedOrSilent(playerStateOf(pod)) && !isMuteSinceUpdate(pod);
 
 type Body = { metadata?: { labels?: object; annotations?: object } };
 

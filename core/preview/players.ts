@@ -1,7 +1,7 @@
 /** What `spec.players` adds to a preview. Nobody joins in it, and players leave only a server that waits for them. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { mayBeOccupied, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
+import { isOccupiedOrSilent, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
 import { truncateList } from '../util/truncate.ts';
 import type { PlanInput } from '../workload/plan/types.ts';
@@ -19,7 +19,7 @@ export function withPlayerLabels(input: Input): Input {
   const pods = input.pods.map((pod) => {
     const state = playerStateOf(pod);
     const labeled = withPlayerState(pod, workload.spec.players && (state ?? 'empty'));
-    return mayBeOccupied(state) ? withOffer(labeled, input, nowMs) : labeled;
+    return isOccupiedOrSilent(state) ? withOffer(labeled, input, nowMs) : labeled;
   });
   return { ...input, pods };
 }
@@ -45,7 +45,7 @@ export function warnAboutPlayers({ spec }: GameWorkload, stored: Pod[]): string[
       `Holdfast has not yet asked ${unasked} of the servers for their players, so it may take them in another order, and wait. One that does not answer becomes unavailable.`,
     ];
   }
-  const exposed = pods.filter((pod) => mayBeOccupied(playerStateOf(pod))).map(({ metadata }) => metadata.name);
+  const exposed = pods.filter((pod) => isOccupiedOrSilent(playerStateOf(pod))).map(({ metadata }) => metadata.name);
   if (exposed.length === 0) return [];
   return [
     `Without spec.players, only a hook of your own waits for the players on ${truncateList(exposed, MAX_NAMED_PODS)}.`,

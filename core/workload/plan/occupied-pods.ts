@@ -7,14 +7,14 @@ import { isInService, type PodView } from './pod-view.ts';
  * that its hook or `leaveServices` has taken out of service.
  */
 export function waitsWithoutSlot(view: PodView): boolean {
-  const { mark, mayBeOccupied, hasLeftServices, stage } = view;
-  if (!mayBeOccupied || mark?.untilEmpty !== true || hasLeftServices) return false;
+  const { mark, mayHavePlayers, hasLeftServices, stage } = view;
+  if (!mayHavePlayers || mark?.untilEmpty !== true || hasLeftServices) return false;
   return (isInService(view) || mark.onlyWaits === true) && stage.stage === 'none';
 }
 
 /** Whether the pod goes after the empty ones. One that holds a slot of the budget keeps its turn. */
 export const yieldsToEmptyPods = (view: PodView): boolean =>
-  view.postUpdateMark === undefined && (view.mark === undefined ? view.mayBeOccupied : waitsWithoutSlot(view));
+  view.postUpdateMark === undefined && (view.mark === undefined ? view.mayHavePlayers : waitsWithoutSlot(view));
 
 /** A pod that is already chosen leads its group, or each server that empties would cancel the hook of another. */
 export function sortEmptyFirst(views: PodView[], { spec }: GameWorkload): PodView[] {

@@ -51,7 +51,7 @@ export interface PodView {
   isBroken: boolean;
   isNodeReady: boolean;
   /** Its game has players, or has gone silent. Always false without `spec.players`. */
-  mayBeOccupied: boolean;
+  mayHavePlayers: boolean;
   /**
    * The label of a server that Kubernetes reports as Ready, and whose game may have players but does not answer. A `silent`
    * one is taken to serve as it did. A `starting` one may also be starting indeed, so it makes no room for other moves.
@@ -133,7 +133,7 @@ function buildPodView(
     isServing: servingSince !== undefined || unanswered === 'silent',
     isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,
-    mayBeOccupied: mayHavePlayers(pod),
+    mayHavePlayers: mayHavePlayers(pod),
     unanswered,
     hasLeftServices: servingSince === undefined && hasLeftServices(pod),
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,

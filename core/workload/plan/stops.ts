@@ -2,9 +2,9 @@
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
-import { getShutdownEmptyAtMs } from '../../game-stop/evidence.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
+import { getShutdownEmptyAtMs } from '../../game-stop/server-state.ts';
 import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
 import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';
 import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
@@ -211,7 +211,7 @@ function takeSlotForRun(
   view: PodView,
   { untilEmpty, onlyWaits }: MarkPurpose,
 ): boolean {
-  const isWait = view.mayBeOccupied && untilEmpty === true;
+  const isWait = view.mayHavePlayers && untilEmpty === true;
   if (view.mark !== undefined) return isWait || !waitsWithoutSlot(view) || budget.take(view);
   // A pod's deadline starts with its wait, and only then does it leave its Services, so these lift the cap.
   const { maxWaitSeconds, leaveServices } = input.workload.spec.players ?? {};
@@ -232,9 +232,9 @@ function followRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): PodDecisi
   return { blocker: { ...failure, reason: 'GateFailed' } };
 }
 
-function describeSkip({ mayBeOccupied }: PodView, run: HookRun): string | undefined {
+function describeSkip({ mayHavePlayers }: PodView, run: HookRun): string | undefined {
   if (skipEndsWait(run)) return `a skip cuts off ${describePlayers(lastCountOf(run))}`;
-  return mayBeOccupied ? 'after a skip, the pod still waits for its players' : undefined;
+  return mayHavePlayers ? 'after a skip, the pod still waits for its players' : undefined;
 }
 
 /** When a hook or a wait that gets no answer may be bypassed. */

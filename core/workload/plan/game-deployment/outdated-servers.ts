@@ -61,5 +61,5 @@ export function findOutdatedServers(
 
 const byTurn = (a: PodView, b: PodView): number =>
   Number(b.mark !== undefined) - Number(a.mark !== undefined) ||
-  Number(a.mayBeOccupied) - Number(b.mayBeOccupied) ||
+  Number(a.mayHavePlayers) - Number(b.mayHavePlayers) ||
   (a.name < b.name ? -1 : 1);

@@ -61,7 +61,7 @@ function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candi
 
 /** Whether the pod is empty, or the hook of a scale-in has already taken it out of service. */
 const goesFirst = (view: PodView): boolean =>
-  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !isInService(view) && !waitsWithoutSlot(view));
+  !view.mayHavePlayers || (view.mark?.kind === 'scale-in' && !isInService(view) && !waitsWithoutSlot(view));
 
 /** Counts the empty updated pods to delete in place of occupied old ones. A canary's pods stay. */
 function countEmptyDeletes(

@@ -9,9 +9,8 @@ import { describeFinalCrash } from '../../../claims/end.ts';
 import { formatClaimIds } from '../../../claims/matches.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
-import { hasExited } from '../../../game-stop/evidence.ts';
 import { resolveReplicas } from '../../../kinds.ts';
-import { findExitedContainers } from '../../../pods/game-containers.ts';
+import { findExitedContainers, hasGameExited } from '../../../pods/game-containers.ts';
 import { inPlaceStageOf } from '../../../pods/in-place/state.ts';
 import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
 import { isUnplayed, playerStateOf } from '../../../pods/player-state.ts';
@@ -122,7 +121,7 @@ function classify(input: PlanInput): SetAside {
     } else if (isKeptSilent(pod, input)) aside.silent.add(pod);
   };
   for (const pod of pods.filter(isActive)) {
-    if (isClaimed(pod) && hasExited({ pod, workload }) && permitCleanup(input, pod))
+    if (isClaimed(pod) && hasGameExited(pod, workload) && permitCleanup(input, pod))
       aside.dead.set(pod, 'its match is over');
     else if (isClaimed(pod)) aside.claimed.push(pod);
     else if (workload.spec.fleet !== undefined || isRetired(pod)) addIdle(pod);
