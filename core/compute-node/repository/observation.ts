@@ -31,7 +31,7 @@ export interface RepositoryObservation {
   hasUnreachableCluster: boolean;
   /** Includes those of backups and restores. */
   pods: ObservedPod[];
-  /** These two have only those that name the repository. */
+  /** Only the backups and the schedules that use this repository. */
   backups: readonly ComputeNodeBackup[];
   schedules: readonly ComputeBackupSchedule[];
   /** All in the namespace. */

@@ -4,7 +4,7 @@ import { type Attention, chooseAttention, toAttentionCondition, withoutAttention
 import type { Reason } from '../../reasons.ts';
 import { judgeGameWorkload } from './outcome.ts';
 
-/** `next` is complete otherwise. */
+/** `next` is the whole status, except for the condition NeedsAttention. */
 export function withAttention(
   workload: GameWorkload,
   next: GameWorkloadStatus,

@@ -21,7 +21,7 @@ const EXPECTED_EVENTS = [
   'a claim and a release share a patch',
 ];
 
-/** The rarest race needs this many runs, in any tier. In seed 5, a retry reserves the place that another call needs. */
+/** Rare races need this many runs, in any tier, such as a retry that reserves the place that another call needs. */
 const MIN_SEEDS = 100;
 
 /** Returns the events that have occurred. */

@@ -20,7 +20,7 @@ const EXPECTED_EVENTS = [
   ...GAME_EVENTS,
 ];
 
-/** The rarest race needs this many runs, in any tier. In seed 51, a shared pod waits for its post-update hook. */
+/** Rare races need this many runs, in any tier, such as a shared pod that waits for its post-update hook. */
 const MIN_SEEDS = 400;
 
 test('claims race with every kind of move, no invariant is violated, and the fleet converges', () => {

@@ -76,9 +76,9 @@ export function isContained(snapshot: PlanSnapshot): boolean {
   if (fleetOf(workload) === undefined) return false;
   if (snapshot.hold.isLasting || areUpdatesHalted({ ...snapshot, isPaused: false })) return true;
   const { reason } = findCondition(workload.status?.conditions, 'Paused', 'True') ?? {};
-  // Unlike a pause step, the other halts mean that somebody doubts the target revision.
-  const isDoubted = factsOf(reason).isHalt === true && reason !== 'PausedByCanaryPauseStep';
-  return (snapshot.isPaused || isOutage === true) && isDoubted;
+  // Unlike a pause step, the other halts mean that somebody has stopped trusting the target revision.
+  const isDistrusted = factsOf(reason).isHalt === true && reason !== 'PausedByCanaryPauseStep';
+  return (snapshot.isPaused || isOutage === true) && isDistrusted;
 }
 
 /** Returns when the newest pod that has served was created. */

@@ -1,4 +1,4 @@
-/** A host port ignores readiness. Without `spec.players` only the hook can count, so its polls run again after the grace period. */
+/** Somebody can join through a host port during the grace period. Without `spec.players`, only the hook would notice, so its polls run again. */
 import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { listDeclaredPorts } from '../../../pods/declared-ports.ts';
 import type { PodView } from '../pod-view.ts';
