@@ -6,7 +6,8 @@ import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import type { HookCommandState, Move, Plan } from '../../../core/workload/plan/types.ts';
@@ -106,12 +107,14 @@ export class Holdfast {
     // The planner sees the cordon only while it matters, or no pod could be replaced.
     world.api.update(node, { spec: { unschedulable: true } });
     const [isDown, isOutage] = [world.has('controllerOutage'), world.has('temporalOutage')];
+    if (!isDown) world.controllerSeenAtMs = world.api.nowMs;
+    else if (this.#poller !== undefined) world.controllerSeenAtMs -= world.outageAgeMs;
     world.api.update(
       {
         kind: 'Lease',
         metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
       },
-      { spec: { renewTime: iso(isDown ? 0 : world.api.nowMs) } },
+      { spec: { renewTime: iso(world.controllerSeenAtMs) } },
     );
     if (isDown) {
       this.#poller = undefined;
@@ -148,6 +151,9 @@ export class Holdfast {
   /** Labels and offers lag. */
   async #lead(node: Node): Promise<void> {
     const { api, random } = this.#world;
+    for (const pod of this.#poller ? [] : api.pods)
+      this.#world.serverOf(pod).mayCountAsProven ||=
+        revisionOf(pod) === this.#world.stable && !isUnanswered(playerStateOf(pod));
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
     this.#world.isPolling = true;
     for (const pod of api.pods)

@@ -64,8 +64,12 @@ export async function advanceRun(
       : act(world, pod, metric);
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
-    if (!metric.provider.players) server.isHookUnanswered = result.phase === 'Error';
-    if (!isWaitRun(run)) server.hasHookErred = result.phase === 'Error';
+    if (!isWaitRun(run)) {
+      server.hasHookErred = result.phase === 'Error';
+      server.hasHookFailed = result.phase === 'Failed' && !metric.provider.players;
+      server.hookStartedAtMs = Date.parse(run.metadata.creationTimestamp!);
+    }
+    if (metric.provider.players && result.phase === 'Failed') server.isHookSettled = false;
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.

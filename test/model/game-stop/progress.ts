@@ -7,7 +7,9 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { excuses } from './excuses.ts';
 import { BATCH_SIZE } from './manifests.ts';
+import { seemsToHang } from './promises.ts';
 import { isUp, type World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
@@ -22,28 +24,51 @@ function isBehindFirstBatch({ api }: World, updated: Pod[], doubtful: Pod[]): bo
   return answered.length >= BATCH_SIZE && doubtful.length < BATCH_SIZE && doubtful.every(isOnTime);
 }
 
-/** The names of the updated servers that fail or have not answered. A lost node says nothing about a version. */
-export function listDoubtfulServers(world: World, wanted: string): string[] {
-  if (world.draw.players === 'none' || wanted === world.stable || world.has('kubeletOutage')) return [];
+/** An updated server that fails or has not answered. */
+export interface Doubt {
+  name: string;
+  conditions: Parameters<typeof excuses.apply>[0];
+}
+
+function isWithinStartTime({ api }: World, pod: Pod): boolean {
+  const { metadata, status } = pod;
+  const startsMs = (status?.containerStatuses ?? []).map(({ state }) => Date.parse(state?.running?.startedAt ?? ''));
+  const sinceMs = Date.parse(conditionOf(pod, 'Ready')?.lastTransitionTime ?? metadata.creationTimestamp!);
+  const hasStarted = startsMs.length > 0 && !startsMs.some(Number.isNaN);
+  return api.nowMs < (hasStarted ? Math.max(sinceMs, ...startsMs) + 120_000 : sinceMs + 600_000);
+}
+
+export function listDoubts(world: World, wanted: string): Doubt[] {
+  if (world.draw.players === 'none') return [];
   const { pods } = world.api;
   const hasMatches = pods.some((pod) => isClaimed(pod) && !isClaimedForPlayers(pod));
-  const isDoubtful = (pod: Pod) => {
-    // Nobody can know of a crash before the kubelet reports it.
-    const reported = { ...pod, unreported: undefined };
-    const isDown = pod.spec.containers.some(({ name }) => !isUp(pod, name) && !isUp(reported, name));
-    // Silence after Shutdown says nothing about a version either.
-    if (world.serverOf(pod).hasShutDown) return false;
-    // A fleet with matches always has pods that are starting.
-    if (hasMatches && pod.metadata.generation === 1 && world.serverOf(pod).isUnheard) return false;
-    // The update may not have restarted a game that was silent before.
-    return (
-      isDown || (!world.answers(pod) && !(playerStateOf(pod) === 'silent' && world.serverOf(pod).wasSilentAtUpdate))
-    );
-  };
+  // Nobody can know of a crash before the kubelet reports it.
+  const isDown = (pod: Pod) =>
+    pod.spec.containers.some(({ name }) => !isUp(pod, name) && !isUp({ ...pod, unreported: undefined } as Pod, name));
   const updated = pods.filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName);
-  const doubtful = updated.filter(isDoubtful);
-  return isBehindFirstBatch(world, updated, doubtful) ? [] : doubtful.map(({ metadata }) => metadata.name);
+  const doubts = updated
+    .filter((pod) => isDown(pod) || !world.answers(pod))
+    .map((pod) => {
+      const { hasShutDown, isUnheard, wasSilentAtUpdate } = world.serverOf(pod);
+      const conditions = {
+        returnToStable: wanted === world.stable,
+        doubtOnLostNode: world.has('kubeletOutage'),
+        doubtAfterShutdown: hasShutDown,
+        startingInBusyFleet: hasMatches && pod.metadata.generation === 1 && isUnheard && isWithinStartTime(world, pod),
+        silentBeforeUpdate: !isDown(pod) && playerStateOf(pod) === 'silent' && wasSilentAtUpdate,
+      };
+      return { pod, conditions };
+    });
+  const left = doubts.filter(({ conditions }) => !Object.values(conditions).some(Boolean)).map(({ pod }) => pod);
+  const behindFirstBatch = isBehindFirstBatch(world, updated, left);
+  return doubts.map(({ pod, conditions }) => ({
+    name: pod.metadata.name,
+    conditions: { ...conditions, behindFirstBatch },
+  }));
 }
+
+export const listUnexcused = (doubts: Doubt[]): string[] =>
+  doubts.filter(({ conditions }) => !excuses.apply(conditions)).map(({ name }) => name);
 
 /** A pod in its grace period has begun with the others of its wave. */
 export const beginsUpdate = (move: Move, pod: Pod): boolean =>
@@ -58,8 +83,7 @@ const isInService = (pod: Pod) => conditionOf(pod, 'Ready')?.status === 'True' &
 /** Whether the write takes more servers from their players than `maxUnavailable` allows, whatever they answer. */
 export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, after?: Pod): boolean {
   const { draw, api } = world;
-  if (draw.kind === 'fleet' || draw.players === 'none' || !isInService(before) || (after && isInService(after)))
-    return false;
+  if (!isInService(before) || (after && isInService(after))) return false;
   // A pod whose gate was left open has had its slot since the first patch of its update.
   if (
     draw.gate !== 'disabled' &&
@@ -68,6 +92,9 @@ export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, 
     isPatchPending(before, api.nowMs)
   )
     return false;
-  if (world.serverOf(before).isUnproven || world.serverOf(before).players.length === 0) return false;
-  return api.pods.filter(isInService).length - 1 < spec.replicas! - (2 - draw.surge);
+  if (api.pods.filter(isInService).length - 1 >= spec.replicas! - (2 - draw.surge)) return false;
+  return !excuses.apply({
+    budgetOfFleet: draw.kind === 'fleet',
+    budgetOfHungVersion: seemsToHang(world, before) && isUnanswered(playerStateOf(before)),
+  });
 }

@@ -1,8 +1,9 @@
-import { expect, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { listSeeds } from '../../support/sampling.ts';
 import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../support/tier.ts';
 import { Random } from '../random.ts';
 import { drawFor, listPairs, listPossiblePairs, type Scope } from './draw.ts';
+import { excuses } from './excuses.ts';
 import { Run } from './run.ts';
 
 const SEEDS = 2_000;
@@ -11,6 +12,10 @@ function expectNoViolation(seed: number, { violations, world: { draw, trace } }:
   if (violations.length > 0)
     expect.fail([`${describeSeed(seed)}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
 }
+
+afterAll(() => void process.stdout.write(`Excuses of the game model:\n${excuses.describeCounts()}\n`));
+
+it('the manual states each excuse', () => expect(excuses.listUndocumented()).toEqual([]));
 
 // Every run checks all promises. A scope only makes sure that each pair occurs where its promise applies.
 it.each<[string, Scope]>([

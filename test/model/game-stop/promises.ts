@@ -2,6 +2,7 @@
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { excuses } from './excuses.ts';
 import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
 
@@ -10,6 +11,8 @@ export interface Stop {
   pod: Pod;
   cause: 'restart' | 'recreate' | 'scaleIn' | 'eviction';
   isHotPatch: boolean;
+  /** An earlier patch has begun this update. */
+  isLaterStep?: boolean;
 }
 
 const isOverridden = ({ pod, cause }: Stop) =>
@@ -25,80 +28,114 @@ function isOverdue(world: World, pod: Pod): boolean {
   return world.draw.maxWait && wantedSinceMs + MAX_WAIT_SECONDS * 1000 <= world.api.nowMs;
 }
 
-/** By the manual, the silence of a game that has called Shutdown means empty 30 seconds after it last reported a player. */
-function isSilentAfterShutdown(world: World, { pod, cause }: Stop): boolean {
-  const { hasShutDown = false, players, countedAtMs = 0 } = world.serverOf(pod);
-  const isUnattended = cause === 'eviction' && world.has('controllerOutage');
-  const isCounted = players.some((player) => player.isCounted);
-  return hasShutDown && (!isCounted || isUnattended || countedAtMs + 30_000 <= world.api.nowMs);
-}
+const isUnattended = (world: World, { cause }: Stop) =>
+  cause === 'eviction' && world.controllerSeenAtMs + 300_000 <= world.api.nowMs;
 
-const seemsToHang = (world: World, pod: Pod) => world.serverOf(pod).isUnproven && !world.showsLife(pod);
+const isFleetCleanup = ({ draw }: World, { cause }: Stop) => cause === 'scaleIn' && draw.kind === 'fleet';
+
+export const seemsToHang = (world: World, pod: Pod) => world.serverOf(pod).isUnproven && !world.showsLife(pod);
+
+const hasExitedForGood = (world: World, pod: Pod) =>
+  looksDown(world, pod) && pod.status?.containerStatuses?.some(({ state }) => state?.terminated);
 
 function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
-  const { players, lastCheck, isWaived } = world.serverOf(pod);
-  if (isOverdue(world, pod)) return undefined;
-  if (world.draw.players === 'none' || isWaived || isOverridden(stop) || lastCheck === 0) return undefined;
+  const { players, lastCheck, isWaived, hasShutDown, countedAtMs = 0 } = world.serverOf(pod);
+  if (world.draw.players === 'none' || (lastCheck === 0 && players.length === 0)) return undefined;
+  const chosen = { annotated: isOverridden(stop), waived: isWaived, overdue: isOverdue(world, pod) };
+  if (excuses.apply({ joinedAfterLastCheck: lastCheck === 0, ...chosen })) return undefined;
   if (typeof lastCheck === 'number') return 'the last query found players';
   if (lastCheck === undefined && isUp(pod, rolesOf(world.draw).queried)) return 'the server was not queried';
-  // Nothing tells this from a node that has died.
-  const isCleanup = stop.cause === 'scaleIn' && world.draw.kind === 'fleet';
-  if (world.has('kubeletOutage') && (stop.cause === 'eviction' || isCleanup)) return undefined;
-  if (isSilentAfterShutdown(world, stop)) return undefined;
-  if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
-  // Only these explain a silence. They excuse whoever has joined since the last answer.
-  const isExplained =
-    isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) || isUnheardOf(pod) || seemsToHang(world, pod);
+  const isCounted = players.some((player) => player.isCounted);
+  const isCountOld = !isCounted || countedAtMs + 30_000 <= world.api.nowMs;
+  const isLost = world.has('kubeletOutage') && (stop.cause === 'eviction' || isFleetCleanup(world, stop));
+  const isExcused = excuses.apply({
+    silentOnLostNode: isLost && isCountOld,
+    silentAfterShutdown: hasShutDown && isCountOld,
+    silentWithoutController: (isLost || hasShutDown) && isUnattended(world, stop),
+  });
+  if (isExcused) return undefined;
+  if (isCounted) return 'a counted player was cut off';
+  // These excuse whoever has joined since the last answer.
+  const isExplained = excuses.apply({
+    halfRestarted: isPatchPending(pod, world.api.nowMs),
+    relayLooksLikeGame: looksDown(world, pod),
+    pending: isUnheardOf(pod),
+    seemsToHang: seemsToHang(world, pod),
+  });
   return isExplained ? undefined : 'silence was taken for empty';
 }
 
 function checkClaim(world: World, stop: Stop): string | undefined {
-  // After claimSeconds, the hook and the players decide.
+  const startsMs = [...world.serverOf(stop.pod).matches.values()];
+  if (startsMs.length === 0) return undefined;
   const protectedMs = (claimSecondsOf(world.draw) ?? Number.POSITIVE_INFINITY) * 1000;
-  const isProtected = [...world.serverOf(stop.pod).matches.values()].some(
-    (atMs) => world.api.nowMs < atMs + protectedMs,
-  );
-  if (!isProtected || isOverridden(stop)) return undefined;
-  if (stop.cause === 'eviction' && world.has('kubeletOutage')) return undefined;
-  // By the manual, a match ends when the container with its host port exits for good.
-  const hasExited = stop.pod.status?.containerStatuses?.some(({ state }) => state?.terminated);
-  return hasExited && looksDown(world, stop.pod) ? undefined : 'a match was ended';
+  const isExcused = excuses.apply({
+    claimExpired: Math.max(...startsMs) + protectedMs <= world.api.nowMs,
+    annotated: isOverridden(stop),
+    evictedFromLostNode: stop.cause === 'eviction' && world.has('kubeletOutage'),
+    hostPortExited: hasExitedForGood(world, stop.pod),
+  });
+  return isExcused ? undefined : 'a match was ended';
 }
 
-function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | undefined {
+function findDueHook({ draw }: World, { cause }: Stop): string | undefined {
   const preDelete = draw.preDelete === 'none' ? undefined : 'predelete';
   const preUpdate = draw.preUpdate === 'none' ? undefined : 'preinplace';
-  if (cause === 'restart') return isHotPatch && draw.players === 'none' ? undefined : (preUpdate ?? preDelete);
+  if (cause === 'restart') return preUpdate ?? preDelete;
   return cause === 'recreate' ? (preDelete ?? preUpdate) : preDelete;
 }
 
-function checkHook(world: World, stop: Stop): string | undefined {
+function mayOmitHook(world: World, stop: Stop): boolean {
+  const { pod, cause, isHotPatch } = stop;
+  const { draw } = world;
+  const isLost = world.has('kubeletOutage');
+  return excuses.apply({
+    hotPatchWithoutPlayers: isHotPatch && draw.players === 'none',
+    annotated: isOverridden(stop),
+    evictedWithoutController: isUnattended(world, stop),
+    evictedFromLostNode: cause === 'eviction' && isLost,
+    idleOnLostNode: isFleetCleanup(world, stop) && isLost,
+    hookOutOfReach:
+      cause === 'eviction' ? hasExitedForGood(world, pod) : isFleetCleanup(world, stop) && looksDown(world, pod),
+    // Without a host port or an answer, a first container that has never started may be the game.
+    hookBeforeStart:
+      isUnheardOf(pod) && (looksDown(world, pod) || (draw.ports === 'internal' && draw.sidecar === 'first')),
+  });
+}
+
+/** For a hook that has started, and has not saved. */
+function mayBypassHook(world: World, stop: Stop): boolean {
   const { pod, cause } = stop;
-  const { draw, api } = world;
-  const { hooks, isWaived, lastCheck, hasShutDown, hasHookErred } = world.serverOf(pod);
-  const seemsDown = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));
-  // Its hook is tried, but cannot be expected to work.
-  if ((seemsToHang(world, pod) || isOverdue(world, pod)) && seemsDown && hooks.size > 0) return undefined;
-  // After Shutdown, a hook that gets no answer is bypassed.
-  if (hasShutDown && hasHookErred) return undefined;
+  const { lastCheck, hasShutDown, hasHookErred, hasHookFailed, hookStartedAtMs = 0 } = world.serverOf(pod);
+  const isSilent = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));
+  const isFix = cause === 'restart' || cause === 'recreate';
+  const isSlow = hookStartedAtMs + 30_000 <= world.api.nowMs;
+  const isUnready = (name?: string) =>
+    pod.status?.containerStatuses?.some((each) => !each.ready && each.name === (name ?? each.name));
+  return excuses.apply({
+    hookOfGameThatIsDown: looksDown(world, pod) && hasHookErred,
+    hookOutlastsFix: looksDown(world, pod) && isFix && (hasHookFailed || isSlow),
+    hookOfHungVersion: seemsToHang(world, pod) && isSilent && (hasHookErred || (isFix && isSlow)),
+    hookOverdue: isOverdue(world, pod) && isSilent && hasHookErred,
+    hookAfterShutdown: hasShutDown && hasHookErred,
+    hookOfFailedPod:
+      isFleetCleanup(world, stop) && ((hasHookErred && isUnready()) || (hasHookFailed && isUnready('game'))),
+    hookInPendingPod: isUnheardOf(pod) && typeof lastCheck !== 'number' && hasHookErred,
+  });
+}
+
+/** Also for the first patch of an update, whose later steps may stop the game. */
+export function checkHook(world: World, stop: Stop): string | undefined {
+  const { hooks, isHookSettled } = world.serverOf(stop.pod);
   const hook = findDueHook(world, stop);
-  if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
-  // The hook has preceded the first patch of this update.
-  if (cause === 'restart' && isPatchPending(pod, api.nowMs)) return undefined;
-  if (cause === 'eviction' && (world.has('controllerOutage') || world.has('kubeletOutage'))) return undefined;
-  if (draw.kind === 'fleet' && cause === 'scaleIn') {
-    if (world.has('kubeletOutage')) return undefined;
-    const isUnready = (name?: string) =>
-      pod.status?.containerStatuses?.some((each) => !each.ready && each.name === (name ?? each.name));
-    if (hooks.size > 0 && ((hasHookErred && isUnready()) || isUnready('game'))) return undefined;
-  }
-  // Without a host port or an answer, a first container that has never started may be the game.
-  if (isUnheardOf(pod) && draw.ports === 'internal' && draw.sidecar === 'first') return undefined;
-  // Only this hook can go unanswered beside a running game.
-  if (isUnheardOf(pod) && hooks.size > 0 && [draw.preDelete, draw.preUpdate].includes('deadline')) return undefined;
-  const hasRun = [...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started');
-  return hasRun ? undefined : `the ${hook} hook has not run`;
+  if (hook === undefined || [...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started'))
+    return undefined;
+  const isExcused =
+    excuses.apply({ laterStep: stop.isLaterStep && isHookSettled }) ||
+    mayOmitHook(world, stop) ||
+    (hooks.size > 0 && mayBypassHook(world, stop));
+  return isExcused ? undefined : `the ${hook} hook has not run`;
 }
 
 export const findBrokenPromises = (world: World, stop: Stop): string[] =>

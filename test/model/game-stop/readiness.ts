@@ -5,6 +5,7 @@ import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts'
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { excuses } from './excuses.ts';
 import { minReadyOf } from './manifests.ts';
 import { actualStatusOf, isUp, type World } from './world.ts';
 
@@ -50,14 +51,21 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
   const { before, after, isFirst, isHot } = write;
   const isRestart = before.spec.containers.some(({ name }) => isUp(before, name) && !isUp(after, name));
   const isRead = world.hasReader || draw.gate === 'grace' || draw.postUpdate;
-  const isExempt = isHot || draw.gate === 'disabled' || draw.strategy === 'HotPatchUpdate';
-  if (isRestart && isRead && !isExempt && !isClosed(before)) return 'a pod restarted with its gate open';
+  if (isRestart && isRead && !isClosed(before)) {
+    const gateOfHotPatch = isHot || draw.strategy === 'HotPatchUpdate';
+    if (!excuses.apply({ gateDisabled: draw.gate === 'disabled', gateOfHotPatch }))
+      return 'a pod restarted with its gate open';
+  }
   const isTakenOut =
     isFirst && isHealthy(world, before) && !isPatchPending(before, api.nowMs) && (isRestart || isClosed(after));
-  if (!isTakenOut || draw.kind === 'fleet') return undefined;
-  // A silent server is taken to serve as it did, for as long as its containers run.
-  const counts = (pod: Pod) =>
-    !isRecovering(world, pod) || (playerStateOf(pod) === 'silent' && !isPatchPending(pod, api.nowMs));
-  const left = api.pods.filter(counts).length - 1;
-  return left < spec.replicas! - (2 - draw.surge) ? 'the budget counted a restarting pod' : undefined;
+  const isEnough = (counts: (pod: Pod) => boolean) =>
+    api.pods.filter(counts).length - 1 >= spec.replicas! - (2 - draw.surge);
+  if (!isTakenOut || isEnough((pod) => !isRecovering(world, pod))) return undefined;
+  const isExcused = excuses.apply({
+    budgetOfFleet: draw.kind === 'fleet',
+    silentCountsAsServing: isEnough(
+      (pod) => !isRecovering(world, pod) || (playerStateOf(pod) === 'silent' && !isPatchPending(pod, api.nowMs)),
+    ),
+  });
+  return isExcused ? undefined : 'the budget counted a restarting pod';
 }

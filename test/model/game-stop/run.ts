@@ -6,6 +6,7 @@ import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { findExitedContainers } from '../../../core/pods/game-containers.ts';
 import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
 import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
@@ -14,10 +15,11 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
 import { type Draw, drawFor, type Scope } from './draw.ts';
+import { excuses } from './excuses.ts';
 import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
-import { beginsUpdate, breaksBudget, listDoubtfulServers } from './progress.ts';
-import { findBrokenPromises, type Stop } from './promises.ts';
+import { beginsUpdate, breaksBudget, type Doubt, listDoubts, listUnexcused } from './progress.ts';
+import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
 import { actualStatusOf, isUp, World } from './world.ts';
@@ -32,7 +34,7 @@ export class Run {
   readonly violations: string[] = [];
   #stops = 0;
   /** As of the start of the current wave. */
-  #doubtful: string[] = [];
+  #doubts: Doubt[] = [];
   readonly #holdfast: Holdfast;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
@@ -42,6 +44,7 @@ export class Run {
   constructor(seed: number, scope: Scope) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random, seed);
+    this.world.outageAgeMs = random.pick([0, 280_000, 300_000])!;
     this.#holdfast = new Holdfast(this.world);
     this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
     this.#holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
@@ -51,7 +54,7 @@ export class Run {
     };
     this.#holdfast.onUnwarned = (pod) => this.#report('a stop without a count got no Warning', pod);
     this.#holdfast.onWave = () => {
-      this.#doubtful = listDoubtfulServers(this.world, this.#holdfast.wanted);
+      this.#doubts = listDoubts(this.world, this.#holdfast.wanted);
     };
   }
 
@@ -60,7 +63,9 @@ export class Run {
     const { world } = this;
     await this.#settle();
     world.isOpen = true;
-    for (let step = 0; step < BUSY_STEPS; step += 1) {
+    // A new pod of a busy fleet may be starting for two minutes.
+    const busySteps = BUSY_STEPS * (world.draw.kind === 'fleet' && world.draw.faults.includes('versionMute') ? 2 : 1);
+    for (let step = 0; step < busySteps; step += 1) {
       this.#disturb(step === 3);
       await this.#step();
     }
@@ -77,9 +82,7 @@ export class Run {
   async #settle(): Promise<void> {
     const { api } = this.world;
     for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
-      // Outside a fleet, only a person replaces such a pod.
-      for (const pod of api.pods) if (findExitedContainers(pod).length > 0) api.objects.delete(pod.metadata.name);
-      this.#clearFrozenServers();
+      for (const pod of api.pods) this.#helpWith(pod);
       await this.#step();
       const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
       if (this.#holdfast.plan?.reached && !api.pods.some(mustGo)) return;
@@ -89,25 +92,32 @@ export class Run {
     );
   }
 
-  /** A frozen server is a fault that lasts. The progress deadline aborts for it, and a person deletes it only where the manual says so. */
-  #clearFrozenServers(): void {
+  /** Some faults last. The progress deadline aborts for them, and a person deletes a pod only once the status asks for attention. */
+  #helpWith(pod: Pod): void {
     const { world } = this;
     const holdfast = this.#holdfast;
-    for (const pod of world.api.pods.filter(
-      (each) => world.serverOf(each).isFrozen || world.serverOf(each).isRefusing,
-    )) {
-      if (world.serverOf(pod).hasShutDown) continue;
-      const isWanted = revisionOf(pod) === holdfast.wanted;
-      const awaitsRestart =
-        imagePatchOf(pod)?.pending !== undefined || pod.spec.containers.some(({ name }) => !isUp(pod, name));
-      if (isWanted && holdfast.wanted !== world.stable) holdfast.isAborted = true;
-      else if ((isWanted && !awaitsRestart) || !this.#goesByItself(pod)) world.api.objects.delete(pod.metadata.name);
+    const { isFrozen, isRefusing, hasShutDown, isUnproven, mayCountAsProven } = world.serverOf(pod);
+    const hasExited = findExitedContainers(pod).length > 0;
+    const isMute = (isFrozen || isRefusing || (hasExited && isUnanswered(playerStateOf(pod)))) && !hasShutDown;
+    const isWanted = revisionOf(pod) === holdfast.wanted;
+    if (isMute && !hasExited && isWanted && holdfast.wanted !== world.stable) {
+      holdfast.isAborted = true;
+      return;
     }
+    if (holdfast.plan?.trouble === undefined) return;
+    const awaitsRestart =
+      imagePatchOf(pod)?.pending !== undefined || pod.spec.containers.some(({ name }) => !isUp(pod, name));
+    const isDeleted = excuses.apply({
+      personDeletesExitedPod: hasExited && world.draw.kind !== 'fleet',
+      newLeaderKeepsSilentPod: isMute && !isWanted && isUnproven && mayCountAsProven && !world.draw.maxWait,
+      personDeletesSilentPod: isMute && ((isWanted && (hasExited || !awaitsRestart)) || !this.#goesByItself(pod)),
+    });
+    if (isDeleted) world.api.objects.delete(pod.metadata.name);
   }
 
   #goesByItself(pod: Pod): boolean {
-    const { isUnproven, hadMatch, hasShownLife } = this.world.serverOf(pod);
-    return (isUnproven && !hadMatch && !hasShownLife) || this.world.draw.maxWait;
+    const { isUnproven, hadMatch, hasShownLife, mayCountAsProven } = this.world.serverOf(pod);
+    return (isUnproven && !hadMatch && !hasShownLife && !mayCountAsProven) || this.world.draw.maxWait;
   }
 
   async #step(): Promise<void> {
@@ -244,8 +254,8 @@ export class Run {
     if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
     const isLabelOnly =
       after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
-    if (!isLabelOnly && beginsUpdate(acting, pod) && this.#doubtful.length > 0)
-      this.#report(`a further server was updated in spite of ${this.#doubtful.join()}`, pod);
+    const doubtful = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#doubts) : [];
+    if (doubtful.length > 0) this.#report(`a further server was updated in spite of ${doubtful.join()}`, pod);
     if (breaksBudget(this.world, workload, pod, after)) this.#report('the budget was exceeded', pod);
     const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
     this.#report(write && findTrustInReady(this.world, workload, write), pod);
@@ -259,8 +269,19 @@ export class Run {
 
   #judgeStop(pod: Pod, after?: Pod): void {
     const needed = this.world.draw.players === 'named' ? ['game'] : ['game', 'side'];
-    if (!isUp(pod, 'game') || !needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)))) return;
-    const stop = this.#describe(pod);
+    const isStop = isUp(pod, 'game') && needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)));
+    const isFirstPatch = after !== undefined && revisionOf(after) !== revisionOf(pod);
+    if (isFirstPatch) this.world.serverOf(pod).isHookSettled = false;
+    if (!isStop && !isFirstPatch) return;
+    const stop = { ...this.#describe(pod), isLaterStep: after !== undefined && !isFirstPatch };
+    if (isStop) this.#checkStop(stop);
+    // A first patch may stop nothing, as when it delivers configuration. A game that is down has no hook to lose.
+    if (after === undefined || imagePatchOf(after)?.pending === undefined) return;
+    this.world.serverOf(pod).isHookSettled = isStop || !isUp(pod, 'game') || checkHook(this.world, stop) === undefined;
+  }
+
+  #checkStop(stop: Stop): void {
+    const { pod } = stop;
     this.#stops += 1;
     if (this.world.draw.players !== 'none' && typeof this.world.serverOf(pod).lastCheck !== 'number')
       this.#holdfast.expectWarning(pod);

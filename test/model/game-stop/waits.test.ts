@@ -113,6 +113,20 @@ describe('a bad version', () => {
     expect(script.revisions).toEqual(['r2']);
   });
 
+  it('that never answers holds a fleet with a match after two minutes', async () => {
+    const script = await start({ kind: 'fleet', strategy: 'RollingUpdate' }, 3, {});
+    const { world, holdfast } = script;
+    world.api.update(script.pod, buildClaimPatch(script.pod, 'match', world.api.nowMs));
+    Object.assign(holdfast, { target: 'r2', partition: 2 });
+    world.faults.add('versionMute');
+    await script.run();
+    await script.run();
+    const before = script.revisions;
+    holdfast.partition = 0;
+    await script.run();
+    expect([before, script.revisions]).toEqual([['r1', 'r1', 'r1', 'r2'], before]);
+  });
+
   it.each([137, 0])('that answers between its exits with code %i goes no further', async (exitCode) => {
     const script = await reachCanary({});
     script.world.exitCode = exitCode;

@@ -22,10 +22,15 @@ export interface Server {
   /** When each match began that a matchmaker has been given the server for, and has not ended. By the ID of its claim. */
   matches: Map<string, number>;
   hadMatch?: boolean;
-  /** The last attempt of a user's hook got no answer. */
-  isHookUnanswered?: boolean;
-  /** The same for any of its metrics, also one that counts players. */
+  /** The last measurement of a user's hook got no answer, or failed. */
   hasHookErred?: boolean;
+  hasHookFailed?: boolean;
+  /** When the latest run of a user's hook was created. */
+  hookStartedAtMs?: number;
+  /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
+  isHookSettled?: boolean;
+  /** Its silence was still unlabeled when its rollout was over and a new leader began. */
+  mayCountAsProven?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
@@ -90,6 +95,9 @@ export class World {
   /** A Service or a PodDisruptionBudget selects the pods. */
   hasReader: boolean;
   exitCode = 137;
+  controllerSeenAtMs = this.api.nowMs;
+  /** An outage of the controller begins with this age, because a run is shorter than five minutes. */
+  outageAgeMs = 300_000;
   readonly #servers = new Map<string | undefined, Server>();
 
   constructor(draw: Draw, random: Random, seed = 0) {

@@ -1,0 +1,78 @@
+/** Every exception to the promises of this model. */
+import { Excuses } from '../excuses.ts';
+
+const on = (page: string) => (sentence: string) => ({ page: `reference/${page}.md`, sentence });
+const stopping = on('stopping-a-game');
+const players = on('players');
+const hooks = on('lifecycle-hooks');
+const fleets = on('fleets');
+const admission = on('admission');
+const updates = on('pod-updates');
+
+export const excuses = new Excuses({
+  // Players
+  annotated: stopping('Annotate the pod with `holdfast.dev/allow-removal=true`.'),
+  waived: stopping("A skip or a deadline covers all containers of the pod's update"),
+  overdue: players('At the limit, your hook runs once more, and then the game is stopped.'),
+  joinedAfterLastCheck: stopping('Somebody who joins between the last check and SIGTERM is cut off.'),
+  silentOnLostNode: stopping('its node is not Ready, and it has reported no player for 30 seconds.'),
+  silentAfterShutdown: stopping('or it has called `Shutdown`, and it has reported no player for 30 seconds.'),
+  silentWithoutController: stopping('an eviction in the last two cases does not wait for those 30 seconds.'),
+  halfRestarted: stopping(
+    "An update has restarted some of the pod's containers, and no player has been counted since.",
+  ),
+  relayLooksLikeGame: hooks('The game is the container with a port of `spec.hostPorts`'),
+  pending: stopping('The pod is Pending, and its game has not answered yet.'),
+  seemsToHang: stopping(
+    'restarts a server that has had no counted player since its update, and fell silent before its rollout finished.',
+  ),
+  // Claims
+  claimExpired: fleets('The claim is `claimSeconds` old, and then the pre-delete hook succeeds.'),
+  evictedFromLostNode: admission('is on a node that is gone or not Ready, unless its game still reports players;'),
+  hostPortExited: fleets('The containers with its host ports exit, and will not restart.'),
+  // Hooks
+  hotPatchWithoutPlayers: stopping('pre-update, or else pre-delete; only with `spec.players`'),
+  laterStep: stopping('pre-update, or else pre-delete; only if a player has joined since'),
+  evictedWithoutController: admission('After five minutes without any controller, evictions skip the hook,'),
+  idleOnLostNode: fleets(
+    'Holdfast deletes them without a hook, and only if they are spent or to stay within `maxPods`.',
+  ),
+  hookOfGameThatIsDown: hooks('If no metric gets an answer, Holdfast bypasses the hook.'),
+  hookOutlastsFix: hooks('An update or a revert waits at most 30 seconds, and proceeds even if the hook fails.'),
+  hookOutOfReach: hooks(
+    "An eviction runs no hook for a game that has exited, and a fleet's cleanup none for one that is down.",
+  ),
+  hookOfHungVersion: stopping('its hook is bypassed like that of a game that cannot start.'),
+  hookOverdue: players(
+    "The limit also ends a hook's own `players` metric, and a hook that gets no answer from a silent server.",
+  ),
+  hookAfterShutdown: on('agones-sdk')('Holdfast then bypasses a hook that gets no answer.'),
+  hookOfFailedPod: fleets(
+    "Holdfast bypasses that hook if it gets no answer, or if it fails while the game's container is not ready.",
+  ),
+  hookBeforeStart: hooks('In a Pending pod, a hook runs only if the game has started.'),
+  hookInPendingPod: hooks('It is bypassed there if neither it nor `spec.players` gets an answer.'),
+  // The pace of a rollout
+  returnToStable: players('A return to the stable revision is never held.'),
+  doubtOnLostNode: players('A rollout is not held by a pod without a Ready node'),
+  doubtAfterShutdown: players('a game that exits after a match'),
+  silentBeforeUpdate: players('a server that was silent before its update'),
+  startingInBusyFleet: players(
+    'a new pod in a fleet with matches, for two minutes after its containers have started, or ten until then.',
+  ),
+  behindFirstBatch: players('A server that has not answered then holds the rollout only when it is overdue'),
+  // The budget and the readiness gate
+  budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
+  budgetOfHungVersion: stopping('It needs no slot of `maxUnavailable`.'),
+  silentCountsAsServing: players('Holdfast treats such a server like an occupied one'),
+  gateDisabled: updates('`disableReadinessGate: true`, which patches pods while they stay in their Services.'),
+  gateOfHotPatch: updates('It does not close the readiness gate.'),
+  // Waits that need a person
+  personDeletesExitedPod: on('workloads')(
+    'Outside a fleet, a pod that keeps running after a container has exited for good needs attention: delete it.',
+  ),
+  newLeaderKeepsSilentPod: stopping(
+    'A new leader cannot know when a silence began, so it keeps a server that it first finds silent after the rollout.',
+  ),
+  personDeletesSilentPod: players('Correct `spec.players` or the NetworkPolicy, or delete the pod if its game hangs.'),
+});
