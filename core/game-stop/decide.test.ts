@@ -40,7 +40,7 @@ function describeHook(cause: StopCause): string {
   if (findStopHookType(aWorkload({ players: PLAYERS, ...both }), cause) === 'preinplace') names.reverse();
   const text = names.join(', or else ');
   if (outcomeOf(both, { cause, pod: aGamePod(0, 'empty').build() }) !== 'hook')
-    return `${text}; only if a player has joined since`;
+    return `${text}; only if it finds a player`;
   return outcomeOf({ ...both, players: undefined }, { cause }) === 'hook'
     ? text
     : `${text}; only with \`spec.players\``;

@@ -134,7 +134,7 @@ function readPlayers(stop: Stop, process: ProcessState): PlayersState {
   const isStale = hasShutDown && isUnanswered(label) && isTerminal(run?.hookRun?.status?.phase);
   const wasCounted =
     label === 'occupied' ||
-    nowMs < (getShutdownEmptyAtMs(pod) ?? 0) ||
+    (isOver && nowMs < (getSilentForLongAtMs(pod) ?? 0)) ||
     (run?.state === 'open' && !isStale && Boolean(lastCountOf(run.hookRun)));
   if (workload.spec.players !== undefined && (typeof count === 'number' ? count > 0 : wasCounted)) return 'occupied';
   return !isOver && label === 'silent' && mayHavePlayers(pod) && count !== 0 ? 'silent' : 'uncounted';
@@ -146,8 +146,6 @@ const hasExitedCleanly = ({ pod, workload }: Stop): boolean =>
     (name) => containerStatusOf(pod, name)?.state?.terminated?.exitCode === 0,
   );
 
-/** When the silence after Shutdown means empty. The label alone does not tell, because in a rollout one missed query sets it. */
-export const getShutdownEmptyAtMs = (pod: Pod): number | undefined =>
-  retiredBy(pod) === 'shutdown' && playerStateOf(pod) === 'silent' && mayHavePlayers(pod)
-    ? playersSinceMs(pod) + SILENT_AFTER_MS
-    : undefined;
+/** When a server that may never answer again counts as empty. The label alone does not tell, because in a rollout one missed query sets it. */
+export const getSilentForLongAtMs = (pod: Pod): number | undefined =>
+  playerStateOf(pod) === 'silent' && mayHavePlayers(pod) ? playersSinceMs(pod) + SILENT_AFTER_MS : undefined;

@@ -6,6 +6,7 @@
 import { findFailedRestart } from '../../pods/in-place/admission.ts';
 import { isDelivering } from '../../pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending, patchStageOf } from '../../pods/in-place/state.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
@@ -119,8 +120,7 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   if (close !== undefined) return { move: close };
   const request = { cause: 'nextContainer', revision } as const;
   const hasOwnMark = isMidUpdateMark(view, mark);
-  // A pod has one mark, and that of a newer update or a scale-in waits for the same players.
-  if (mark !== undefined && !hasOwnMark && decidePodStop(snapshot, view, request).next !== 'stop') return {};
+  if (mark !== undefined && !hasOwnMark && waitsWithOtherStop(snapshot, view, request)) return {};
   const { delivery } = imagePatchOf(pod) ?? {};
   const spends = view.isServing && !delivery?.staysInService;
   const isFollowUp = isDelivering(delivery);
@@ -134,6 +134,15 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
     move: (permit) => ({ act: 'patch-images', ...item, permit }),
   });
 }
+
+/**
+ * A pod has one mark, and that of a newer update or a scale-in waits for the same players. Once they have left, its hook
+ * must save again. A game that does not answer may need its next container for that.
+ */
+const waitsWithOtherStop = (snapshot: PlanSnapshot, view: PodView, request: StopRequest): boolean =>
+  [request, { ...request, takesAnyMark: playerStateOf(view.pod) === 'empty' }].some(
+    (each) => decidePodStop(snapshot, view, each).next !== 'stop',
+  );
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
 function cancelUpdate(snapshot: PlanSnapshot, view: PodView, reason: string): PodDecision {

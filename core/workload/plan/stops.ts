@@ -4,7 +4,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
-import { getShutdownEmptyAtMs } from '../../game-stop/server-state.ts';
+import { getSilentForLongAtMs } from '../../game-stop/server-state.ts';
 import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
 import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';
 import { lastCountOf, skipEndsWait, waitsForPlayers } from '../../players/wait.ts';
@@ -38,6 +38,8 @@ export interface StopRequest {
   revision?: string;
   /** See hooks/recheck.ts. */
   isRecheck?: boolean;
+  /** The HookRun of the pod's mark counts, whichever stop it is for. */
+  takesAnyMark?: boolean;
 }
 
 interface StopPlan extends StopRequest {
@@ -63,6 +65,7 @@ function purposeOf({ input }: PlanSnapshot, { cause, revision, isRecheck }: Stop
  * revision comes from an earlier release and is accepted.
  */
 function isMarkFor(snapshot: PlanSnapshot, mark: Mark, request: StopRequest): boolean {
+  if (request.takesAnyMark) return true;
   if (mark.gate !== purposeOf(snapshot, request).gate || (request.isRecheck && !mark.isRecheck)) return false;
   if (mark.kind === 'scale-in') return !isInPlace(request);
   return mark.revision === undefined || mark.revision === (request.revision ?? snapshot.target);
@@ -244,5 +247,5 @@ export function getHookDeadlinesMs({ marked, hookRunsByPodUid, input }: PlanSnap
     .filter(({ isBroken, unanswered }) => isBroken || unanswered)
     .flatMap(({ uid }) => hookRunsByPodUid.get(uid) ?? [])
     .flatMap((run) => [getBypassTimeMs(run), waitingSinceMsOf(run) + maxWaitSeconds * 1000]);
-  return [...bypasses, ...marked.flatMap(({ pod }) => getShutdownEmptyAtMs(pod) ?? [])];
+  return [...bypasses, ...marked.flatMap(({ pod }) => getSilentForLongAtMs(pod) ?? [])];
 }

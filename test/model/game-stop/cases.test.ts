@@ -3,6 +3,7 @@ import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
+import { isUp } from './world.ts';
 
 it("a hook's time limit does not apply to the wait, and the hook saves again after it", async () => {
   const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2');
@@ -99,6 +100,26 @@ it.each(UNFINISHED)('the wait between %s can be ended in each way', async (_, fe
   for (const { cutOff, holdfast } of [skipped, uncounted, limited])
     expect([cutOff, holdfast.plan?.reached]).toEqual([1, true]);
 });
+
+it.each(UNFINISHED)(
+  'the hook saves again between %s, although a newer update has taken the wait',
+  async (_, features, target) => {
+    const script = await joinMidUpdate({ ...features, preDelete: 'timed' }, target);
+    script.holdfast.target = 'r6';
+    await script.run();
+    script.setPlayers(0);
+    const { api } = script.world;
+    const savesBefore = script.saves;
+    const { onPodWrite } = api;
+    let savesAtStop: number | undefined;
+    api.onPodWrite = (before, after) => {
+      if (isUp(before, 'game') && !(after && isUp(after, 'game'))) savesAtStop ??= script.saves;
+      onPodWrite(before, after);
+    };
+    await script.run();
+    expect([savesAtStop, script.revisions]).toEqual([savesBefore + 1, ['r6']]);
+  },
+);
 
 it('a waiver does not outlast an update that stalls', async () => {
   const script = await new Script({ policy: 'OrderedReady', sidecar: 'first' }).updateOccupied('r4', 'sidecarPull');

@@ -32,7 +32,7 @@ export const excuses = new Excuses({
   hostPortExited: fleets('The containers with its host ports exit, and will not restart.'),
   // Hooks
   hotPatchWithoutPlayers: stopping('pre-update, or else pre-delete; only with `spec.players`'),
-  laterStep: stopping('pre-update, or else pre-delete; only if a player has joined since'),
+  laterStep: stopping('pre-update, or else pre-delete; only if it finds a player'),
   evictedWithoutController: admission('After five minutes without any controller, evictions skip the hook,'),
   idleOnLostNode: fleets(
     'Holdfast deletes them without a hook, and only if they are spent or to stay within `maxPods`.',

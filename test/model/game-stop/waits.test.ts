@@ -148,6 +148,23 @@ describe('a bad version', () => {
 });
 
 describe('a silent server', () => {
+  it('keeps its players for 30 seconds if its node is lost just after its update', async () => {
+    const script = await reachCanary({});
+    const { world, holdfast } = script;
+    const canary = () => script.pods.find((pod) => revisionOf(pod) === 'r2')!;
+    script.setPlayers(1, canary());
+    await script.run(() => playerStateOf(canary()) === 'occupied');
+    world.faults.add('kubeletOutage').add('silence');
+    const lostAtMs = world.api.nowMs;
+    await script.run(() => playerStateOf(canary()) === 'silent');
+    expect(world.api.nowMs - lostAtMs).toBeLessThan(30_000);
+    await holdfast.evict(canary());
+    expect(script.cutOff).toBe(0);
+    await script.run();
+    await holdfast.evict(canary());
+    expect(script.cutOff).toBe(1);
+  });
+
   it('holds up no update of a sidecar that it has got', async () => {
     const script = await (await start({ players: 'named' }, 3, {})).occupyAll();
     freeze(script, 'r1', 1);
