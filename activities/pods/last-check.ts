@@ -44,7 +44,8 @@ export async function withLastCheck(
   }
   const written = await write();
   const warning = findStopWarning(item.permit, item.pod, count);
-  if (warning && hasStopped(written, pod) && ports.recorder) recordWarning(ports.recorder, workload, 'Stop', warning);
+  if (warning && mayHaveStopped(written, pod) && ports.recorder)
+    recordWarning(ports.recorder, workload, 'Stop', warning);
   return written;
 }
 
@@ -61,9 +62,15 @@ async function beginWait(
 
 const imagesOf = ({ spec }: Pod): string => String(runningContainers(spec).map(({ image }) => image));
 
-/** Some writes of an update only close the gate, or deliver configuration. */
-const hasStopped = ({ item, outcome }: MoveOutcome, before: Pod): boolean =>
-  outcome.result === 'done' && (item.act === 'delete' || imagesOf(outcome.pod ?? before) !== imagesOf(before));
+/**
+ * Some writes of an update only close the gate, or deliver configuration. A write whose answer was lost counts, because
+ * no later plan reports it.
+ */
+function mayHaveStopped({ item, outcome }: MoveOutcome, before: Pod): boolean {
+  if (item.act === 'delete') return ['done', 'gone', 'unknown'].includes(outcome.result);
+  if (outcome.result === 'unknown') return item.act === 'patch-images';
+  return outcome.result === 'done' && imagesOf(outcome.pod ?? before) !== imagesOf(before);
+}
 
 /** An older copy may show a game that has not started, which cannot be asked. */
 export async function findCurrentPod(
