@@ -2,9 +2,13 @@
 import type { Count } from '../../core/game-stop/types.ts';
 import { buildPlayerStatePatch, type Findings } from '../../core/players/label.ts';
 import { passesReadinessProbe } from '../../core/players/unseen.ts';
+import { runningContainers } from '../../core/pods/containers.ts';
+import { listProcesses } from '../../core/pods/game-containers.ts';
+import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { isMuteSinceUpdate, type PlayerState } from '../../core/pods/player-state.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
@@ -38,12 +42,42 @@ export async function labelIfOccupied(ports: LabelPorts, pod: Pod, count: Count 
 
 type LabelPorts = Pick<RevisionPorts, 'client'> & Pick<Ports, 'nowMs'>;
 
-export async function tryLabel(
-  { client, nowMs }: LabelPorts,
+export const tryLabel = (
+  ports: LabelPorts,
   pod: Pod,
   state: PlayerState | undefined,
   findings?: Findings,
+): Promise<Pod | undefined> => writeLabel(ports, pod, state, { findings }).catch(() => undefined);
+
+/**
+ * The precondition is the version from before the query, so an answer never outlives a restart. But the game may give no
+ * second answer, so a player is recorded in spite of a cache that lags, or any other change of the pod.
+ * @throws ApiError
+ */
+export async function writeLabel(
+  { client, nowMs }: LabelPorts,
+  pod: Pod,
+  state: PlayerState | undefined,
+  { findings, signal }: { findings?: Findings; signal?: AbortSignal },
 ): Promise<Pod | undefined> {
-  const body = buildPlayerStatePatch(pod, state, nowMs(), findings) as PatchBody | undefined;
-  return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }).catch(() => undefined));
+  const patch = async (version: Pod): Promise<Pod | undefined> => {
+    const body = buildPlayerStatePatch(version, state, nowMs(), findings) as PatchBody | undefined;
+    return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal }));
+  };
+  try {
+    return await patch(pod);
+  } catch (error) {
+    if (state !== 'occupied' || !isApiError(error, 'conflict')) throw error;
+    const current = await client.get(pods, pod.metadata, { signal });
+    if (identifyProcesses(current) !== identifyProcesses(pod)) throw error;
+    return (await patch(current)) ?? current;
+  }
 }
+
+/** Changes with each restart of a container, and with each patch that will cause one. */
+const identifyProcesses = (pod: Pod): string =>
+  JSON.stringify([
+    pod.metadata.uid,
+    imagePatchOf(pod),
+    runningContainers(pod.spec).map(({ name, image }) => [image, listProcesses(pod, [name])]),
+  ]);

@@ -4,6 +4,7 @@
  */
 import pLimit from 'p-limit';
 import { askServer, recordQuery } from '../../activities/players/ask-server.ts';
+import { writeLabel } from '../../activities/players/count.ts';
 import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts';
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
@@ -28,8 +29,6 @@ import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
-import type { PatchBody } from '../../kubernetes/patches.ts';
-import { pods as podType } from '../../kubernetes/resource-types.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
@@ -236,12 +235,9 @@ export class PlayerPoller {
     return server;
   }
 
-  /** The precondition is the version from before the query, so an answer never outlives a restart. */
   async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, findings?: Findings): Promise<undefined> {
-    const { client, nowMs } = this.#ports;
-    const body = buildPlayerStatePatch(pod, state, nowMs(), findings) as PatchBody | undefined;
-    if (body !== undefined)
-      await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
+    if (buildPlayerStatePatch(pod, state, this.#ports.nowMs(), findings) !== undefined)
+      await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { findings, signal }));
   }
 
   #warn(pod: Pod, workload: GameWorkload, problem: string): void {
