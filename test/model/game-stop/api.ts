@@ -2,7 +2,6 @@
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { FakeApiServer, keyOf } from '../../support/fixtures/fake-api-server.ts';
-import { FakeClient } from '../../support/fixtures/fake-client.ts';
 import { NOW } from '../../support/fixtures/pods.ts';
 import { merge } from '../../support/strategic-merge.ts';
 
@@ -14,7 +13,6 @@ export class MemoryApi {
   /** Reports each write of Holdfast before it is stored. `after` is undefined for a deletion. */
   onPodWrite = (_before: Pod, _after?: Pod): void => {};
   readonly server = new FakeApiServer();
-  readonly client = new FakeClient(this.server);
   readonly #byName = new Map<string, KubernetesObject>();
 
   readonly objects = {

@@ -56,6 +56,10 @@ const FAULTS = [
   'kubeletOutage',
   /** The kubelet restarts containers, and reports that much later. */
   'lateStatus',
+  /** The controller's caches of pods and HookRuns. */
+  'laggingCache',
+  /** A write of Holdfast times out, before or after it is applied. */
+  'lostWrites',
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];

@@ -26,6 +26,7 @@ export const excuses = new Excuses({
   seemsToHang: stopping(
     'restarts a server that has had no counted player since its update, and fell silent before its rollout finished.',
   ),
+  countNotStored: players('If that write fails, and the game gives no further answer, the player stays unknown.'),
   // Claims
   claimExpired: fleets('The claim is `claimSeconds` old, and then the pre-delete hook succeeds.'),
   evictedFromLostNode: admission('is on a node that is gone or not Ready, unless its game still reports players;'),
@@ -61,6 +62,9 @@ export const excuses = new Excuses({
     'a new pod in a fleet with matches, for two minutes after its containers have started, or ten until then.',
   ),
   behindFirstBatch: players('A server that has not answered then holds the rollout only when it is overdue'),
+  changeNotInCache: updates(
+    'Holdfast reads pods from a cache, and so may act before it sees that another pod has failed or is gone.',
+  ),
   // The budget and the readiness gate
   budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
   budgetOfHungVersion: stopping('It needs no slot of `maxUnavailable`.'),

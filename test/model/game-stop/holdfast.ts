@@ -1,4 +1,6 @@
 /** The product's planner, writes, poller, offers and admission plugin, wired to the world. */
+
+import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
@@ -10,23 +12,34 @@ import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts'
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
-import type { HookCommandState, Move, Plan } from '../../../core/workload/plan/types.ts';
+import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
+import type { HookCommandState, Move, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
+import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
+import { Connection, LOST } from './connection.ts';
 import { advanceRun } from './hooks.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
 import type { World } from './world.ts';
+import { WriteProtocol } from './write-protocol.ts';
 
 const { signal } = new AbortController();
+const DEFERRED = { result: 'moved' } as const;
+
+/** The leader's loops try again. A patch for the UID of a replaced pod is invalid. */
+function retryLater(error: unknown): void {
+  if (!isApiError(error, 'timeout', 'conflict', 'notFound', 'invalid')) throw error;
+}
 
 export class Holdfast {
   readonly revisions;
@@ -48,13 +61,19 @@ export class Holdfast {
   /** The pod that the current move or eviction has stopped without a count. */
   #uncounted?: Pod;
   #warningsBefore = 0;
+  /** The resourceVersion of the last write of a move to a pod. */
+  #lastWrite = 0;
   #poller?: PlayerPoller;
   readonly #world: World;
   readonly #ports;
+  readonly connection: Connection;
+  readonly #protocol: WriteProtocol;
 
   constructor(world: World) {
-    const { api, draw, random, queryPlayers } = world;
+    const { api, draw, random } = world;
     this.#world = world;
+    this.connection = new Connection(world);
+    this.#protocol = new WriteProtocol(api, this.connection);
     this.revisions = buildRevisions(draw);
     this.workload = api.update(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
@@ -64,19 +83,17 @@ export class Holdfast {
 
     const workloads = { get: () => this.workload, getByUid: () => this.workload };
     const byName = { get: ({ name }: { name: string }) => api.objects.get(name) };
-    const pods = {
-      getByUid: (uid?: string) => api.pods.find(({ metadata }) => metadata.uid === uid),
-      ...byName,
-      byIndex: () => api.pods,
-      whenReached() {},
-    };
-    const warn = (fields: { err?: Error }, message: string) => {
+    // A cache may still have a pod that is gone.
+    const queryPlayers: QueryPlayers = async (query, ...rest) =>
+      api.objects.has(query.host) ? world.queryPlayers(query, ...rest) : { problem: 'no reply', isTimeout: true };
+    const warn = (fields: { err?: Error; problem?: string }, message: string) => {
+      if (fields.err === LOST || (fields.problem && world.faults.has('lostWrites'))) return;
       throw fields.err ?? new Error(`${message}: ${JSON.stringify(fields)}`);
     };
     this.#ports = {
-      client: api.client,
+      client: this.connection.client,
       stores: {
-        pods,
+        pods: this.connection.pods.store,
         controllerRevisions: byName,
         nodes: byName,
         gameDeployments: workloads,
@@ -102,6 +119,7 @@ export class Holdfast {
   async step(): Promise<void> {
     const world = this.#world;
     this.acting = undefined;
+    this.connection.advance();
     const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
     const node = { kind: 'Node', metadata: { name: 'node-1' }, status: { conditions } } as Node;
     // The planner sees the cordon only while it matters, or no pod could be replaced.
@@ -122,7 +140,7 @@ export class Holdfast {
     }
     await this.#lead(node);
     for (const run of world.api.list<HookRun>('HookRun')) {
-      const pod = this.#ports.stores.pods.getByUid(run.metadata.labels?.[POD_UID_LABEL]);
+      const pod = world.api.pods.find(({ metadata }) => metadata.uid === run.metadata.labels?.[POD_UID_LABEL]);
       if (pod === undefined) world.api.objects.delete(run.metadata.name);
       else if (!isTerminal(run.status?.phase) && (!isOutage || isRemovalRun(run)))
         await advanceRun(world, run, pod, this.workload, this.#ports);
@@ -140,7 +158,7 @@ export class Holdfast {
     if (!verdict.allowed) return;
     if (verdict.warning) this.warnings.push(verdict.warning);
     this.onAdmitted(pod.metadata.name);
-    await this.#ports.client.delete(podType, pod.metadata);
+    this.#world.api.server.delete(podType, pod.metadata);
     this.#begin(undefined);
   }
 
@@ -154,15 +172,19 @@ export class Holdfast {
     for (const pod of this.#poller ? [] : api.pods)
       this.#world.serverOf(pod).mayCountAsProven ||=
         revisionOf(pod) === this.#world.stable && !isUnanswered(playerStateOf(pod));
+    const { client, stores } = this.#ports;
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
     this.#world.isPolling = true;
-    for (const pod of api.pods)
+    for (const pod of stores.pods.list())
       if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
-        await this.#poller.reconcile(pod.metadata.uid!, signal);
+        await this.#poller.reconcile(pod.metadata.uid!, signal).catch(retryLater);
     this.#world.isPolling = false;
-    for (const pod of api.pods.filter(() => random.chance(0.7))) {
-      const patch = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs });
-      if (patch !== undefined) this.onOffer(pod, api.update(pod, patch));
+    for (const pod of stores.pods.list().filter(() => random.chance(0.7))) {
+      const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
+      const before = api.objects.get(pod.metadata.name);
+      if (body !== undefined) await client.patch(podType, pod.metadata, { kind: 'merge', body }).catch(retryLater);
+      const after = api.objects.get(pod.metadata.name);
+      if (after !== before) this.onOffer(before as Pod, after as Pod);
     }
   }
 
@@ -173,6 +195,8 @@ export class Holdfast {
     const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
     this.workload = api.update(this.workload, { spec, status });
     if (!api.objects.has(this.target)) api.update(newControllerRevision(this.workload, 0, this.target));
+    const observed = this.#protocol.observe();
+    if (observed === undefined) return;
     const leavingTaints = this.workload.spec.players?.leaveServices
       ? [{ key: 'cordon', effect: 'NoSchedule' }]
       : undefined;
@@ -182,34 +206,58 @@ export class Holdfast {
       updateRevision: this.target,
       stableRevision: stable,
       allowance: { revision: this.wanted, partition: this.partition, paused: false },
-      pods: api.pods,
+      ...observed,
       nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
-      hookRuns: api.list<HookRun>('HookRun').filter((run) => !isRemovalRun(run)),
+      hookRuns: observed.hookRuns.filter((run) => !isRemovalRun(run)),
       hookTemplates: HOOK_TEMPLATES,
       listReadyReaders: () => this.#listReadyReaders(),
       gates: this.commands,
-      nowMs: api.nowMs,
       seed: String(api.nowMs),
       ...(isOutage && { isOutage }),
     });
+    this.#world.staleInPlan = this.#listStale(observed.pods);
     this.plan = planByKind(input);
     this.onWave();
-    const context = {
-      ports: this.#ports,
-      namespace: 'default',
-      tools: { ...this.#ports, fence: { isOpen: () => true } },
-      observed: { workload: this.workload, input },
-      results: { recordVersion() {} },
-    } as unknown as MoveContext;
-    for (const move of this.plan.moves) {
-      this.#begin(move);
-      const { outcome } = await tryPerform(move, context);
-      this.#world.log(`${move.act} ${move.pod}, because ${move.reason}: ${outcome.result}`);
-    }
-    this.#begin(undefined);
+    await this.#send(this.plan, input);
     if (!this.plan.reached || this.partition > 0) return;
     this.#world.stable = this.wanted;
     this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });
+  }
+
+  async #send(plan: Plan, input: PlanInput): Promise<void> {
+    const { fence, results, end } = this.#protocol.beginWave(plan, input);
+    // A wave takes its HookRuns from the cache, even after a consistent read.
+    const hookRuns = this.connection.hookRuns.store.list().filter((run) => !isRemovalRun(run));
+    const context = {
+      ports: this.#ports,
+      namespace: 'default',
+      tools: { ...this.#ports, fence },
+      observed: { workload: this.workload, input: { ...input, hookRuns } },
+      results,
+    } as unknown as MoveContext;
+    for (const move of plan.moves) {
+      this.#begin(move);
+      const before = this.connection.pods.latestVersion;
+      const isDeferred = isUnsafeWhenStale(move) && fence.isPlanStale();
+      const { item, outcome } = isDeferred ? { item: move, outcome: DEFERRED } : await tryPerform(move, context);
+      results.add(item, outcome);
+      const { latestVersion } = this.connection.pods;
+      if (outcome.result !== 'moved' && latestVersion !== before) this.#lastWrite = latestVersion;
+      this.#world.log(`${move.act} ${move.pod}, because ${move.reason}: ${outcome.result}`);
+    }
+    this.#begin(undefined);
+    end();
+  }
+
+  /** Empty if the plan lacks a write of an earlier wave, which nothing excuses. */
+  #listStale(observed: Pod[]): string[] {
+    if (this.connection.pods.store.highestResourceVersion < this.#lastWrite) return [];
+    const { pods } = this.#world.api;
+    const isIn = (list: Pod[], { metadata }: Pod) =>
+      list.some((each) => each.metadata.resourceVersion === metadata.resourceVersion);
+    return [...observed, ...pods]
+      .filter((pod) => !isIn(observed, pod) || !isIn(pods, pod))
+      .map((pod) => pod.metadata.name);
   }
 
   #listReadyReaders(): ReadyReader[] | undefined {

@@ -9,6 +9,7 @@ import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
+import { getMarkedHookRunNames } from '../../../core/pods/marks.ts';
 import { getReadinessGateState } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -66,6 +67,7 @@ export async function advanceRun(
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
     if (!isWaitRun(run)) {
       server.hasHookErred = result.phase === 'Error';
+      if (isRemovalRun(run)) server.hasRemovalErred = server.hasHookErred;
       server.hasHookFailed = result.phase === 'Failed' && !metric.provider.players;
       server.hookStartedAtMs = Date.parse(run.metadata.creationTimestamp!);
     }
@@ -74,7 +76,9 @@ export async function advanceRun(
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.
     const keepsResult = !workload.spec.players && getReadinessGateState(pod) === 'closed' && server.hooks.has(key);
-    if (keepsResult && server.hooks.get(key) !== 'started') continue;
+    // A run whose deletion was lost goes on, and cannot undo the save of its successor.
+    const isLeftOver = !isRemovalRun(run) && !getMarkedHookRunNames(pod).includes(run.metadata.name);
+    if ((keepsResult || (isLeftOver && server.hooks.has(key))) && server.hooks.get(key) !== 'started') continue;
     if (!metric.provider.players)
       server.hooks.set(key, metric.name === 'save' && result.phase === 'Successful' ? 'done' : 'started');
     // People have played since the save.

@@ -63,7 +63,7 @@ export function listDoubts(world: World, wanted: string): Doubt[] {
   const behindFirstBatch = isBehindFirstBatch(world, updated, left);
   return doubts.map(({ pod, conditions }) => ({
     name: pod.metadata.name,
-    conditions: { ...conditions, behindFirstBatch },
+    conditions: { ...conditions, behindFirstBatch, changeNotInCache: world.staleInPlan.includes(pod.metadata.name) },
   }));
 }
 
@@ -80,6 +80,9 @@ const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status ==
 
 const isInService = (pod: Pod) => conditionOf(pod, 'Ready')?.status === 'True' && !isClosed(pod) && isUp(pod, 'game');
 
+export const countWithStale = ({ staleInPlan }: World, pods: Pod[]): number =>
+  new Set([...staleInPlan, ...pods.map(({ metadata }) => metadata.name)]).size;
+
 /** Whether the write takes more servers from their players than `maxUnavailable` allows, whatever they answer. */
 export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, after?: Pod): boolean {
   const { draw, api } = world;
@@ -92,9 +95,11 @@ export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, 
     isPatchPending(before, api.nowMs)
   )
     return false;
-  if (api.pods.filter(isInService).length - 1 >= spec.replicas! - (2 - draw.surge)) return false;
+  const needed = spec.replicas! - (2 - draw.surge) + 1;
+  if (api.pods.filter(isInService).length >= needed) return false;
   return !excuses.apply({
     budgetOfFleet: draw.kind === 'fleet',
     budgetOfHungVersion: seemsToHang(world, before) && isUnanswered(playerStateOf(before)),
+    changeNotInCache: countWithStale(world, api.pods.filter(isInService)) >= needed,
   });
 }

@@ -25,7 +25,7 @@ it.each<[string, Scope]>([
 ])('%s, with any pair of features and faults', async (_, scope) => {
   const missing = new Set(HAS_CHOSEN_SEEDS ? [] : listPossiblePairs(scope));
   const required = new Set(freshSeeds(SEEDS));
-  for (const seed of new Set([...listSeeds(1, SEEDS), ...required])) {
+  for (const seed of new Set([...listSeeds(1, 3 * SEEDS), ...required])) {
     const addsPair = () => listPairs(drawFor(seed, new Random(seed), scope)).some((pair) => missing.has(pair));
     if (!required.has(seed) && (missing.size === 0 || !addsPair())) continue;
     const run = new Run(seed, scope);

@@ -53,6 +53,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
     silentOnLostNode: isLost && isCountOld,
     silentAfterShutdown: hasShutDown && isCountOld,
     silentWithoutController: (isLost || hasShutDown) && isUnattended(world, stop),
+    countNotStored: world.serverOf(pod).isCountUnstored,
   });
   if (isExcused) return undefined;
   if (isCounted) return 'a counted player was cut off';
@@ -107,7 +108,9 @@ function mayOmitHook(world: World, stop: Stop): boolean {
 /** For a hook that has started, and has not saved. */
 function mayBypassHook(world: World, stop: Stop): boolean {
   const { pod, cause } = stop;
-  const { lastCheck, hasShutDown, hasHookErred, hasHookFailed, hookStartedAtMs = 0 } = world.serverOf(pod);
+  const server = world.serverOf(pod);
+  const { lastCheck, hasShutDown, hasHookFailed, hookStartedAtMs = 0 } = server;
+  const hasHookErred = server.hasHookErred || (cause === 'eviction' && server.hasRemovalErred);
   const isSilent = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));
   const isFix = cause === 'restart' || cause === 'recreate';
   const isSlow = hookStartedAtMs + 30_000 <= world.api.nowMs;
@@ -117,6 +120,7 @@ function mayBypassHook(world: World, stop: Stop): boolean {
     hookOfGameThatIsDown: looksDown(world, pod) && hasHookErred,
     hookOutlastsFix: looksDown(world, pod) && isFix && (hasHookFailed || isSlow),
     hookOfHungVersion: seemsToHang(world, pod) && isSilent && (hasHookErred || (isFix && isSlow)),
+    countNotStored: server.isCountUnstored && isSilent,
     hookOverdue: isOverdue(world, pod) && isSilent && hasHookErred,
     hookAfterShutdown: hasShutDown && hasHookErred,
     hookOfFailedPod:

@@ -7,6 +7,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { excuses } from './excuses.ts';
 import { minReadyOf } from './manifests.ts';
+import { countWithStale } from './progress.ts';
 import { actualStatusOf, isUp, type World } from './world.ts';
 
 const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
@@ -66,6 +67,13 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
     silentCountsAsServing: isEnough(
       (pod) => !isRecovering(world, pod) || (playerStateOf(pod) === 'silent' && !isPatchPending(pod, api.nowMs)),
     ),
+    changeNotInCache:
+      countWithStale(
+        world,
+        api.pods.filter((pod) => !isRecovering(world, pod)),
+      ) -
+        1 >=
+      spec.replicas! - (2 - draw.surge),
   });
   return isExcused ? undefined : 'the budget counted a restarting pod';
 }

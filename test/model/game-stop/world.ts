@@ -24,6 +24,8 @@ export interface Server {
   hadMatch?: boolean;
   /** The last measurement of a user's hook got no answer, or failed. */
   hasHookErred?: boolean;
+  /** The same for the run of an eviction, beside which the workload may have one of its own. */
+  hasRemovalErred?: boolean;
   hasHookFailed?: boolean;
   /** When the latest run of a user's hook was created. */
   hookStartedAtMs?: number;
@@ -47,6 +49,8 @@ export interface Server {
   awaitsSigterm?: boolean;
   /** When a query last reported a player. */
   countedAtMs?: number;
+  /** That query met a lagging cache or lost writes, and the label has not shown a player since. */
+  isCountUnstored?: boolean;
   /** It has not answered since its pod was created, or an update restarted its game. */
   isUnheard: boolean;
   /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
@@ -92,6 +96,8 @@ export class World {
   isOpen = false;
   stable = 'r1';
   isPolling = false;
+  /** The pods that others have changed or deleted, without the current plan showing it. */
+  staleInPlan: string[] = [];
   /** A Service or a PodDisruptionBudget selects the pods. */
   hasReader: boolean;
   exitCode = 137;
@@ -144,7 +150,11 @@ export class World {
     server.isUnheard = false;
     const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
     if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
-    if (server.lastCheck > 0) server.countedAtMs = this.api.nowMs;
+    if (server.lastCheck > 0) {
+      const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
+      server.countedAtMs = this.api.nowMs;
+      server.isCountUnstored = isDisturbed && playerStateOf(pod) !== 'occupied';
+    }
     for (const player of server.players) player.isCounted = true;
     this.#admit(pod, 0.02);
     return { players: server.lastCheck };
@@ -154,6 +164,7 @@ export class World {
   noteWrite(before: Pod, after?: Pod): void {
     if (after === undefined) return;
     const server = this.serverOf(before);
+    if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];

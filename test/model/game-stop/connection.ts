@@ -1,0 +1,82 @@
+/** What lies between the controller and the API server: a client that loses writes, and caches that lag. */
+import { controllerIndex } from '../../../activities/ports.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { hookRuns, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
+import { ObjectStore } from '../../../kubernetes/store.ts';
+import { WatchHealth } from '../../../kubernetes/watch-health.ts';
+import { apiError } from '../../support/fixtures/fake-api-server.ts';
+import { FakeClient, isWrite, type Request } from '../../support/fixtures/fake-client.ts';
+import type { World } from './world.ts';
+
+export const LOST = apiError('timeout', 'the request was lost');
+
+/** Longer than the controller waits for a cache. */
+const MAX_LAG_MS = 16_000;
+
+/** Each watch lags by itself, and keeps the order of its events. */
+class Watch<T extends KubernetesObject> {
+  readonly store: ObjectStore<T>;
+  /** Of the last event, whether or not it has arrived. */
+  latestVersion = 0;
+  readonly #world: World;
+  readonly #backlog: { atMs: number; deliver(): void }[] = [];
+  #lagMs?: number;
+
+  constructor(world: World, type: ResourceType<T>) {
+    const { api } = world;
+    this.#world = world;
+    this.store = new ObjectStore<T>({ indexes: controllerIndex, health: new WatchHealth(() => api.nowMs) });
+    this.store.replace([], '0');
+    this.store.health.markConnected();
+    // First, because another listener removes a pod as soon as it is terminating.
+    api.server.listeners.unshift((plural, event, object) => {
+      if (plural !== type.plural) return;
+      this.latestVersion = api.server.version;
+      this.#backlog.push({ atMs: api.nowMs, deliver: () => this.store.apply(event, object as T) });
+      this.advance();
+    });
+  }
+
+  /** The server answers each probe, so only a version that the controller waits for reveals a lag. */
+  advance(): void {
+    const { api, random, faults } = this.#world;
+    this.store.health.recordContact();
+    const isLagging = this.#backlog.length > 0 && !faults.has('controllerOutage') && this.#world.has('laggingCache');
+    this.#lagMs = isLagging ? (this.#lagMs ?? random.below(random.below(MAX_LAG_MS) + 1)) : undefined;
+    while (this.#backlog[0] && this.#backlog[0].atMs + (this.#lagMs ?? 0) <= api.nowMs)
+      this.#backlog.shift()!.deliver();
+  }
+}
+
+export class Connection {
+  readonly client: FakeClient;
+  readonly pods: Watch<Pod>;
+  readonly hookRuns: Watch<HookRun>;
+  readonly #world: World;
+  #hasLostLast = false;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.client = new FakeClient(world.api.server, async (request, handle) => this.#send(request, handle));
+    this.pods = new Watch(world, pods);
+    this.hookRuns = new Watch(world, hookRuns);
+  }
+
+  advance(): void {
+    this.pods.advance();
+    this.hookRuns.advance();
+  }
+
+  /** The read that would tell what has become of a lost write may be lost too. */
+  #send<R>(request: Request, handle: () => R): R {
+    const world = this.#world;
+    const chance = isWrite(request) ? 0.25 : this.#hasLostLast ? 0.5 : 0;
+    this.#hasLostLast = chance > 0 && world.has('lostWrites') && world.random.chance(chance);
+    if (!this.#hasLostLast) return handle();
+    const isHandled = isWrite(request) && world.random.chance(0.5);
+    world.log(`${isHandled ? 'the answer to' : 'the request'} ${request.verb} ${request.name} is lost`);
+    if (isHandled) handle();
+    throw LOST;
+  }
+}

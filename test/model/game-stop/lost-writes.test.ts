@@ -1,0 +1,39 @@
+/** Writes whose answer is lost, or that meet a newer pod than the cache has. */
+import { expect, it } from 'vitest';
+import { labelIfOccupied } from '../../../activities/players/count.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { LOST } from './connection.ts';
+import { Script } from './script.ts';
+
+it.each([
+  ['InplaceUpdate', 1],
+  ['InplaceUpdate', 2],
+  ['RollingUpdate', 1],
+  ['RollingUpdate', 2],
+] as const)('players who are cut off get a Warning if answers are lost (%s, %i in a row)', async (strategy, count) => {
+  const script = await new Script({ strategy, maxWait: true }).occupyAll();
+  const { holdfast } = script;
+  let left: number = count;
+  holdfast.connection.client.send = async (_, handle) => {
+    const result = (async () => handle())();
+    await result.catch(() => undefined);
+    if (script.cutOff > 0 && left-- > 0) throw LOST;
+    return result;
+  };
+  holdfast.target = 'r2';
+  await script.run();
+  expect([script.revisions, holdfast.warnings]).toEqual([['r2'], [expect.stringMatching(/^PlayersCutOff/)]]);
+});
+
+it.each([
+  ['is recorded after any other change of the pod', { metadata: { labels: { team: 'red' } } }, 'occupied'],
+  ['is not recorded for the next image', { spec: { containers: [{ name: 'game', image: 'game:2' }] } }, 'empty'],
+  ['is not recorded for the next process', { status: { containerStatuses: [] } }, 'empty'],
+])('a counted player %s', async (_, change, label) => {
+  const script = new Script({});
+  await script.run();
+  const { pod: cached, world, holdfast } = script;
+  world.api.update(cached, change);
+  await labelIfOccupied({ client: holdfast.connection.client, nowMs: () => world.api.nowMs }, cached, 1);
+  expect(playerStateOf(script.pod)).toBe(label);
+});
