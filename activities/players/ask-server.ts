@@ -7,7 +7,7 @@ import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { parsePlayers } from '../../crds/players.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { controllerRevisions } from '../../kubernetes/resource-types.ts';
+import { controllerRevisions, pods } from '../../kubernetes/resource-types.ts';
 import type { Stores } from '../ports.ts';
 import { askPod } from './ask-pod.ts';
 import type { PlayerAnswer, QueryPlayers } from './types.ts';
@@ -47,7 +47,10 @@ export async function recordQuery(ports: RevisionPorts, pod: Pod, workload: Game
     { uid: revision.metadata.uid },
     { metadata: { annotations: queryAnnotation(workload.spec.players) } },
   );
-  await ports.client.patch(controllerRevisions, revision.metadata, patch).catch(() => RECORDING.delete(revision));
+  // If the cache lacks an update of the pod, the answer is that of its next revision.
+  const current = await ports.client.get(pods, pod.metadata).catch(() => undefined);
+  if (current === undefined || revisionOf(current) !== revisionOf(pod)) RECORDING.delete(revision);
+  else await ports.client.patch(controllerRevisions, revision.metadata, patch).catch(() => RECORDING.delete(revision));
 }
 
 /** The cached versions that have been written. Thousands of pods may answer before the cache shows the write. */

@@ -1,5 +1,6 @@
 /** Writes whose answer is lost, or that meet a newer pod than the cache has. */
 import { expect, it } from 'vitest';
+import { recordQuery } from '../../../activities/players/ask-server.ts';
 import { labelIfOccupied } from '../../../activities/players/count.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { LOST } from './connection.ts';
@@ -36,4 +37,15 @@ it.each([
   world.api.update(cached, change);
   await labelIfOccupied({ client: holdfast.connection.client, nowMs: () => world.api.nowMs }, cached, 1);
   expect(playerStateOf(script.pod)).toBe(label);
+});
+
+it("an answer after an update that the cache lacks does not change the old revision's query", async () => {
+  const script = new Script({ query: 'moves' });
+  await script.run();
+  const { pod: cached, world, holdfast } = script;
+  const recorded = world.api.objects.get('r1');
+  holdfast.target = 'r2';
+  await script.run();
+  await recordQuery({ client: holdfast.connection.client }, cached, holdfast.workload);
+  expect([script.revisions, world.api.objects.get('r1')]).toEqual([['r2'], recorded]);
 });
