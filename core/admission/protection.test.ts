@@ -111,3 +111,13 @@ test('a Warning counts the players of a removed pod, unless its wait is newer th
   ]);
   expect(warningsOf(occupied, owner, [aCountingRun(0, 'Successful', { value: '0' })])).toEqual([]);
 });
+
+test('the eviction of a server that does not answer gets a Warning, also from a lost node', () => {
+  const owner = aWorkload({ players: PLAYERS });
+  const silent = disrupted('EvictionByEvictionAPI')
+    .with(({ metadata }) => Object.assign(metadata.labels!, { [PLAYERS_LABEL]: 'silent' }))
+    .build();
+  expect(warningsOf(silent, owner)).toMatchObject([{ reason: 'RemovedBeforeHook' }, { reason: 'StoppedWithoutCount' }]);
+  const lost = toEviction(silent, owner, node('Unknown'), NOW)!;
+  expect(describeEarlyRemoval(lost, [])).toMatchObject([{ reason: 'StoppedWithoutCount' }]);
+});

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { seeds } from '../../support/tier.ts';
+import { excuses } from './excuses.ts';
 import { Run } from './run.ts';
 
 const WRITES = ['patch Pod', 'create Lease', 'patch Lease', 'delete Lease'];
@@ -36,6 +37,10 @@ async function playSeeds(all: readonly number[], afterFaults: (run: Run) => Prom
   }
   return events;
 }
+
+afterAll(() => void process.stdout.write(`Excuses of the allocation model:\n${excuses.describeCounts()}\n`));
+
+test('the manual states each excuse', () => expect(excuses.listUndocumented()).toEqual([]));
 
 test('no place is given twice and no ID gets two, and after the faults every retry succeeds', async () => {
   const events = await playSeeds(seeds(5_000, { atLeast: MIN_SEEDS }), async (run) => {

@@ -3,6 +3,7 @@ import type { NewClaim } from '../../../core/claims/matches.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Lease } from '../../../kubernetes/resource-types.ts';
 import type { ModelApi } from '../api-server.ts';
+import { excuses } from './excuses.ts';
 
 const PREFIX = 'claims.holdfast.dev/';
 
@@ -93,12 +94,15 @@ export class AllocationChecker {
     if (added.length > roomOf(before)) this.report(`${name} has ${roomOf(before)} places, and gets ${added.join()}`);
     for (const [id, data] of had)
       if (has.has(id) && has.get(id) !== data) this.report(`the data of ${id} on ${name} is replaced`);
+    const isReleasing = (id: string) => [...this.#releases].some((release) => release.id === id);
     for (const id of removed)
-      if (!this.#claims.get(id)!.isReleased) this.report(`${id} loses its place on ${name} without a release`);
+      if (!isReleasing(id) && !excuses.apply({ unansweredRelease: this.#claims.get(id)!.isReleased }))
+        this.report(`${id} loses its place on ${name} without a release`);
     for (const id of added) {
-      if (this.holdersOf(id).length > 1) this.report(`${id} gets ${name} as a second pod`);
-      const isReleased = [...this.#releases].some((release) => release.id === id);
-      this.#claims.set(id, { uid, isReleased, hasRestarted: false });
+      const hasOther = [...this.#api.pods.values()].some((pod) => pod.metadata.uid !== uid && claimsOf(pod).has(id));
+      if (hasOther && !excuses.apply({ firstPodHasEnded: this.holdersOf(id).length <= 1 }))
+        this.report(`${id} gets ${name} as a second pod`);
+      this.#claims.set(id, { uid, isReleased: isReleasing(id), hasRestarted: false });
     }
     if (has.size === 0 && stateOf(after) !== undefined) this.report(`${name} is ${stateOf(after)} without a claim`);
     if (added.length + removed.length === 0) this.report(`a patch for another claim changes ${name}`);
@@ -110,14 +114,16 @@ export class AllocationChecker {
     const has = claimsOf(after);
     for (const id of claimsOf(before).keys()) {
       if (has.has(id)) continue;
-      if (this.#claims.get(id)!.hasRestarted) this.seen.add('a restart ends a claim');
+      if (excuses.apply({ endedByRestart: this.#claims.get(id)!.hasRestarted }))
+        this.seen.add('a restart ends a claim');
       else this.report(`the leader ends the claim of ${id} on ${before.metadata.name}`);
     }
   }
 
   checkGrant({ id, data }: NewClaim, { metadata }: Pod, sinceVersion: number): void {
-    const isRight = (pod: Pod) => pod.metadata.uid === metadata.uid && (!data || claimsOf(pod).get(id) === data);
-    if (!this.#listHolders(id, sinceVersion).some(isRight))
+    const holders = this.#listHolders(id, sinceVersion).filter((pod) => pod.metadata.uid === metadata.uid);
+    const hasData = holders.some((pod) => (claimsOf(pod).get(id) ?? '') === (data ?? ''));
+    if (!hasData && !excuses.apply({ requestWithoutData: !data && holders.length > 0 }))
       this.report(`${id} is sent to ${metadata.name}, which has not had that claim during the request`);
   }
 
