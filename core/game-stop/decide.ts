@@ -24,7 +24,7 @@ export function decideStop(stop: Stop): StopDecision {
   if (isHeldByClaim(stop, server)) return { next: 'claim' };
   const hook = judgeHook(stop, server);
   if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
-  const check = countsPlayers ? judgePlayers(stop, server) : 'none';
+  const check = countsPlayers ? judgePlayers(stop, server, hook) : 'none';
   // The last check may get the game's first answer, and then its hook must run after all.
   if (check === 'waived' && needsHookIfAnswering(stop, hook)) return allow('silent');
   if (check === 'notOccupied' && needsHookIfAnswering(stop, hook)) return allow('unanswered');
@@ -55,11 +55,13 @@ function isHeldByClaim(stop: Stop, { process, players }: ServerState): boolean {
 }
 
 /** Undefined while the stop must wait for players. */
-function judgePlayers(stop: Stop, server: ServerState): LastCheck | undefined {
+function judgePlayers(stop: Stop, server: ServerState, hook: HookOutcome | undefined): LastCheck | undefined {
   if (server.players === 'none') return 'stopped';
   if (isWaived(stop)) return 'waived';
   if (isSilenceEmpty(server)) return 'notOccupied';
-  return seemsEmpty(stop) ? 'empty' : undefined;
+  // A hook that was bypassed has no result. A wait would get an answer, and so start that hook again.
+  const run = hook === 'bypassed' && stop.run?.kind === 'hook' ? undefined : stop.run;
+  return seemsEmpty({ ...stop, run }) ? 'empty' : undefined;
 }
 
 function isWaived({ run, isUnattended, pod, workload, nowMs }: Stop): boolean {

@@ -9,7 +9,7 @@ import { getsNoAnswers } from '../hooks/unanswered.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, lastCountOf, wasOutlastedByPlayers } from '../players/wait.ts';
 import { containerStatusOf } from '../pods/containers.ts';
-import { classifyContainers, findExitedContainers } from '../pods/game-containers.ts';
+import { classifyContainers, findExitedContainers, isAnyRunning } from '../pods/game-containers.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
@@ -118,8 +118,12 @@ function mayBypass(stop: Stop, { players }: ServerState, need: HookNeed): boolea
 
 /** A fleet replaces an idle pod that will not become ready. Its hook may need the container that has failed, and a game that fails its probe may be unable to save. */
 function hasFailedWithPod({ pod, workload, cause }: Stop, hookRun: HookRun): boolean {
-  if (cause !== 'scaleIn' || fleetOf(workload) === undefined || isClaimed(pod)) return false;
-  if (!getMoveMark(pod)?.isFailedStart && findExitedContainers(pod).length === 0) return false;
-  const isGameReady = classifyContainers(pod, workload).likely.every((name) => containerStatusOf(pod, name)?.ready);
-  return getsNoAnswers(hookRun) || (isTerminal(hookRun.status?.phase) && !isGameReady);
+  const mark = cause === 'eviction' ? undefined : getMoveMark(pod);
+  if (mark?.kind !== 'scale-in' || fleetOf(workload) === undefined || isClaimed(pod)) return false;
+  if (!mark.isFailedStart && findExitedContainers(pod).length === 0) return false;
+  const isGameReady = classifyContainers(pod, workload).likely.some((name) => containerStatusOf(pod, name)?.ready);
+  const hasEnded = isTerminal(hookRun.status?.phase);
+  // Once the failed container runs again, the hook may get its answers.
+  const isAllRunning = pod.spec.containers.every(({ name }) => isAnyRunning(pod, [name]));
+  return hasEnded ? !isGameReady || getsNoAnswers(hookRun) : getsNoAnswers(hookRun) && !(isGameReady && isAllRunning);
 }

@@ -22,7 +22,7 @@ import { passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts'
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
-import { getMoveMark } from '../../core/pods/marks.ts';
+import { getMoveMark, isWaitMark } from '../../core/pods/marks.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -194,7 +194,9 @@ export class PlayerPoller {
     }
     const isWatched = isOnProbation(pod, workload, nowMs());
     const unansweredMs = recordAnswer(server, answer, nowMs());
-    const isWorking = judgeSilence(server, answer, pod, workload, nowMs());
+    const seemsReady =
+      'problem' in answer && (passesReadinessProbe(pod, workload) || (!server.isRestarted && this.#isDraining(pod)));
+    const isWorking = judgeSilence(server, answer, seemsReady, nowMs());
     const state = nextPlayerState(current, {
       ...answer,
       hasStopped: server.isRestarted,
@@ -220,6 +222,14 @@ export class PlayerPoller {
     return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };
   }
 
+  /** A hook that has reached the game may fail its probe on purpose, to keep new players out. */
+  #isDraining(pod: Pod): boolean {
+    const mark = worksUnseen(pod) ? getMoveMark(pod) : undefined;
+    if (mark === undefined || isWaitMark(mark)) return mark?.afterHook === 'passed';
+    const run = this.#ports.stores.hookRuns.get({ namespace: pod.metadata.namespace, name: mark.hookRun });
+    return run?.status?.metricResults?.some(({ successful }) => successful) ?? false;
+  }
+
   /** An update of labels keeps the process, so a revert would otherwise find it proven without an answer. */
   #forgetOutdatedProof(pod: Pod): void {
     const server = this.#servers.get(pod.metadata.uid);
@@ -230,7 +240,10 @@ export class PlayerPoller {
     const { uid } = pod.metadata;
     const known = this.#servers.get(uid);
     if (known?.processes.some((id) => processes.includes(id))) return Object.assign(known, { processes });
-    const server = { processes, isRestarted: known !== undefined, provenRevision: findStableRevision(pod, workload) };
+    // A new leader cannot know whether a server of an earlier rollout has outlasted it.
+    const isEarlier = !known && playerStateOf(pod) === 'empty' && revisionOf(pod) !== workload.status?.updateRevision;
+    const provenRevision = isEarlier ? revisionOf(pod) : findStableRevision(pod, workload);
+    const server = { processes, isRestarted: known !== undefined, provenRevision };
     this.#servers.set(uid, server);
     return server;
   }
@@ -273,17 +286,8 @@ const findStableRevision = (pod: Pod, { status }: GameWorkload): string | undefi
 const toKey = ({ metadata: { namespace, name, uid } }: Pod): Key => ({ namespace, name, uid });
 
 /** Whether a server works without answering. Undefined during a short lapse of that evidence, as in a change of maps. */
-function judgeSilence(
-  server: Server,
-  answer: PlayerAnswer,
-  pod: Pod,
-  workload: GameWorkload,
-  nowMs: number,
-): boolean | undefined {
-  // A hook may fail the probe on purpose, to keep new players out.
-  const mark = getMoveMark(pod);
-  const isDraining = mark !== undefined && !mark.onlyWaits && worksUnseen(pod) && !server.isRestarted;
-  const isWorking = 'problem' in answer && !answer.isTimeout && (isDraining || passesReadinessProbe(pod, workload));
+function judgeSilence(server: Server, answer: PlayerAnswer, seemsReady: boolean, nowMs: number): boolean | undefined {
+  const isWorking = 'problem' in answer && !answer.isTimeout && seemsReady;
   server.hangsSinceMs = isWorking || 'players' in answer ? undefined : (server.hangsSinceMs ?? nowMs);
   if (server.hangsSinceMs === undefined) return isWorking;
   return server.isRestarted || server.hangsSinceMs + SILENT_AFTER_MS <= nowMs ? false : undefined;

@@ -14,6 +14,7 @@ import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
 import type { Streak } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
+import { listRestarts } from './restarted-containers.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
@@ -122,9 +123,12 @@ function checkStreak(snapshot: PlanSnapshot, streak: Streak, isReached: boolean)
 function checkPods(snapshot: PlanSnapshot, isReached: boolean): PodTrouble {
   const { input, active, unavailable } = snapshot;
   const wanted = getWantedRevision(snapshot);
+  // New labels wait for an earlier restart, and cannot end it.
+  const keepsContainers = (view: PodView): boolean =>
+    view.stage.stage === 'restarting' && listRestarts(snapshot, view, wanted)?.length === 0;
   // A failing pod that is about to be replaced must not make the fix look failed. One on a lost node holds up that fix.
   const isKept = (view: PodView): boolean =>
-    view.revision === wanted || isReached || (view.isScheduled && !view.isNodeReady);
+    view.revision === wanted || isReached || keepsContainers(view) || (view.isScheduled && !view.isNodeReady);
   const { conditions } = input.workload.status ?? {};
   // Ready pods can only prolong a verdict, so a healthy workload's plan does not read them.
   const candidates = readAttention(conditions)?.reason === 'PodsFailing' ? active : unavailable;

@@ -64,6 +64,8 @@ export class Holdfast {
   /** The resourceVersion of the last write of a move to a pod. */
   #lastWrite = 0;
   #poller?: PlayerPoller;
+  /** The UIDs of the pods that the current leader has polled. */
+  readonly #polled = new Set<string | undefined>();
   readonly #world: World;
   readonly #ports;
   readonly connection: Connection;
@@ -95,6 +97,7 @@ export class Holdfast {
       stores: {
         pods: this.connection.pods.store,
         controllerRevisions: byName,
+        hookRuns: byName,
         nodes: byName,
         gameDeployments: workloads,
         gameStatefulSets: workloads,
@@ -169,15 +172,15 @@ export class Holdfast {
   /** Labels and offers lag. */
   async #lead(node: Node): Promise<void> {
     const { api, random } = this.#world;
-    for (const pod of this.#poller ? [] : api.pods)
-      this.#world.serverOf(pod).mayCountAsProven ||=
-        revisionOf(pod) === this.#world.stable && !isUnanswered(playerStateOf(pod));
+    if (this.#poller === undefined) this.#polled.clear();
     const { client, stores } = this.#ports;
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
     this.#world.isPolling = true;
     for (const pod of stores.pods.list())
-      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
+      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25)) {
+        this.#notePoll(pod);
         await this.#poller.reconcile(pod.metadata.uid!, signal).catch(retryLater);
+      }
     this.#world.isPolling = false;
     for (const pod of stores.pods.list().filter(() => random.chance(0.7))) {
       const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
@@ -186,6 +189,14 @@ export class Holdfast {
       const after = api.objects.get(pod.metadata.name);
       if (after !== before) this.onOffer(before as Pod, after as Pod);
     }
+  }
+
+  #notePoll(pod: Pod): void {
+    const { currentRevision, updateRevision } = this.workload.status ?? {};
+    const isOver = revisionOf(pod) === currentRevision || revisionOf(pod) !== updateRevision;
+    if (isOver && !this.#polled.has(pod.metadata.uid) && !isUnanswered(playerStateOf(pod)))
+      this.#world.serverOf(pod).mayCountAsProven = true;
+    this.#polled.add(pod.metadata.uid);
   }
 
   async #applyWave(isOutage: boolean): Promise<void> {

@@ -65,13 +65,14 @@ export async function advanceRun(
       : act(world, pod, metric);
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
-    if (!isWaitRun(run)) {
-      server.hasHookErred = result.phase === 'Error';
-      if (isRemovalRun(run)) server.hasRemovalErred = server.hasHookErred;
-      server.hasHookFailed = result.phase === 'Failed' && !metric.provider.players;
-      server.hookStartedAtMs = Date.parse(run.metadata.creationTimestamp!);
-    }
-    if (metric.provider.players && result.phase === 'Failed') server.isHookSettled = false;
+    if (!isWaitRun(run))
+      server.attempts.set(key, {
+        hasErred: result.phase === 'Error',
+        hasFailed: result.phase === 'Failed' && !metric.provider.players,
+        createdAtMs: Date.parse(run.metadata.creationTimestamp!),
+      });
+    if (metric.name === 'save' && result.phase === 'Successful') server.isHookSettled = true;
+    if (metric.provider.players && result.phase === 'Failed' && !server.isWaived) server.isHookSettled = false;
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.
@@ -84,5 +85,7 @@ export async function advanceRun(
     // People have played since the save.
     else if (result.phase === 'Failed' && server.hooks.get(key) === 'done') server.hooks.set(key, 'started');
   }
+  const attempt = server.attempts.get(key);
+  if (attempt && run.spec.terminate && !isWaitRun(run)) attempt.hasFailed = true;
   world.api.update({ ...run, status: settleRun(run.spec, status, nowMs) });
 }

@@ -13,6 +13,7 @@ export interface Stop {
   isHotPatch: boolean;
   /** An earlier patch has begun this update. */
   isLaterStep?: boolean;
+  isOutdated?: boolean;
 }
 
 const isOverridden = ({ pod, cause }: Stop) =>
@@ -108,12 +109,13 @@ function mayOmitHook(world: World, stop: Stop): boolean {
 /** For a hook that has started, and has not saved. */
 function mayBypassHook(world: World, stop: Stop): boolean {
   const { pod, cause } = stop;
-  const server = world.serverOf(pod);
-  const { lastCheck, hasShutDown, hasHookFailed, hookStartedAtMs = 0 } = server;
-  const hasHookErred = server.hasHookErred || (cause === 'eviction' && server.hasRemovalErred);
+  const { lastCheck, hasShutDown } = world.serverOf(pod);
+  const attempts = [...world.serverOf(pod).attempts.values()];
+  const hasHookErred = attempts.some(({ hasErred }) => hasErred);
+  const hasHookFailed = attempts.some(({ hasFailed }) => hasFailed);
   const isSilent = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));
-  const isFix = cause === 'restart' || cause === 'recreate';
-  const isSlow = hookStartedAtMs + 30_000 <= world.api.nowMs;
+  const isFix = cause === 'restart' || (cause !== 'eviction' && stop.isOutdated);
+  const isSlow = attempts.some(({ createdAtMs }) => createdAtMs + 30_000 <= world.api.nowMs);
   const isUnready = (name?: string) =>
     pod.status?.containerStatuses?.some((each) => !each.ready && each.name === (name ?? each.name));
   return excuses.apply({

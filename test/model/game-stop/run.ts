@@ -87,6 +87,8 @@ export class Run {
       const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
       if (this.#holdfast.plan?.reached && !api.pods.some(mustGo)) return;
     }
+    this.world.log(`the pods are ${JSON.stringify(api.pods)}`);
+    this.world.log(`the trouble is ${JSON.stringify(this.#holdfast.plan?.trouble)}`);
     this.violations.push(
       `the rollout, a drain or a Shutdown does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`,
     );
@@ -100,19 +102,33 @@ export class Run {
     const hasExited = findExitedContainers(pod).length > 0;
     const isMute = (isFrozen || isRefusing || (hasExited && isUnanswered(playerStateOf(pod)))) && !hasShutDown;
     const isWanted = revisionOf(pod) === holdfast.wanted;
-    if (isMute && !hasExited && isWanted && holdfast.wanted !== world.stable) {
+    const { trouble, blockers = [] } = holdfast.plan ?? {};
+    const isOverdue =
+      trouble === undefined && blockers.some((each) => each.pod === pod.metadata.name && each.runsClock);
+    if ((hasExited ? isOverdue && isClaimed(pod) : isMute) && isWanted && holdfast.wanted !== world.stable) {
       holdfast.isAborted = true;
       return;
     }
-    if (holdfast.plan?.trouble === undefined) return;
+    if (trouble === undefined) return;
     const awaitsRestart =
       imagePatchOf(pod)?.pending !== undefined || pod.spec.containers.some(({ name }) => !isUp(pod, name));
     const isDeleted = excuses.apply({
       personDeletesExitedPod: hasExited && world.draw.kind !== 'fleet',
       newLeaderKeepsSilentPod: isMute && !isWanted && isUnproven && mayCountAsProven && !world.draw.maxWait,
-      personDeletesSilentPod: isMute && ((isWanted && (hasExited || !awaitsRestart)) || !this.#goesByItself(pod)),
+      personDeletesSilentPod:
+        isMute &&
+        ((isWanted && hasExited) ||
+          (!awaitsRestart && (isWanted || this.#runsWantedSpec(pod))) ||
+          !this.#goesByItself(pod)),
     });
     if (isDeleted) world.api.objects.delete(pod.metadata.name);
+  }
+
+  /** Then only its labels will change, so nothing restarts its game. */
+  #runsWantedSpec(pod: Pod): boolean {
+    const { revisions, wanted } = this.#holdfast;
+    const [own, next] = [revisionOf(pod), wanted].map((name) => revisions.find((each) => each.name === name)?.template);
+    return isDeepStrictEqual(own, next);
   }
 
   #goesByItself(pod: Pod): boolean {
@@ -240,7 +256,7 @@ export class Run {
     const isClosed = conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
     if (getMoveMark(pod) || isPatchPending(pod, nowMs) || this.#draining.has(pod.metadata.uid) || isClosed)
       server.wantedSinceMs ??= nowMs;
-    else Object.assign(server, { isWaived: false, hooks: new Map(), wantedSinceMs: undefined });
+    else Object.assign(server, { isWaived: false, hooks: new Map(), attempts: new Map(), wantedSinceMs: undefined });
   }
 
   #judge(pod: Pod, after?: Pod): void {
@@ -273,7 +289,11 @@ export class Run {
     const isFirstPatch = after !== undefined && revisionOf(after) !== revisionOf(pod);
     if (isFirstPatch) this.world.serverOf(pod).isHookSettled = false;
     if (!isStop && !isFirstPatch) return;
-    const stop = { ...this.#describe(pod), isLaterStep: after !== undefined && !isFirstPatch };
+    const stop = {
+      ...this.#describe(pod),
+      isLaterStep: after !== undefined && !isFirstPatch,
+      isOutdated: revisionOf(pod) !== this.#holdfast.wanted,
+    };
     if (isStop) this.#checkStop(stop);
     // A first patch may stop nothing, as when it delivers configuration. A game that is down has no hook to lose.
     if (after === undefined || imagePatchOf(after)?.pending === undefined) return;

@@ -4,6 +4,7 @@ import { isFree } from '../../../core/claims/claim.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
+import { isUp } from './world.ts';
 
 /** The only server has r2, refuses each query, and has twenty players. */
 async function reachRefusal(features: Partial<Draw>): Promise<Script> {
@@ -61,6 +62,26 @@ describe('an abort of a version that refuses the query', () => {
     expect([script.revisions, script.holdfast.warnings]).toEqual([['r1'], [expect.stringMatching(/^PlayersCutOff/)]]);
   });
 
+  it('lets the only server of a GameStatefulSet go at maxWaitSeconds, although the others wait for it', async () => {
+    const script = await reachRefusal({ kind: 'GameStatefulSet', maxWait: true });
+    script.edit({ replicas: 3 });
+    await abort(script);
+    await script.run();
+    expect(script.revisions).toEqual(['r1', 'r1', 'r1']);
+  });
+
+  it.each([
+    ['has reached the game', false, 'r2'],
+    ['gets no answer', true, 'r1'],
+  ])('after a hook that %s, a failing probe (game hangs: %s) ends at %s', async (_, hangs, revision) => {
+    const script = await reachRefusal({ probe: 'deep', preUpdate: 'timed' });
+    const server = script.world.serverOf(script.pod);
+    if (!hangs) await abort(script);
+    server.isFrozen = true;
+    await abort(script);
+    expect(script.revisions).toEqual([revision]);
+  });
+
   it('ends by itself once the probe fails', async () => {
     const script = await reachRefusal({ probe: 'deep' });
     await abort(script);
@@ -94,6 +115,39 @@ it.each(['shallow', 'deep'] as const)(
     ]);
   },
 );
+
+it('a new leader keeps a server of an earlier rollout that falls silent', async () => {
+  const script = new Script({});
+  const { world, holdfast } = script;
+  await script.run();
+  holdfast.target = 'r2';
+  await script.run();
+  Object.assign(holdfast, { target: 'r4', partition: 1 });
+  world.stable = 'r3';
+  await script.run();
+  world.faults.add('controllerOutage');
+  await script.run();
+  world.faults.clear();
+  world.faults.add('silence');
+  await script.run();
+  holdfast.partition = 0;
+  await script.run();
+  expect(script.revisions).toEqual(['r2']);
+});
+
+it('a pod needs attention if its new labels wait for a restart that does not end', async () => {
+  const script = new Script({ strategy: 'HotPatchUpdate', probe: 'deep' });
+  await script.run();
+  script.holdfast.target = 'r3';
+  await script.run(() => script.revisions.includes('r3') && script.holdfast.plan?.reached === true);
+  // r5 has the containers of r1.
+  script.holdfast.target = 'r5';
+  script.holdfast.onWave = () => (script.world.serverOf(script.pod).isFrozen ||= script.revisions.includes('r5'));
+  await script.run();
+  script.holdfast.target = 'r1';
+  await script.run();
+  expect([script.revisions, script.holdfast.plan?.trouble?.reason]).toEqual([['r5'], 'PodsNotReady']);
+});
 
 it('a game that first answers its last check gets its hook after all', async () => {
   const script = new Script({ preUpdate: 'timed' });
@@ -133,18 +187,48 @@ describe("a fleet's idle pod whose sidecar fails", () => {
     expect([isGone(), script.saves, script.pods.map(isFree)]).toEqual([true, 1, [true]]);
   });
 
-  it('is replaced if its hook gets no answer', async () => {
+  it('saves once the sidecar that answers for the game is back', async () => {
+    const script = new Script({ kind: 'fleet', preDelete: 'deadline', ports: 'exporter', players: 'named' });
+    const { world } = script;
+    await script.run();
+    const { name } = script.pod.metadata;
+    // Between two polls, the label still says empty.
+    const mark = { kind: 'scale-in', attempt: '1', hookRun: 'predelete-1', isFailedStart: true };
+    world.faults.add('sidecarCrash');
+    await script.run(() => !isUp(script.pod, 'side'));
+    world.api.update(script.pod, { metadata: { annotations: { 'holdfast.dev/move': JSON.stringify(mark) } } });
+    await script.run(() => world.trace.filter((line) => line.endsWith('deadline is Error')).length === 2);
+    world.faults.clear();
+    await script.run();
+    expect([world.api.objects.has(name), script.saves]).toEqual([false, 1]);
+  });
+
+  it('is replaced if its hook needs that sidecar, although its game answers the query', async () => {
+    const { script, isGone } = await breakSidecar('sidecarExit', {});
+    const { world } = script;
+    const { listens } = world;
+    world.answers = (pod) => listens.call(world, pod);
+    world.listens = (pod) => isUp(pod, 'side') && listens.call(world, pod);
+    await script.run();
+    expect([isGone(), script.saves]).toEqual([true, 0]);
+  });
+
+  it.each(['r1', 'r6'])('is replaced if its hook gets no answer (target: %s)', async (target) => {
     const { script, isGone } = await breakSidecar('sidecarExit', { players: 'none' });
+    script.holdfast.target = target;
     script.world.serverOf(script.pod).isFrozen = true;
     await script.run();
     expect([isGone(), script.saves, script.pods.map(isFree)]).toEqual([true, 0, [true]]);
   });
 
-  it('is kept if its game is ready and its hook fails', async () => {
-    const { script, isGone } = await breakSidecar('sidecarExit', { players: 'none' });
-    script.world.faults.add('hookFailure');
-    await script.run();
-    expect([isGone(), script.pods.map(isFree)]).toEqual([false, [false, true]]);
-    expect(script.status).toContain('GateFailed');
-  });
+  it.each<Partial<Draw>>([{}, { sidecar: 'first', ports: 'internal' }])(
+    'is kept if its game is ready and its hook fails (%j)',
+    async (features) => {
+      const { script, isGone } = await breakSidecar('sidecarExit', { players: 'none', ...features });
+      script.world.faults.add('hookFailure');
+      await script.run();
+      expect([isGone(), script.pods.map(isFree)]).toEqual([false, [false, true]]);
+      expect(script.status).toContain('GateFailed');
+    },
+  );
 });

@@ -1,8 +1,9 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
+import { isDeepStrictEqual } from 'node:util';
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
-import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
+import { imagePatchOf, inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
@@ -22,16 +23,11 @@ export interface Server {
   /** When each match began that a matchmaker has been given the server for, and has not ended. By the ID of its claim. */
   matches: Map<string, number>;
   hadMatch?: boolean;
-  /** The last measurement of a user's hook got no answer, or failed. */
-  hasHookErred?: boolean;
-  /** The same for the run of an eviction, beside which the workload may have one of its own. */
-  hasRemovalErred?: boolean;
-  hasHookFailed?: boolean;
-  /** When the latest run of a user's hook was created. */
-  hookStartedAtMs?: number;
+  /** The last measurement of each run of a user's hook, by the keys of `hooks`. An eviction's run and the workload's can overlap. */
+  attempts: Map<string, { hasErred: boolean; hasFailed: boolean; createdAtMs: number }>;
   /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
   isHookSettled?: boolean;
-  /** Its silence was still unlabeled when its rollout was over and a new leader began. */
+  /** A new leader has first seen it after its rollout, and before its silence was labeled. */
   mayCountAsProven?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
@@ -125,6 +121,7 @@ export class World {
         players: [],
         matches: new Map(),
         hooks: new Map(),
+        attempts: new Map(),
         restarting: new Set(),
         isUnheard: true,
         ...chances,
@@ -178,7 +175,10 @@ export class World {
     const isKnown =
       playerStateOf(after) === 'empty' ||
       (playerStateOf(after) === 'starting' &&
-        after.spec.containers.some(({ name }) => needed.includes(name) && !isUp(after, name)));
+        (was !== is || !isDeepStrictEqual(before.spec, after.spec)) &&
+        after.spec.containers.some(
+          ({ name }) => needed.includes(name) && (!isUp(after, name) || imagePatchOf(after)?.pending?.includes(name)),
+        ));
     if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
@@ -197,7 +197,9 @@ export class World {
     if (!this.#refuses(pod) && reported?.state?.running) return false;
     const game = this.draw.players === 'named' ? 'game' : rolesOf(this.draw).exposed;
     const running = status?.containerStatuses?.filter(({ state }) => state?.running) ?? [];
-    const isGame = ({ name }: ContainerStatus) => name === game || this.draw.ports === 'internal';
+    const isGame = ({ name }: ContainerStatus) =>
+      name === game ||
+      (this.draw.ports === 'internal' && this.draw.sidecar === 'first' && this.draw.players !== 'named');
     return this.draw.probe !== 'none' && running.some(isGame) && running.filter(isGame).every(({ ready }) => ready);
   }
 
