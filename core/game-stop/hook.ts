@@ -68,9 +68,10 @@ function readProgress(stop: Stop, { process, players }: ServerState): HookProgre
     if (run.afterHook !== 'passed') return run.afterHook ?? 'due';
     // A last check that fails deletes the wait.
     if (run.state === 'missing' || run.state === 'retried') return 'due';
-    // After Shutdown, the stop does not need the wait to pass.
-    const isOver =
-      run.state === 'passed' || stop.workload.spec.players === undefined || (process === 'shutDown' && !isOccupied);
+    // The stop of a game that has called Shutdown, or that seems to be down, does not need the wait to pass.
+    const isMoot =
+      process === 'shutDown' ? !isOccupied : players === 'uncounted' && (process === 'crashing' || process === 'down');
+    const isOver = run.state === 'passed' || stop.workload.spec.players === undefined || isMoot;
     return isOver && isOutdated(stop, run) ? 'due' : 'passed';
   }
   if (run.state === 'retried' || (run.state === 'passed' && isOutdated(stop, run))) return 'due';

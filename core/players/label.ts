@@ -39,13 +39,17 @@ export interface QueryOutcome {
   /** Since the first of the queries that have failed in a row. */
   unansweredMs: number;
   isOnProbation?: boolean;
+  /** For longer than a start takes, it has worked without answering. */
+  isUnseen?: boolean;
 }
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation }: QueryOutcome,
+  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation, isUnseen }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
+  // Like any silent server, it counts as in service, and a fleet creates another beside it.
+  if (isUnseen && !hasStopped) return 'silent';
   if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current))))
     return 'starting';
   return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;

@@ -204,6 +204,7 @@ export class PlayerPoller {
       wasEmpty: server.players === 0,
       unansweredMs,
       isOnProbation: isWatched,
+      isUnseen: isWorking && worksUnseen(pod) && unansweredMs >= STUCK_AFTER_MS,
     });
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';

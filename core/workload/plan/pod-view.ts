@@ -3,7 +3,6 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
-import { worksUnseen } from '../../players/unseen.ts';
 import { isRestartingWithOpenGate, trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
@@ -152,9 +151,7 @@ function findUnanswered(pod: Pod, stage: InPlaceStage): PodView['unanswered'] {
   const state = playerStateOf(pod);
   if (!isUnanswered(state) || isUnplayed(pod) || isRestartingWithOpenGate(pod, stage)) return undefined;
   const isReady = conditionOf(pod, 'Ready')?.status === 'True' && getReadinessGateState(pod) !== 'closed';
-  if (!isReady || !isActive(pod)) return undefined;
-  // One that works unseen serves like a silent one, although it has never answered.
-  return worksUnseen(pod) ? 'silent' : state;
+  return isReady && isActive(pod) ? state : undefined;
 }
 
 /** For the budget and the order of moves. The status does not count a silent server as available. */

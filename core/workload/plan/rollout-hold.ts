@@ -7,6 +7,7 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
 import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
+import { worksUnseen } from '../../players/unseen.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
@@ -66,7 +67,8 @@ export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
   playerStateOf(pod) === 'silent' &&
   playersSinceMs(pod) > 0 &&
   playersSinceMs(pod) < changedAtMs(pod) &&
-  !isUnplayed(pod);
+  !isUnplayed(pod) &&
+  !worksUnseen(pod);
 
 function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {
   const { pod } = view;

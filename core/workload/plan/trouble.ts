@@ -50,7 +50,7 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
   });
 }
 
-/** A pod that has never answered is an ordinary unready one, until it seems to work or a move waits for it. */
+/** A pod that has never answered is an ordinary unready one, until a move waits for it. */
 function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
   const { input, unavailable, setAside } = snapshot;
   const { workload, nowMs } = input;
@@ -59,8 +59,7 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
     isNodeReady &&
     // It is about to be restarted, and must not make the fix look failed.
     !(isUnplayed(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
-    (playerStateOf(pod) === 'silent' ||
-      (playerStateOf(pod) === 'starting' && (mark !== undefined || worksUnseen(pod)))) &&
+    (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
     isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
   const others = silent.length > 1 ? `. In all, ${describeUnseen(silent.map(({ name }) => name))}` : '';

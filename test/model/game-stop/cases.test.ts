@@ -28,6 +28,21 @@ it('a crashing sidecar with the only host port is not taken for a game that has 
   await script.expectToWaitAndFinish();
 });
 
+it('the hook saves again if that sidecar crashes before the wait has seen the players leave', async () => {
+  const script = await new Script({ ports: 'relay', preDelete: 'timed' }).updateOccupied('r6');
+  const { world, holdfast, pod } = script;
+  script.setPlayers(0);
+  world.outageAgeMs = 0;
+  world.faults.add('sidecarCrash').add('controllerOutage');
+  await script.run();
+  await holdfast.evict(script.pod);
+  expect([script.pod?.metadata.uid, script.saves]).toEqual([pod.metadata.uid, 1]);
+  world.faults.delete('controllerOutage');
+  await script.run(() => script.revisions.includes('r6'));
+  expect(script.revisions).toEqual(['r6']);
+  expect(script.saves).toBeGreaterThan(1);
+});
+
 it.each(['none', 'all'] as const)('the pre-update hook runs before a recreation (players: %s)', async (players) => {
   const script = await new Script({ preUpdate: 'kick', players }).updateOccupied('r6');
   expect([script.cutOff, script.saves, revisionOf(script.pod)]).toEqual([0, 1, 'r6']);

@@ -109,8 +109,9 @@ function mayOmitHook(world: World, stop: Stop): boolean {
 /** For a hook that has started, and has not saved. */
 function mayBypassHook(world: World, stop: Stop): boolean {
   const { pod, cause } = stop;
-  const { lastCheck, hasShutDown } = world.serverOf(pod);
-  const attempts = [...world.serverOf(pod).attempts.values()];
+  const server = world.serverOf(pod);
+  const { lastCheck, hasShutDown } = server;
+  const attempts = [...server.attempts.values()];
   const hasHookErred = attempts.some(({ hasErred }) => hasErred);
   const hasHookFailed = attempts.some(({ hasFailed }) => hasFailed);
   const isSilent = typeof lastCheck !== 'number' && isUnanswered(playerStateOf(pod));

@@ -116,6 +116,23 @@ it.each(['shallow', 'deep'] as const)(
   },
 );
 
+it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
+  'a version that works unseen goes no further, and gives way to a fix at maxWaitSeconds (%j)',
+  async (features) => {
+    const script = new Script({ probe: 'shallow', maxWait: true, ...features }, 3);
+    script.edit({ updateStrategy: { maxUnavailable: 1 } });
+    await script.run();
+    script.world.faults.add('versionRefusal');
+    script.holdfast.target = 'r2';
+    for (let round = 0; round < 3; round += 1) await script.run();
+    expect(script.revisions.filter((name) => name === 'r2')).toHaveLength(1);
+    script.world.faults.clear();
+    script.holdfast.target = 'r6';
+    for (let round = 0; round < 2; round += 1) await script.run();
+    expect(script.revisions).toEqual(['r6', 'r6', 'r6']);
+  },
+);
+
 it('a new leader keeps a server of an earlier rollout that falls silent', async () => {
   const script = new Script({});
   const { world, holdfast } = script;
