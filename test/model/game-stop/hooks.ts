@@ -9,8 +9,10 @@ import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
+import { hasGivenUp as isGivenUp } from '../../../core/players/wait.ts';
 import { getMarkedHookRunNames } from '../../../core/pods/marks.ts';
 import { getReadinessGateState } from '../../../core/pods/predicates.ts';
+import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -39,6 +41,13 @@ function act(world: World, pod: Pod, { name }: Metric) {
   if (name === 'kick') world.serverOf(pod).players = [];
   return { phase: 'Successful' } as const;
 }
+
+/** The save at the limit is the last, although the workload's own wait still finds players. */
+const isDrainAtLimit = (world: World, pod: Pod) =>
+  world.api
+    .list<HookRun>('HookRun')
+    .filter((run) => isRemovalRun(run) && run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid)
+    .some(isGivenUp);
 
 export async function advanceRun(
   world: World,
@@ -83,7 +92,8 @@ export async function advanceRun(
     if (!metric.provider.players)
       server.hooks.set(key, metric.name === 'save' && result.phase === 'Successful' ? 'done' : 'started');
     // People have played since the save.
-    else if (result.phase === 'Failed' && server.hooks.get(key) === 'done') server.hooks.set(key, 'started');
+    else if (result.phase === 'Failed' && server.hooks.get(key) === 'done' && !isDrainAtLimit(world, pod))
+      server.hooks.set(key, 'started');
   }
   const attempt = server.attempts.get(key);
   if (attempt && run.spec.terminate && !isWaitRun(run)) attempt.hasFailed = true;
