@@ -58,6 +58,8 @@ export function nextPlayerState(
 export interface Findings {
   /** The server has outlasted its rollout. That is recorded only once it stops answering, which saves a write to every pod after each rollout. */
   isProven?: boolean;
+  /** This process has answered the leader, which the label does not show if its write has failed. */
+  hasAnswered?: boolean;
   /** Whether the server works although it does not answer. Absent if the pod's record of that stays. */
   isWorking?: boolean;
 }
@@ -66,7 +68,8 @@ export interface Findings {
 function nextUnplayed(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
   if (!isUnplayed(pod) && !worksUnseen(pod)) return undefined;
   if (state === 'empty') return 'true';
-  if (!isUnanswered(state) || (findings.isProven && state !== playerStateOf(pod))) return null;
+  if (!isUnanswered(state) || (findings.isProven && (state !== playerStateOf(pod) || findings.hasAnswered)))
+    return null;
   return (findings.isWorking ?? worksUnseen(pod)) ? 'unknown' : 'true';
 }
 
@@ -79,14 +82,14 @@ export function buildPlayerStatePatch(
 ): object | undefined {
   const current = playerStateOf(pod);
   const unplayed = nextUnplayed(pod, state, findings);
-  const isChanged = unplayed !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
-  if (state === current && !(unplayed && isChanged)) return undefined;
+  const isChanged = unplayed !== undefined && unplayed !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
+  if (state === current && !isChanged) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
   const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current);
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
-    ...(unplayed !== undefined && isChanged && { [UNPLAYED_ANNOTATION]: unplayed }),
+    ...(isChanged && { [UNPLAYED_ANNOTATION]: unplayed }),
   };
   const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };

@@ -209,7 +209,7 @@ export class PlayerPoller {
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
-    await this.#label(pod, state, signal, { isProven, isWorking });
+    await this.#label(pod, state, signal, { isProven, isWorking, hasAnswered: server.players !== undefined });
     server.isRestarted = false;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);

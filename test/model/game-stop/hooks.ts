@@ -10,6 +10,7 @@ import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { planMeasurements } from '../../../core/hooks/schedule.ts';
 import { hasGivenUp as isGivenUp } from '../../../core/players/wait.ts';
+import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames } from '../../../core/pods/marks.ts';
 import { getReadinessGateState } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
@@ -81,7 +82,8 @@ export async function advanceRun(
         createdAtMs: Date.parse(run.metadata.creationTimestamp!),
       });
     if (metric.name === 'save' && result.phase === 'Successful') server.isHookSettled = true;
-    if (metric.provider.players && result.phase === 'Failed' && !server.isWaived) server.isHookSettled = false;
+    if (metric.provider.players && result.phase === 'Failed' && !imagePatchOf(pod)?.mayCutOff)
+      server.isHookSettled = false;
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
     // An update in its grace period keeps its result if the run of a newer one is canceled.

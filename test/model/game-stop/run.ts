@@ -110,8 +110,12 @@ export class Run {
       return;
     }
     if (trouble === undefined) return;
+    // Under OrderedReady, the game waits for a sidecar whose probe needs the game.
+    const isBehindSidecar =
+      world.draw.policy === 'OrderedReady' && world.draw.probe === 'deep' && world.draw.sidecar === 'first' && isFrozen;
     const awaitsRestart =
-      imagePatchOf(pod)?.pending !== undefined || pod.spec.containers.some(({ name }) => !isUp(pod, name));
+      (imagePatchOf(pod)?.pending !== undefined && !isBehindSidecar) ||
+      pod.spec.containers.some(({ name }) => !isUp(pod, name));
     const isDeleted = excuses.apply({
       personDeletesExitedPod: hasExited && world.draw.kind !== 'fleet',
       newLeaderKeepsSilentPod: isMute && !isWanted && isUnproven && mayCountAsProven && !world.draw.maxWait,

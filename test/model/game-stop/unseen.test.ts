@@ -133,6 +133,21 @@ it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
   },
 );
 
+it('a server that has answered after its rollout is kept, although its label was not written', async () => {
+  const script = new Script({});
+  const { world, holdfast } = script;
+  await script.run();
+  holdfast.target = 'r2';
+  await script.run();
+  await script.run();
+  world.api.update(script.pod, { metadata: { labels: { 'holdfast.dev/players': 'starting' } } });
+  world.faults.add('silence');
+  await script.run();
+  holdfast.target = 'r1';
+  await script.run();
+  expect(script.revisions).toEqual(['r2']);
+});
+
 it('a new leader keeps a server of an earlier rollout that falls silent', async () => {
   const script = new Script({});
   const { world, holdfast } = script;
