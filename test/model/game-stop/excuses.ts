@@ -27,6 +27,9 @@ export const excuses = new Excuses({
     'restarts a server that has had no counted player since its update, and fell silent before its rollout finished.',
   ),
   countNotStored: players('If that write fails, and the game gives no further answer, the player stays unknown.'),
+  proofNotStored: stopping(
+    'If a game first answers after its rollout, it keeps the annotation until a write to its pod succeeds.',
+  ),
   // Claims
   claimExpired: fleets('The claim is `claimSeconds` old, and then the pre-delete hook succeeds.'),
   evictedFromLostNode: admission('is on a node that is gone or not Ready, unless its game still reports players;'),

@@ -64,6 +64,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
     relayLooksLikeGame: looksDown(world, pod),
     pending: isUnheardOf(pod),
     seemsToHang: seemsToHang(world, pod),
+    proofNotStored: world.serverOf(pod).isProofUnstored,
   });
   return isExplained ? undefined : 'silence was taken for empty';
 }
@@ -124,6 +125,7 @@ function mayBypassHook(world: World, stop: Stop): boolean {
     hookOutlastsFix: looksDown(world, pod) && isFix && (hasHookFailed || isSlow),
     hookOfHungVersion: seemsToHang(world, pod) && isSilent && (hasHookErred || (isFix && isSlow)),
     countNotStored: server.isCountUnstored && isSilent,
+    proofNotStored: server.isProofUnstored && isSilent,
     hookOverdue: isOverdue(world, pod) && isSilent && hasHookErred,
     hookAfterShutdown: hasShutDown && hasHookErred,
     hookOfFailedPod:

@@ -5,7 +5,7 @@ import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { imagePatchOf, inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { isUnplayed, playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
@@ -47,6 +47,8 @@ export interface Server {
   countedAtMs?: number;
   /** That query met a lagging cache or lost writes, and the label has not shown a player since. */
   isCountUnstored?: boolean;
+  /** The same for its first answer, which came after its rollout. */
+  isProofUnstored?: boolean;
   /** It has not answered since its pod was created, or an update restarted its game. */
   isUnheard: boolean;
   /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
@@ -144,11 +146,12 @@ export class World {
     server.lastCheck = answers ? server.players.length : 'silent';
     if (server.lastCheck === 'silent')
       return this.#refuses(pod) ? { problem: 'the connection is refused' } : { problem: 'no reply', isTimeout: true };
+    const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
+    server.isProofUnstored ||= server.isUnproven && isDisturbed && playerStateOf(pod) === 'starting';
     server.isUnheard = false;
     const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
     if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
     if (server.lastCheck > 0) {
-      const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
       server.countedAtMs = this.api.nowMs;
       server.isCountUnstored = isDisturbed && playerStateOf(pod) !== 'occupied';
     }
@@ -162,6 +165,7 @@ export class World {
     if (after === undefined) return;
     const server = this.serverOf(before);
     if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
+    if (playerStateOf(after) !== 'starting' || !isUnplayed(after)) server.isProofUnstored = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
