@@ -22,6 +22,7 @@ import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { buildRefusalPatch } from '../../core/players/drain.ts';
 import { withWorksUnseen } from '../../core/players/unseen.ts';
+import { hasFoundEmpty } from '../../core/players/wait.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
@@ -201,7 +202,11 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, 
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
   await labelIfOccupied(ports, pod, count);
+  // While the workload's own run waits for these players, an earlier result must not let the pod go without their save.
+  const hasPassedEmpty = runs.removalRun?.status?.phase === 'Successful' && hasFoundEmpty(runs.removalRun);
+  const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
+  else if (isOutdated) await replaceRun(ports, runs.removalRun, undefined, signal);
   const refusal = buildRefusalPatch(pod, workload, nowMs()) as PatchBody | undefined;
   if (refusal !== undefined) await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal });
   return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
@@ -255,14 +260,14 @@ async function isNamespaceTerminating(ports: PodRemovalPorts, name: string, sign
 async function replaceRun(
   { client }: PodRemovalPorts,
   previous: HookRun | undefined,
-  next: HookRun,
+  next: HookRun | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   if (previous !== undefined) {
     const { metadata } = previous;
     await client.delete(hookRuns, metadata, { uid: metadata.uid, signal }).catch(ignoreLostRace);
   }
-  await client.create(hookRuns, next, { signal }).catch(ignoreLostRace);
+  if (next !== undefined) await client.create(hookRuns, next, { signal }).catch(ignoreLostRace);
 }
 
 /** A concurrent request for the same pod makes the same writes. */

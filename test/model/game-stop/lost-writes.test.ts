@@ -2,7 +2,9 @@
 import { expect, it } from 'vitest';
 import { recordQuery } from '../../../activities/players/ask-server.ts';
 import { labelIfOccupied } from '../../../activities/players/count.ts';
+import { hasFoundEmpty, wasOutlastedByPlayers } from '../../../core/players/wait.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
 import { LOST } from './connection.ts';
 import { Script } from './script.ts';
 
@@ -48,4 +50,22 @@ it("an answer after an update that the cache lacks does not change the old revis
   await script.run();
   await recordQuery({ client: holdfast.connection.client }, cached, holdfast.workload);
   expect([script.revisions, world.api.objects.get('r1')]).toEqual([['r2'], recorded]);
+});
+
+it("an eviction saves again for players who have joined after its wait, beside the workload's", async () => {
+  const script = await new Script({ preDelete: 'timed' }).occupyAll();
+  const { world, holdfast } = script;
+  const hasRun = (matches: (run: HookRun) => boolean) => () => world.api.list<HookRun>('HookRun').some(matches);
+  await holdfast.evict(script.pod);
+  await script.run(() => script.saves === 1);
+  await holdfast.evict(script.pod);
+  script.setPlayers(0);
+  await script.run(hasRun(hasFoundEmpty));
+  script.setPlayers(1);
+  script.edit({ replicas: 0 });
+  await script.run(hasRun(wasOutlastedByPlayers));
+  await holdfast.evict(script.pod);
+  script.setPlayers(0);
+  await holdfast.evict(script.pod);
+  expect(script.pods).toHaveLength(1);
 });
