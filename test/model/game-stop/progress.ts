@@ -96,10 +96,12 @@ export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, 
   )
     return false;
   const needed = spec.replicas! - (2 - draw.surge) + 1;
-  if (api.pods.filter(isInService).length >= needed) return false;
+  // Nobody can know of a crash before the kubelet reports it.
+  const seemsInService = (pod: Pod) => isInService(pod) || isInService({ ...pod, unreported: undefined } as Pod);
+  if (api.pods.filter(seemsInService).length >= needed) return false;
   return !excuses.apply({
     budgetOfFleet: draw.kind === 'fleet',
     budgetOfHungVersion: seemsToHang(world, before) && isUnanswered(playerStateOf(before)),
-    changeNotInCache: countWithStale(world, api.pods.filter(isInService)) >= needed,
+    changeNotInCache: countWithStale(world, api.pods.filter(seemsInService)) >= needed,
   });
 }

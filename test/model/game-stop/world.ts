@@ -1,5 +1,4 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
-import { isDeepStrictEqual } from 'node:util';
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
@@ -176,13 +175,11 @@ export class World {
     server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
     // The manual promises it only for an update that has found the server empty, or has restarted its game.
     const isEmpty = !server.players.some(({ isCounted }) => isCounted);
+    const restarts = ({ name, image }: Container, index: number) =>
+      needed.includes(name) &&
+      (image !== before.spec.containers[index]?.image || imagePatchOf(after)?.pending?.includes(name));
     const isKnown =
-      playerStateOf(after) === 'empty' ||
-      (playerStateOf(after) === 'starting' &&
-        (was !== is || !isDeepStrictEqual(before.spec, after.spec)) &&
-        after.spec.containers.some(
-          ({ name }) => needed.includes(name) && (!isUp(after, name) || imagePatchOf(after)?.pending?.includes(name)),
-        ));
+      playerStateOf(after) === 'empty' || (playerStateOf(after) === 'starting' && after.spec.containers.some(restarts));
     if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
