@@ -57,6 +57,21 @@ describe('a bad version', () => {
     expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r1'], 'empty']);
   });
 
+  it('is undone too if its first patch reached a game that was down, and restarted nothing', async () => {
+    const script = await start({ config: 'restart', sidecar: 'none', gate: 'disabled' }, 1);
+    const { world, holdfast } = script;
+    world.faults.add('gameCrash');
+    await script.run();
+    holdfast.target = 'r5';
+    await script.run(() => script.revisions.includes('r5'));
+    world.faults.clear();
+    world.faults.add('versionMute').add('versionFreeze');
+    await script.run();
+    holdfast.isAborted = true;
+    await script.run();
+    expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r1'], 'empty']);
+  });
+
   it.each(['r1', 'r6'])('that freezes as its canary step ends goes no further, and gives way to %s', async (next) => {
     const script = await reachCanary({ strategy: 'RollingUpdate' });
     freeze(script, 'r2');
