@@ -68,6 +68,7 @@ export const excuses = new Excuses({
   changeNotInCache: updates(
     'Holdfast reads pods from a cache, and so may act before it sees that another pod has failed or is gone.',
   ),
+  fullFleetKeepsGames: players('An update that would stop no game waits there until a server is empty.'),
   // The budget and the readiness gate
   budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
   budgetOfHungVersion: stopping('It needs no slot of `maxUnavailable`.'),

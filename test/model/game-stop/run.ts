@@ -1,6 +1,6 @@
 /** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end by itself. */
 import { isDeepStrictEqual } from 'node:util';
-import { isClaimed, isClaimedForMatch, isShared } from '../../../core/claims/claim.ts';
+import { isClaimed, isClaimedForMatch, isClaimedForPlayers, isShared } from '../../../core/claims/claim.ts';
 import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { findExitedContainers } from '../../../core/pods/game-containers.ts';
@@ -83,6 +83,7 @@ export class Run {
     const { api } = this.world;
     for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
       for (const pod of api.pods) this.#helpWith(pod);
+      this.#emptyOneIfFull();
       await this.#step();
       const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
       if (this.#holdfast.plan?.reached && !api.pods.some(mustGo)) return;
@@ -126,6 +127,23 @@ export class Run {
           !this.#goesByItself(pod)),
     });
     if (isDeleted) world.api.objects.delete(pod.metadata.name);
+  }
+
+  /** No deadline cuts players off for an update that would not stop their game, so a full fleet waits for some to leave. */
+  #emptyOneIfFull(): void {
+    const { api, draw } = this.world;
+    const { plan, revisions, wanted } = this.#holdfast;
+    if (!plan?.blockers.some(({ reason }) => reason === 'FleetFull') || !api.pods.every(isClaimedForPlayers)) return;
+    const describeGame = (revision: string) => {
+      const { template } = revisions.find(({ name }) => name === revision)!;
+      if (draw.strategy === 'RollingUpdate' && draw.config !== 'reload') return template;
+      const isNeeded = ({ name }: { name: string }) =>
+        name === 'game' || draw.players !== 'named' || draw.strategy === 'RollingUpdate';
+      return [template.spec.containers.filter(isNeeded), draw.config === 'restart' && template.metadata];
+    };
+    const stopsNoGame = api.pods.every((pod) => isDeepStrictEqual(describeGame(revisionOf(pod)), describeGame(wanted)));
+    const server = api.pods[0] && this.world.serverOf(api.pods[0]);
+    if (server?.players.length && excuses.apply({ fullFleetKeepsGames: stopsNoGame })) server.players = [];
   }
 
   /** Then only its labels will change, so nothing restarts its game. */

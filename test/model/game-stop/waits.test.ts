@@ -403,6 +403,16 @@ describe('maxWaitSeconds', () => {
     expect([script.revisions, script.cutOff]).toEqual([['r2', 'r2'], 2]);
   });
 
+  it('makes no such room for an update that stops no game', async () => {
+    const script = await (await start({ kind: 'fleet', maxWait: true }, 2, { fleet: { maxPods: 2 } })).occupyAll();
+    script.holdfast.target = 'r5';
+    await script.run();
+    expect(script.revisions).toEqual(['r1', 'r1']);
+    script.setPlayers(0);
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r5'], 0]);
+  });
+
   it("leaves a fleet's server alone if the update would not stop its game", async () => {
     const script = await (await start({ kind: 'fleet', maxWait: true, players: 'named' }, 1)).occupyAll();
     script.holdfast.target = 'r3';
