@@ -153,3 +153,24 @@ it.each<[object, PlayerState, string[] | undefined, string]>([
     .build();
   expect(outcomeOf({ players: { protocol: 'HTTP', port: 9100, containers } }, { pod })).toBe(expected);
 });
+
+it.each([
+  [undefined, 'claim'],
+  [['game'], 'stopped'],
+])(
+  'an eviction of a claimed pod whose game crashes beside a sidecar, with the containers %j',
+  (containers, expected) => {
+    const pod = aGamePod(0, 'starting')
+      .with(({ metadata, spec, status }) => {
+        const [game] = status!.containerStatuses!;
+        metadata.labels![STATE_LABEL] = 'claimed';
+        spec.containers.push({ name: 'logs' });
+        status!.containerStatuses = [
+          { ...game!, state: CRASHED },
+          { ...game!, name: 'logs' },
+        ];
+      })
+      .build();
+    expect(outcomeOf({ players: { ...PLAYERS, containers } }, { cause: 'eviction', pod })).toBe(expected);
+  },
+);
