@@ -93,7 +93,7 @@ export function buildObservation(
   const { context } = request;
   const { workload, input, asOfMs } = observed;
   const { retired } = plan;
-  const { hooks } = buildStatusKeyInput(observed, plan);
+  const { hooks, unseen } = buildStatusKeyInput(observed, plan);
   const isRecorded = observed.isRecorded;
   const isStopped = context.stableRevision === undefined && isRolloutStopped(workload.status, input.updateRevision);
   const isFirst = isFirstCreation(input) && !isStopped;
@@ -128,6 +128,7 @@ export function buildObservation(
     blockers: plan.blockers.slice(0, MAX_BLOCKERS),
     ...(hooks === undefined ? {} : { hooks }),
     ...(plan.trouble && { trouble: plan.trouble }),
+    ...(unseen && { unseen }),
     inTransition: plan.inTransition,
     ...(isCreatedInFull(input, plan.counts) ? { createdInFull: true as const } : {}),
     isQuiet,

@@ -1,11 +1,14 @@
 import { expect, it } from 'vitest';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
+import { reportDigest } from '../../core/workload/report-digest.ts';
+import { newWorkloadState } from '../../core/workload/state.ts';
+import { PLAYERS_LABEL } from '../../crds/api.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
-import { observe } from './observe.ts';
+import { observe, observeOnce } from './observe.ts';
 import type { ObserveRequest, WorkloadObservation } from './types.ts';
 
 useTestClock('skipping');
@@ -50,4 +53,18 @@ it('returns from observe when a HookRun starts, even if nothing else changed', a
   const running = await next;
   expect(running.hooks).not.toBe(pending.hooks);
   expect({ ...running, hooks: '', fence: {} }).toEqual({ ...pending, hooks: '', fence: {} });
+});
+
+// Otherwise the workflow skips the write, and each observation returns at once because the status is out of date.
+it("changes the workflow's key and digest when an old server begins to run without answering", async () => {
+  const fixture = new PodActivityFixture({ replicas: 1, players: { protocol: 'A2S', port: 27015 } });
+  const context = fixture.context({ allowance: { revision: 'r2', partition: 1, paused: true } });
+  const pod = aPod('r1', 'lobby-a').build();
+  pod.metadata.labels![PLAYERS_LABEL] = 'starting';
+  fixture.adopt(pod);
+  const unseen = await observeOnce(fixture.ports, fixture.observeRequest({ context }), anAttempt().signal);
+  const before = { ...unseen, unseen: undefined };
+  expect(computeStatusKey(unseen)).toContain('the players of pod lobby-a cannot be seen');
+  const state = newWorkloadState();
+  expect(reportDigest(state, unseen, false)).not.toBe(reportDigest(state, before, false));
 });

@@ -1,4 +1,5 @@
 /** The input of the status key, shared so that `observe` and `report` agree on whether the status is up to date. */
+import { describeUnseen } from '../../core/players/unseen.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import type { StatusKeyInput } from '../../core/workload/plan/wave.ts';
 import { hashHookConditions } from '../../core/workload/status/hook-conditions.ts';
@@ -10,5 +11,6 @@ export function buildStatusKeyInput(
 ): StatusKeyInput {
   const { generation = 0 } = workload.metadata;
   const hooks = hashHookConditions(input.pods, input.hookRuns);
-  return { generation, counts, blockers, trouble, unseenServers, ...(hooks === undefined ? {} : { hooks }) };
+  const unseen = unseenServers && describeUnseen(unseenServers);
+  return { generation, counts, blockers, trouble, unseen, ...(hooks === undefined ? {} : { hooks }) };
 }

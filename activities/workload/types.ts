@@ -142,6 +142,8 @@ export interface WorkloadObservation {
   /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
   trouble?: Attention<Reason>;
+  /** Names the servers whose players cannot be seen. */
+  unseen?: string;
   startFailures?: StartFailures;
   /** The unresolved writes and issued names from the request that this observation did not resolve. */
   unresolved: UnresolvedWrite[];

@@ -13,6 +13,7 @@ interface StatusObservation {
   hooks?: string;
   excessRevisions?: number;
   trouble?: Plan['trouble'];
+  unseen?: string;
 }
 
 /**
@@ -21,8 +22,8 @@ interface StatusObservation {
  */
 export function reportDigest(state: WorkloadState, observation: StatusObservation, isMoving: boolean): string {
   const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseWriteError } = state;
-  const { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble } = observation;
-  const observed = { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble };
+  const { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble, unseen } = observation;
+  const observed = { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble, unseen };
   const own = {
     stableRevision,
     updateRevision,

@@ -81,26 +81,23 @@ export interface StatusKeyInput {
   /** A key for the state of the pods' lifecycle hooks. Absent if no pod is waiting for a hook. */
   hooks?: string;
   trouble?: Plan['trouble'];
-  unseenServers?: string[];
+  /** Names the servers whose players cannot be seen. */
+  unseen?: string;
 }
 
-/** Two plans with the same key produce the same status. */
+/** Two plans with the same key produce the same status. The workflow computes it too, so an observation has all these fields. */
 export function computeStatusKey({
   generation,
   counts: { perRevision: _, ...counts },
   blockers,
   hooks,
   trouble,
-  unseenServers,
+  unseen,
 }: StatusKeyInput): string {
   const messages = blockers
     .slice(0, MAX_BLOCKERS)
     .map(({ reason, message }) => `${reason}: ${message.slice(0, KEY_MESSAGE_LENGTH)}`);
-  const optional = [
-    hooks,
-    trouble?.message.slice(0, KEY_MESSAGE_LENGTH),
-    unseenServers?.join().slice(0, KEY_MESSAGE_LENGTH),
-  ].filter((part) => part !== undefined);
+  const optional = [hooks, trouble?.message.slice(0, KEY_MESSAGE_LENGTH), unseen].filter((part) => part !== undefined);
   return JSON.stringify([generation, counts, messages, ...optional]);
 }
 
