@@ -12,7 +12,7 @@ import { pods } from '../../kubernetes/resource-types.ts';
 import { type Ports, VOLUME_CLAIM_INDEX } from '../ports.ts';
 import { planByKind } from './kinds.ts';
 
-/** The store lacks the pods of Deployments, so this reads the API server, if a create depends on it. @throws ApiError. */
+/** The store lacks the pods of Deployments, so this reads the API server, if a new pod depends on it. @throws ApiError. */
 export async function readOtherPods(
   { client, stores }: Ports,
   input: PlanInput<GameWorkload>,

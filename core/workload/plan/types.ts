@@ -216,7 +216,7 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   orphans?: Pod[];
   /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
   unselected?: Pod[];
-  /** Pods of other owners, or of none, that may use a new pod's claims. Read only if a create depends on them. */
+  /** Pods of other owners, or of none, that may use a new pod's claims. Read only if a create or an update depends on them. */
   otherPods?: Pod[];
   /** The stored spec has a `maxSurge`, which outage mode has removed from `workload`. */
   hasSurgeInSpec?: boolean;

@@ -29,6 +29,7 @@ import { getIgnoredPatchBlockers, withSidecarRequirement } from './sidecar-resta
 import type { PlanSnapshot } from './snapshot.ts';
 import { decidePodStop, planStop } from './stops.ts';
 import type { Blocker, Move } from './types.ts';
+import { findVolumeBlocker } from './volume-wait.ts';
 
 export interface UpdatePlan extends PartialPlan {
   /** The UIDs of the pods that this allowance permits to update, whether or not they have started. */
@@ -154,6 +155,8 @@ export const buildRecreation = (view: PodView, reason: string, permit: StopPermi
 });
 
 function recreate(snapshot: PlanSnapshot, view: PodView): PodDecision {
+  const blocker = findVolumeBlocker(snapshot.input, view.name, snapshot.target);
+  if (blocker !== undefined) return { blocker };
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
   const reason = `${view.revision} becomes ${snapshot.target}`;
   return planStop(snapshot, view, {

@@ -36,18 +36,23 @@ export const allowsSurge = (workload: GameWorkload): boolean =>
     ? resolveStatefulSetBudgets(workload.spec).maxSurge > 0
     : resolveBudgets(workload.spec.updateStrategy ?? {}, 1).maxSurge > 0;
 
-/** The claims that the new pods would write to. In outage mode, they can still get the stable revision after the plan. */
-export function listWantedClaims({ workload, revisions, isOutage, stableRevision }: Input, moves: Move[]): string[] {
-  const creates = moves.filter((move) => move.act === 'create');
-  return creates.flatMap(({ pod, revision }) =>
-    revisions
-      .filter(({ name }) => name === revision || (isOutage && name === stableRevision))
-      .map(({ template: { spec } }) =>
-        isGameStatefulSet(workload) ? { ...spec, volumes: volumesWithClaims(workload, pod, spec) } : spec,
-      )
-      .flatMap(listWritableClaims),
-  );
-}
+/** The claims that such a pod would write to. In outage mode, it can still get the stable revision after the plan. */
+const listClaimsOf = ({ workload, revisions, isOutage, stableRevision }: Input, pod: string, revision = ''): string[] =>
+  revisions
+    .filter(({ name }) => name === revision || (isOutage && name === stableRevision))
+    .map(({ template: { spec } }) =>
+      isGameStatefulSet(workload) ? { ...spec, volumes: volumesWithClaims(workload, pod, spec) } : spec,
+    )
+    .flatMap(listWritableClaims);
+
+/** The claims of the pods that the moves create, or that they begin to replace. */
+export const listWantedClaims = (input: Input, moves: Move[]): string[] =>
+  moves.flatMap((move) => {
+    if (move.act === 'create') return listClaimsOf(input, move.pod, move.revision);
+    const isUpdate =
+      move.act === 'mark' ? move.mark.kind === 'update' : move.act === 'delete' && move.cause === 'update';
+    return isUpdate ? listClaimsOf(input, move.pod, input.allowance?.revision) : [];
+  });
 
 function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'message' | 'overdueAtMs'> {
   const { name, namespace, deletionTimestamp } = pod.metadata;
@@ -66,19 +71,27 @@ function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'messa
   };
 }
 
-/** Returns the creates, or the blocker that takes their place. */
-export function waitForVolumes(input: Input, creates: PartialPlan): PartialPlan {
-  const { workload, pods, unselected = [], otherPods = [], hasSurgeInSpec } = input;
-  const wanted = mayWaitForVolume(input) ? listWantedClaims(input, creates.moves) : [];
-  if (wanted.length === 0) return creates;
-  for (const pod of [...(hasSurgeInSpec || allowsSurge(workload) ? [] : pods), ...unselected, ...otherPods]) {
+function findWriter(input: Input, pods: Pod[], wanted: string[]): Blocker | undefined {
+  for (const pod of pods) {
     const claim = listWritableClaims(pod.spec).find((name) => wanted.includes(name));
     // A pod that has ended runs no container, even if a finalizer keeps it.
     if (claim === undefined || isTerminal(pod)) continue;
     const { message: state, ...times } = explainWait(input, pod);
     const message = `A new pod waits for PersistentVolumeClaim ${claim}. Pod ${pod.metadata.name} mounts it, and ${state}.`;
-    const blocker: Blocker = { reason: 'WaitsForVolume', message, pod: pod.metadata.name, ...times };
-    return { moves: [], blockers: [...creates.blockers, blocker] };
+    return { reason: 'WaitsForVolume', message, pod: pod.metadata.name, ...times };
   }
-  return creates;
+  return undefined;
 }
+
+/** Returns the creates, or the blocker that takes their place. */
+export function waitForVolumes(input: Input, creates: PartialPlan): PartialPlan {
+  const { workload, pods, unselected = [], otherPods = [], hasSurgeInSpec } = input;
+  if (!mayWaitForVolume(input)) return creates;
+  const own = hasSurgeInSpec || allowsSurge(workload) ? [] : pods;
+  const blocker = findWriter(input, [...own, ...unselected, ...otherPods], listWantedClaims(input, creates.moves));
+  return blocker ? { moves: [], blockers: [...creates.blockers, blocker] } : creates;
+}
+
+/** An update must not delete a server whose replacement would have to wait for another owner's pod. */
+export const findVolumeBlocker = (input: Input, pod: string, revision: string): Blocker | undefined =>
+  input.otherPods && findWriter(input, input.otherPods, listClaimsOf(input, pod, revision));

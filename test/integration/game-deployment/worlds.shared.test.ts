@@ -9,13 +9,15 @@ const cluster = useSharedOperator('gamedeployments,pods');
 
 const labels = { app: 'world' };
 const spec = {
+  // The scheduler would wait for the claim.
+  nodeName: 'node-1',
   volumes: [{ name: 'world', persistentVolumeClaim: { claimName: 'world' } }],
   containers: [{ name: 'game', image: 'game:1', volumeMounts: [{ name: 'world', mountPath: '/data' }] }],
 };
 
 const podNames = async () => (await cluster.get('pods')).items.map(({ metadata }: Pod) => metadata.name);
 
-test("a server is created only after another owner's pod has left its volume", async () => {
+test("a server is created or replaced only after another owner's pod has left its volume", async () => {
   await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'old-server', labels }, spec });
   await cluster.apply({
     apiVersion: API_VERSION,
@@ -31,4 +33,17 @@ test("a server is created only after another owner's pod has left its volume", a
 
   await cluster.kubectl('delete', 'pod', 'old-server');
   await expect.poll(podNames).toEqual([expect.stringMatching(/^world-/)]);
+  await cluster.waitFor('gamedeployment/world', 'Ready');
+  const [server] = await podNames();
+
+  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'browser', labels }, spec });
+  const edit = { spec: { template: { spec: { containers: [{ ...spec.containers[0], args: ['--hard'] }] } } } };
+  await cluster.kubectl('patch', 'gamedeployment/world', '--type=merge', '-p', JSON.stringify(edit));
+  await expect
+    .poll(async () => findCondition(await getConditions(), 'Ready'))
+    .toMatchObject({ reason: 'WaitsForVolume', message: expect.stringContaining('Pod browser mounts it') });
+  expect((await cluster.get(`pod/${server}`)).metadata.deletionTimestamp).toBeUndefined();
+
+  await cluster.kubectl('label', 'pod/browser', 'app=browser', '--overwrite');
+  await expect.poll(podNames).not.toContain(server);
 });

@@ -62,7 +62,7 @@ export const excuses = new Excuses({
   doubtAfterShutdown: players('a game that exits after a match'),
   silentBeforeUpdate: players('a server that was silent before its update'),
   startingInBusyFleet: players(
-    'a new pod in a fleet with matches, for two minutes after its containers have started, or ten until then.',
+    'there a new pod holds the rollout only if it has not answered two minutes after its containers have started.',
   ),
   behindFirstBatch: players('A server that has not answered then holds the rollout only when it is overdue'),
   changeNotInCache: updates(

@@ -146,6 +146,7 @@ status:
     message: The move was aborted
     transitions: [{ phase: Aborting, at: "2026-01-01T00:00:00Z" }]
     sourceNode: node-1
+    targetKey: 3q2-7wEXAMPLEpublicKey
     targetNode: node-2
     targetInstanceId: c4f1a2b3
     progress:
