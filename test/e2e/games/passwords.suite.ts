@@ -94,7 +94,10 @@ export function testPasswords(games: Games): void {
     await setSecret(developer, { password: 'second', 'password.previous': 'first' });
     await developer.holdfast('retry', SET);
     await waitForRestart(developer, pod);
-    expect(player.chat.filter((line) => /^(Restarting|Saving)\.$/.test(line))).toEqual(['Restarting.', 'Saving.']);
+    expect(player.chat).toContain('Restarting.');
+    // The game can be stopped before it has sent its last line to the player.
+    const log = await developer.kubectl('logs', pod.metadata.name, '--previous');
+    expect(log.match(/(?<=\*\*\* )(Restarting|Saving)\.$/gm)).toEqual(['Restarting.', 'Saving.']);
   });
 
   test('servers are counted over RCON through a rotation, and a drain waits for the player', async (context) => {
