@@ -20,6 +20,8 @@ export function decideStop(stop: Stop): StopDecision {
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');
   if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none');
+  // A plan asks about every old pod, and most workloads have nothing to wait for.
+  if (!asksBeforeStop(workload, stop.cause) && !hasMatch(stop)) return allow('none');
   const server = readServerState(stop);
   if (isHeldByClaim(stop, server)) return { next: 'claim' };
   const hook = judgeHook(stop, server);

@@ -139,10 +139,10 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
  * A pod has one mark, and that of a newer update or a scale-in waits for the same players. Once they have left, its hook
  * must save again. A game that does not answer may need its next container for that.
  */
-const waitsWithOtherStop = (snapshot: PlanSnapshot, view: PodView, request: StopRequest): boolean =>
-  [request, { ...request, takesAnyMark: playerStateOf(view.pod) === 'empty' }].some(
-    (each) => decidePodStop(snapshot, view, each).next !== 'stop',
-  );
+function waitsWithOtherStop(snapshot: PlanSnapshot, view: PodView, request: StopRequest): boolean {
+  const waits = (each: StopRequest): boolean => decidePodStop(snapshot, view, each).next !== 'stop';
+  return waits(request) || (playerStateOf(view.pod) === 'empty' && waits({ ...request, takesAnyMark: true }));
+}
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
 function cancelUpdate(snapshot: PlanSnapshot, view: PodView, reason: string): PodDecision {
