@@ -1,3 +1,3 @@
-/** Quotes a word of a suggested command, if a shell would change it. */
+/** Quotes an argument of a suggested command, if a shell would change it. */
 export const toShellWord = (word: string): string =>
   /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

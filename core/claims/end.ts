@@ -11,7 +11,7 @@ import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predi
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion, retiredBy } from './claim.ts';
 import { formatClaimIds } from './matches.ts';
-import { OFFER_ANNOTATION, WHY_RETIRED } from './spent.ts';
+import { readRestartCountsAtOffer, WHY_RETIRED } from './spent.ts';
 
 /** Values of the metric label `reason`. */
 export const CLAIM_END_REASONS = [
@@ -58,12 +58,11 @@ const currentExitOf = (pod: Pod, { name }: Container): Exit[] => {
 
 /** The exits during the claim after which a container has restarted, or waits to. */
 function listRestarts(pod: Pod): Exit[] {
-  const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number) ?? [];
+  const atOffer = readRestartCountsAtOffer(pod);
   // The kubelet's timestamps are whole seconds, and a server can crash as soon as it reads its claim.
   const claimMs = Math.floor(claimedAtMs(pod) / 1000) * 1000;
-  return ownContainersOf(pod).flatMap((container) => {
-    const { name } = container;
-    const countAtOffer = atOffer[pod.spec.containers.indexOf(container)] ?? 0;
+  return ownContainersOf(pod).flatMap(({ name }) => {
+    const countAtOffer = atOffer?.get(name) ?? 0;
     const { restartCount = 0, state, lastState } = containerStatusOf(pod, name) ?? {};
     const exit = lastState?.terminated;
     if (exit === undefined) return [];

@@ -38,7 +38,13 @@ import {
 } from './claim.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
 import { isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
-import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
+import {
+  findAbortedRevision,
+  findWhySpent,
+  formatRestartCounts,
+  OFFER_ANNOTATION,
+  readRestartCountsAtOffer,
+} from './spent.ts';
 
 export interface OfferInput {
   pod: Pod;
@@ -65,14 +71,14 @@ const WITHDRAWAL = { labels: { [STATE_LABEL]: null }, annotations: { [OFFER_ANNO
 
 /** Errs on the side of the match, for the reasons in docs/adr/0044. */
 function hasRestartedSince({ pod, workload }: OfferInput, claimedMs: number): boolean {
-  const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
+  const atOffer = readRestartCountsAtOffer(pod);
   if (atOffer === undefined || !isActive(pod)) return false;
   // The kubelet's timestamps are whole seconds, so an exit in the second of the claim may have preceded it.
   const claimMs = Math.floor(claimedMs / 1000) * 1000;
   const exitOf = (name: string) => containerStatusOf(pod, name)?.lastState?.terminated;
   const hasRestarted = (name: string): boolean => {
     const { restartCount = 0 } = containerStatusOf(pod, name) ?? {};
-    const countAtOffer = atOffer[pod.spec.containers.findIndex((each) => each.name === name)] ?? restartCount;
+    const countAtOffer = atOffer.get(name) ?? restartCount;
     return restartCount > countAtOffer && parseTimestampMs(exitOf(name)?.finishedAt) > claimMs;
   };
   // A container with a host port may be a proxy, whose crash the match survives. Only a game exits on purpose.

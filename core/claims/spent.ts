@@ -16,6 +16,12 @@ export const OFFER_ANNOTATION = 'holdfast.dev/offer';
 export const formatRestartCounts = (pod: Pod): string =>
   pod.spec.containers.map(({ name }) => containerStatusOf(pod, name)?.restartCount ?? 0).join();
 
+/** The counts of `OFFER_ANNOTATION`, by the names of the containers. Undefined if the pod lacks it. */
+export function readRestartCountsAtOffer({ metadata, spec }: Pod): Map<string, number | undefined> | undefined {
+  const counts = metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
+  return counts && new Map(spec.containers.map(({ name }, index) => [name, counts[index]]));
+}
+
 export interface SpentInput {
   workload: GameWorkload;
   /** The revision of an aborted rollout. */

@@ -3,7 +3,7 @@
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { hasUntoleratedTaint } from '../../../pods/node-taints.ts';
 import { formatRfc3339 } from '../../../util/timestamps.ts';
-import { buildMoveBase, type PodDecision } from '../hooks/lifecycle-hooks.ts';
+import { buildMoveBase, collectDecisions, type PodDecision } from '../hooks/lifecycle-hooks.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -120,8 +120,8 @@ export function planReplacements(
     else blockers.push(...describeWait(snapshot, pods, untilMs));
     deadlinesMs.push(untilMs);
   }
-  const removals = [...failed.filter((each) => !isRepeat(each)), ...round].map((each) => planRemoval(snapshot, each));
-  const moves = removals.flatMap(({ move }) => move ?? []);
-  blockers.push(...removals.flatMap(({ blocker }) => blocker ?? []));
+  const removed = [...failed.filter((each) => !isRepeat(each)), ...round];
+  const { moves, blockers: hookWaits } = collectDecisions(removed.map((each) => planRemoval(snapshot, each)));
+  blockers.push(...hookWaits);
   return { moves, blockers, deadlinesMs, failures: recordRound(startFailures, round, input.nowMs) };
 }
