@@ -4,6 +4,8 @@ import type { KubernetesObject } from './kubernetes.ts';
 export type ResourceName = 'cpu' | 'memory';
 export type ResourceList = Partial<Record<ResourceName, string>>;
 
+type Bound = 'min' | 'max' | 'maxLimitRequestRatio' | 'default' | 'defaultRequest';
+
 export interface LimitRange extends KubernetesObject {
-  spec?: { limits?: { type: string; min?: ResourceList; max?: ResourceList; maxLimitRequestRatio?: ResourceList }[] };
+  spec?: { limits?: ({ type: string } & Partial<Record<Bound, ResourceList>>)[] };
 }

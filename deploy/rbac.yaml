@@ -106,6 +106,21 @@ rules:
     verbs:
       - create
   - apiGroups:
+      - ""
+    resources:
+      - limitranges
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - get
+    resourceNames:
+      - default
+      - holdfast-agones-sdk
+  - apiGroups:
       - batch
     resources:
       - jobs

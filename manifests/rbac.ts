@@ -1,5 +1,6 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
 import {
+  AGONES_SDK_ACCOUNT,
   API_GROUP,
   CLAIM_POLICY,
   COMMAND,
@@ -76,6 +77,9 @@ export const RULES: PolicyRule[] = [
   // For `fleet.agonesSdk`. Without `bind`, the API server accepts only a role that exists and grants no more than these rules.
   rule('', ['serviceaccounts'], ['create']),
   rule(RBAC_GROUP, ['rolebindings'], ['create']),
+  // To fit the containers that Holdfast adds to a pod, and to keep the pull secrets that the pod would have had.
+  rule('', ['limitranges'], ['list']),
+  { ...rule('', ['serviceaccounts'], ['get']), resourceNames: ['default', AGONES_SDK_ACCOUNT] },
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
   rule('', ['pods/log'], ['get']),

@@ -1,5 +1,6 @@
 /** Gives a new pod the sidecar of the Agones SDK, and its namespace the ServiceAccount that the sidecar uses. */
 import { formatErrorLine } from '../../core/errors.ts';
+import type { NamespaceRules } from '../../core/pods/added-containers.ts';
 import { hasAgonesSdk, type SdkProgram, withRevisionSdk } from '../../core/pods/agones-sdk.ts';
 import { AGONES_SDK_ACCOUNT } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -67,5 +68,5 @@ export async function prepareSdk(
   }
 }
 
-export const injectSdk = (pod: Pod, workload: GameWorkload, sdk: AgonesSdk | undefined): Pod =>
-  sdk === undefined ? pod : withRevisionSdk(pod, workload, sdk.program);
+export const injectSdk = (pod: Pod, workload: GameWorkload, sdk: AgonesSdk | undefined, rules: NamespaceRules): Pod =>
+  sdk === undefined ? pod : withRevisionSdk(pod, workload, sdk.program, rules);

@@ -2,6 +2,7 @@
 
 import { getsOwnCopies } from '../../core/config-maps/copies.ts';
 import { isGameStatefulSet } from '../../core/kinds.ts';
+import type { NamespaceRules } from '../../core/pods/added-containers.ts';
 import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
@@ -27,6 +28,7 @@ import type { CheckContext } from './check-context.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
+import { shareNamespaceRules } from './namespace-rules.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing, templateOf } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
@@ -80,8 +82,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   const { workload, input } = context.observed;
   const revision = input.revisions.find(({ name }) => name === item.revision);
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
-  const sdkFailure = await checkSdk(workload, revision, context);
-  if (sdkFailure !== undefined) return sdkFailure;
+  const rules = await prepareAdditions(workload, revision, context);
+  if ('result' in rules) return rules;
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
   if (claimFailure !== undefined) return claimFailure;
@@ -91,8 +93,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
       item.hostPorts,
       workload.spec.hostPorts,
     );
-    const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
-    const pod = injectSdk(loaded, workload, context.ports.agonesSdk);
+    const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports, rules);
+    const pod = injectSdk(loaded, workload, context.ports.agonesSdk, rules);
     const isOnTrial = workload.spec.players !== undefined && revision.name !== (input.stableRevision ?? revision.name);
     return withUnplayed(withPlayerLabel(pod, workload, 'starting'), isOnTrial);
   };
@@ -104,14 +106,17 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
 }
 
 /** The validation of the template is not enough: it is not repeated after an edit of `spec.hostPorts` or of the flags. */
-async function checkSdk(
+async function prepareAdditions(
   workload: GameWorkload,
-  { template }: Revision,
+  revision: Revision,
   { ports }: MoveContext,
-): Promise<WriteOutcome | undefined> {
+): Promise<NamespaceRules | WriteOutcome> {
+  const { template } = revision;
   try {
     const message = findSdkProblem(workload, template) ?? (await prepareSdk(ports.agonesSdk, workload, template));
-    return message === undefined ? undefined : { result: 'refused', message };
+    return message === undefined
+      ? await shareNamespaceRules(ports, workload, revision)
+      : { result: 'refused', message };
   } catch (error) {
     if (!isApiError(error)) throw error;
     return { result: 'moved', isUnsent: true };

@@ -19,6 +19,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { injectSdk, prepareSdk } from '../pods/agones-sdk.ts';
 import { injectLoader } from '../pods/hot-patch/inject-loader.ts';
+import { readNamespaceRules } from '../pods/namespace-rules.ts';
 import type { Ports } from '../ports.ts';
 
 type DryRunOptions = Pick<CallOptions, 'onWarning'> & { signal: AbortSignal };
@@ -31,10 +32,13 @@ function dryRunCreate(
   { name, ...options }: DryRunOptions & { name?: string },
 ) {
   const plain = withAnyHostPorts(newPod(workload, revision, dryRunPodName(workload)), workload);
-  const pod = injectSdk(injectLoader(plain, revision, { busyboxImage, stores }), workload, agonesSdk);
   const { namespace = '' } = workload.metadata;
-  const metadata = { ...pod.metadata, name: name ?? pod.metadata.name };
-  const send = (): Promise<Pod> => client.create(pods, { ...pod, metadata }, { ...options, dryRun: true });
+  const send = async (): Promise<Pod> => {
+    const rules = await readNamespaceRules(client, workload, revision);
+    const pod = injectSdk(injectLoader(plain, revision, { busyboxImage, stores }, rules), workload, agonesSdk, rules);
+    const metadata = { ...pod.metadata, name: name ?? pod.metadata.name };
+    return await client.create(pods, { ...pod, metadata }, { ...options, dryRun: true });
+  };
   return limiter.runDryRun(namespace, () => options.signal.aborted, send);
 }
 

@@ -2,6 +2,7 @@
 
 import { recordSdk, revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { assignedUserOf, type NamespaceRules } from '../../core/pods/added-containers.ts';
 import { hasAgonesSdk, PLACEHOLDER_SDK, withRevisionSdk } from '../../core/pods/agones-sdk.ts';
 import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { findContainer } from '../../core/pods/containers.ts';
@@ -29,6 +30,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import { readAdmittedPod, readLimitRanges } from '../../kubernetes/namespace-rules.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
 import type { PreviewContext } from './context.ts';
@@ -113,9 +115,25 @@ function refuseUntried({ live, applied }: Edit<GameWorkload>): void {
  * Uses the default ServiceAccount, because the controller may have yet to create the sidecar's. Only the controller knows
  * the image, so the game's stands in for it, which a policy on registries accepts.
  */
-function withDryRunSdk(plain: Pod, workload: GameWorkload): Pod {
-  const pod = withRevisionSdk(plain, workload, { ...PLACEHOLDER_SDK, image: plain.spec.containers[0]?.image ?? '' });
-  return hasAgonesSdk(pod) ? { ...pod, spec: { ...pod.spec, serviceAccountName: 'default' } } : pod;
+function withDryRunSdk(plain: Pod, workload: GameWorkload, rules: NamespaceRules): Pod {
+  const pod = withRevisionSdk(
+    plain,
+    workload,
+    { ...PLACEHOLDER_SDK, image: plain.spec.containers[0]?.image ?? '' },
+    rules,
+  );
+  return { ...pod, spec: { ...pod.spec, serviceAccountName: 'default' } };
+}
+
+async function withAddedContainers(client: KubernetesClient, plain: Pod, workload: GameWorkload): Promise<Pod> {
+  const config = hotPatchConfigOf(workload.spec.template);
+  if (config === undefined && !hasAgonesSdk(plain)) return plain;
+  const limitRanges = await readLimitRanges(client, workload.metadata.namespace ?? '');
+  if (config === undefined) return withDryRunSdk(plain, workload, { limitRanges });
+  // A dry run fails too if its name is taken, as that of a GameStatefulSet's pod is.
+  const metadata = { ...plain.metadata, name: `${workload.metadata.name}-${DRY_RUN_ID}` };
+  const assignedUser = assignedUserOf(await readAdmittedPod(client, { ...plain, metadata }), config.container);
+  return withLoader(plain, config, LOADER, { limitRanges, assignedUser });
 }
 
 /** Undefined if the user may not create pods. @throws UserFacingError if the API server finds the pod invalid. */
@@ -131,8 +149,7 @@ async function dryRunPod(
   };
   const owner = { ...workload, metadata: { uid: NEW_UID, ...workload.metadata } };
   const plain = withAnyHostPorts(newPod(owner, revision, dryRunPodName(workload)), workload);
-  const config = hotPatchConfigOf(revision.template);
-  const pod = config === undefined ? withDryRunSdk(plain, workload) : withLoader(plain, config, LOADER);
+  const pod = await withAddedContainers(client, plain, workload);
   const warnings = new Set<string>();
   const named = findUnknownFields(workload).map(({ path }) => path);
   // An older cluster lacks more fields.

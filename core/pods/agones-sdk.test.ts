@@ -67,7 +67,7 @@ const FIXED = { limits: { cpu: 1, memory: '1Gi' } };
 it.each([
   ['BestEffort', [undefined], []],
   ['Burstable', [FIXED, undefined], ['requests', 'limits']],
-  ['Guaranteed', [FIXED, FIXED], ['limits']],
+  ['Guaranteed', [FIXED, FIXED], ['requests', 'limits']],
 ])("keeps the QoS class %s, and the workload's user", (_name, all, lists) => {
   const containers = all.map((resources, index) => ({ name: `game-${index}`, resources }));
   const [sidecar] = podOf(aFleet(ON, { spec: { containers, securityContext: { runAsUser: 1234 } } })).spec

@@ -5,7 +5,13 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
 import { AGONES_SDK_ANNOTATION } from '../well-known-keys.ts';
-import { fitResources, fitSecurityContext } from './added-containers.ts';
+import {
+  fitOwnSecurityContext,
+  fitPullSecrets,
+  fitResources,
+  type NamespaceRules,
+  type Needs,
+} from './added-containers.ts';
 
 export const SDK_CONTAINER = 'agones-sdk';
 /** The first two are the SDK's, on localhost. The kubelet's probes come from outside the pod, so they have their own. */
@@ -39,6 +45,7 @@ export const PLACEHOLDER_SDK: SdkProgram = { image: 'holdfast', listName: '' };
 export interface SdkOptions extends SdkProgram, Pick<SdkSettings, 'fleet'> {
   health?: AgonesHealth;
   claimsPerPod?: number;
+  rules: NamespaceRules;
 }
 
 /** Every pod pays for this process's memory, and it is mostly idle: no optimizing compilers, and a small young generation. */
@@ -68,9 +75,9 @@ const SOURCES = [
   },
 ];
 
-const RESOURCES = {
-  guaranteed: { limits: { cpu: '100m', memory: '128Mi' } },
-  burstable: { requests: { cpu: '20m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
+const NEEDS: Needs = {
+  cpu: { request: 20, limit: 500, guaranteed: 100 },
+  memory: { request: 48, limit: 128, guaranteed: 128, least: 64 },
 };
 
 const probe = (path: string, failureThreshold: number): object => ({
@@ -80,7 +87,8 @@ const probe = (path: string, failureThreshold: number): object => ({
   failureThreshold,
 });
 
-function buildSidecar(spec: PodSpec, { image, fleet, listName, health, claimsPerPod = 1 }: SdkOptions): Container {
+function buildSidecar(spec: PodSpec, options: SdkOptions): Container {
+  const { image, fleet, listName, health, claimsPerPod = 1, rules } = options;
   const { disabled = false, periodSeconds = 5, failureThreshold = 3, initialDelaySeconds = 5 } = health ?? {};
   const settings: SdkSettings = {
     ...{ fleet, listName, claimsPerPod, ports: SDK_PORTS, directory: DIRECTORY },
@@ -99,8 +107,8 @@ function buildSidecar(spec: PodSpec, { image, fleet, listName, health, claimsPer
     // A restart would break the game's streams, so there is no liveness probe, and this one never gives up.
     startupProbe: probe('/started', 1_000_000),
     readinessProbe: probe('/ready', 3),
-    resources: fitResources(spec.containers, RESOURCES),
-    securityContext: fitSecurityContext(spec, spec.containers[0]),
+    resources: fitResources(spec, NEEDS, rules),
+    securityContext: fitOwnSecurityContext(spec, spec.containers[0]),
     volumeMounts: [{ name: SDK_VOLUME, mountPath: DIRECTORY, readOnly: true }],
   };
 }
@@ -113,6 +121,7 @@ function withAgonesSdk(pod: Pod, options: SdkOptions): Pod {
     spec: {
       ...spec,
       serviceAccountName: AGONES_SDK_ACCOUNT,
+      ...fitPullSecrets(spec, options.rules),
       automountServiceAccountToken: false,
       initContainers: [...(spec.initContainers ?? []), buildSidecar(spec, options)],
       containers: spec.containers.map((each) => ({ ...each, env: [...itemsOf(each.env), ...GAME_VARIABLES] })),
@@ -144,17 +153,22 @@ export function findSdkChange(from: Annotated, to: Annotated): 'agonesSdk' | 'ag
 export const isSdkContainer = (pod: Pod, name: string): boolean => name === SDK_CONTAINER && hasAgonesSdk(pod);
 
 /** Adds the sidecar if the revision of the new pod asks for it. */
-export function withRevisionSdk(pod: Pod, { metadata, spec }: GameWorkload, program: SdkProgram): Pod {
+export function withRevisionSdk(
+  pod: Pod,
+  { metadata, spec }: GameWorkload,
+  program: SdkProgram,
+  rules: NamespaceRules = {},
+): Pod {
   const health = agonesHealthOf(pod);
   if (health === undefined) return pod;
   const claimsPerPod = 'fleet' in spec ? spec.fleet?.claimsPerPod : undefined;
-  return withAgonesSdk(pod, { ...program, fleet: metadata.name, health, claimsPerPod });
+  return withAgonesSdk(pod, { ...program, fleet: metadata.name, health, claimsPerPod, rules });
 }
 
-/** Removes the parts of the sidecar that depend on the release and the controller's flags, not on the revision. */
+/** Removes the parts of the sidecar that depend on the release, the controller's flags and the namespace, not on the revision. */
 export function withoutSdkProgram(pod: Pod): Pod {
   if (!hasAgonesSdk(pod)) return pod;
   const initContainers = pod.spec.initContainers?.filter(({ name }) => name !== SDK_CONTAINER);
   const volumes = itemsOf(pod.spec.volumes).filter((volume) => fieldsOf(volume).name !== SDK_VOLUME);
-  return { ...pod, spec: { ...pod.spec, initContainers, volumes } };
+  return { ...pod, spec: { ...pod.spec, initContainers, volumes, imagePullSecrets: undefined } };
 }

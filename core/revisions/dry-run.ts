@@ -35,7 +35,7 @@ export function findTemplateProblem(
 ): string | undefined {
   const { reason, message } = error;
   if (reason === 'invalid' || reason === 'badRequest') return describeInvalid(workload, error);
-  // The resources of Holdfast's sidecars are fixed, so a LimitRange that excludes them would reject every replacement.
+  // Holdfast's sidecars need some memory, so a LimitRange that leaves them less would reject every replacement.
   if (reason !== 'forbidden' || !/per Container/.test(message)) return undefined;
   if (hasAgonesSdk(template)) return `A LimitRange rejects the pod with its sidecar for the Agones SDK: ${message}`;
   return hotPatchConfigOf(template) && `A LimitRange rejects the pod with its hot patch loader: ${message}`;

@@ -143,10 +143,10 @@ export function testHotPatches(cluster: RealNodes): void {
   test.concurrent('names a LimitRange that excludes the loader', async () => {
     await cluster.kubectl('create', 'namespace', 'limited');
     const metadata = { name: 'limited', namespace: 'limited' };
-    const limits = [{ type: 'Container', min: { cpu: '50m' } }];
+    const limits = [{ type: 'Container', max: { memory: '8Mi' } }];
     await cluster.apply({ apiVersion: 'v1', kind: 'LimitRange', metadata, spec: { limits } });
     await cluster.apply({
-      ...hotWorkload('limited', 1, { container: { resources: { requests: { cpu: '50m' } } } }),
+      ...hotWorkload('limited', 1, { container: { resources: { limits: { memory: '8Mi' } } } }),
       metadata,
     });
     const read = async () => JSON.stringify((await cluster.get('gamedeployment', 'limited', '-n', 'limited')).status);

@@ -1,5 +1,5 @@
 /** The LimitRanges that a VM's pod must meet. */
-import { isLimitRangeRefusal } from '../../../core/compute-node/pod/limit-ranges.ts';
+import { isLimitRangeRefusal } from '../../../core/pods/limit-ranges.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';

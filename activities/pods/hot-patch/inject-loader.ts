@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { NamespaceRules } from '../../../core/pods/added-containers.ts';
 import { hotPatchConfigOf } from '../../../core/pods/hot-patch/config.ts';
 import { withLoader } from '../../../core/pods/hot-patch/loader-pod.ts';
 import { restartsSidecars } from '../../../core/pods/kubelet-features.ts';
@@ -15,11 +16,16 @@ type LoaderPorts = Pick<Ports, 'busyboxImage' | 'stores'>;
  * Adds the hot patch loader to a new pod if its revision asks for it. The pod's node is not known yet, so any node with
  * an old kubelet calls for the restart probe. Other clusters are spared its cost.
  */
-export function injectLoader(pod: Pod, { template }: Revision, { busyboxImage, stores }: LoaderPorts): Pod {
+export function injectLoader(
+  pod: Pod,
+  { template }: Revision,
+  { busyboxImage, stores }: LoaderPorts,
+  rules: NamespaceRules,
+): Pod {
   const config = hotPatchConfigOf(template);
   if (config === undefined) return pod;
   const needsRestartProbe = stores.nodes
     .list()
     .some(({ status }) => !restartsSidecars(status?.nodeInfo?.kubeletVersion));
-  return withLoader(pod, config, { script, busyboxImage, needsRestartProbe });
+  return withLoader(pod, config, { script, busyboxImage, needsRestartProbe }, rules);
 }

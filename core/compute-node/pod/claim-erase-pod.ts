@@ -1,12 +1,12 @@
 /** The pod that removes a guest's data from a discarded claim. It runs in the claim's namespace, without privileges. */
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { boundsOf } from '../../pods/limit-ranges.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { DISCARDED_LABEL } from '../disks/discarded-claim.ts';
 import { STAGED_FILES } from '../restic/stage.ts';
 import type { CleanupImage } from './cleanup-pod.ts';
 import { CONTAINER_DEFAULTS, restrictedContext } from './container-defaults.ts';
-import { boundsOf } from './limit-ranges.ts';
 import { MESH_OPT_OUT, userContext } from './vm-pod.ts';
 
 const MOUNT = { name: 'claim', mountPath: '/claim' };

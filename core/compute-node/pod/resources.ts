@@ -1,9 +1,9 @@
 /** The requests and limits of the containers of a VM's pod. The requests add up to what placement reserved. */
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { type Bounds, boundsOf, fitLimit } from '../../pods/limit-ranges.ts';
 import { DEVICES_RESOURCE } from '../names.ts';
 import { AGENT_MEMORY_MIB } from '../overhead.ts';
-import { type Bounds, boundsOf, fitLimit } from './limit-ranges.ts';
 
 export interface ResourceInput {
   placement: Placement;

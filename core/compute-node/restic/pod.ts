@@ -3,12 +3,12 @@ import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange, ResourceName } from '../../../crds/limit-range.ts';
+import { type Bounds, boundsOf, fitLimit } from '../../pods/limit-ranges.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../names.ts';
 import { CONTAINER_DEFAULTS, restrictedContext } from '../pod/container-defaults.ts';
 import { OWN_POD_VARIABLES } from '../pod/containers.ts';
-import { type Bounds, boundsOf, fitLimit } from '../pod/limit-ranges.ts';
 import { MESH_OPT_OUT, userContext } from '../pod/vm-pod.ts';
 import {
   annotationFile,

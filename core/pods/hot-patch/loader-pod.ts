@@ -1,7 +1,7 @@
 /** Adds the loader sidecar and its volumes to a new pod. See docs/adr/0027-hot-patch-loader.md. */
 import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import { itemsOf } from '../../util/plain-json.ts';
-import { fitResources, fitSecurityContext } from '../added-containers.ts';
+import { fitResources, fitSecurityContext, type NamespaceRules, type Needs } from '../added-containers.ts';
 import { BUSYBOX, BUSYBOX_MOUNT, BUSYBOX_VOLUME, buildBusyboxInstaller } from '../busybox.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { type HotPatchConfig, RELOAD_SIGNALS } from './config.ts';
@@ -27,9 +27,9 @@ const RESTART_PROBE = {
   failureThreshold: 1,
 };
 
-const RESOURCES = {
-  guaranteed: { limits: { cpu: '100m', memory: '64Mi' } },
-  burstable: { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '250m', memory: '64Mi' } },
+const NEEDS: Needs = {
+  cpu: { request: 10, limit: 250, guaranteed: 100 },
+  memory: { request: 16, limit: 64, guaranteed: 64, least: 16 },
 };
 
 export interface LoaderProgram {
@@ -40,14 +40,14 @@ export interface LoaderProgram {
 }
 
 /** Everything is appended, so that indexes in the API server's errors still match the template. */
-export function withLoader(pod: Pod, config: HotPatchConfig, program: LoaderProgram): Pod {
+export function withLoader(pod: Pod, config: HotPatchConfig, program: LoaderProgram, rules: NamespaceRules = {}): Pod {
   const { script, busyboxImage, needsRestartProbe } = program;
   const { spec } = pod;
   const target = spec.containers.find(({ name }) => name === config.container)!;
-  const resources = fitResources([target], RESOURCES);
+  const resources = fitResources(spec, NEEDS, rules);
   const installer = {
     ...buildBusyboxInstaller(busyboxImage),
-    securityContext: fitSecurityContext(spec, target),
+    securityContext: fitSecurityContext(spec, target, rules),
     resources,
   };
   const loader = { ...buildLoader(target, config, script), resources };

@@ -46,7 +46,7 @@ it('protects the script from variable expansion by the kubelet', () => {
 it.each([
   ['BestEffort', undefined, []],
   ['Burstable', { requests: { cpu: 1 } }, ['requests', 'limits']],
-  ['Guaranteed', { requests: { cpu: '1000m' }, limits: { cpu: 1, memory: '1Gi' } }, ['limits']],
+  ['Guaranteed', { requests: { cpu: '1000m' }, limits: { cpu: 1, memory: '1Gi' } }, ['requests', 'limits']],
 ])('keeps the QoS class %s', (_name, resources, lists) => {
   expect(loaderPod(resources).spec.initContainers!.map((each) => Object.keys(each.resources ?? {}))).toEqual([
     lists,

@@ -91,6 +91,21 @@ controller:
     verbs:
       - create
   - apiGroups:
+      - ""
+    resources:
+      - limitranges
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - get
+    resourceNames:
+      - default
+      - holdfast-agones-sdk
+  - apiGroups:
       - batch
     resources:
       - jobs

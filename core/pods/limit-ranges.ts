@@ -1,6 +1,6 @@
 /** What the LimitRanges of a namespace demand of each container. CPU is in millicores, and memory in MiB. */
-import type { LimitRange, ResourceList, ResourceName } from '../../../crds/limit-range.ts';
-import { canonicalQuantity } from '../../util/quantity.ts';
+import type { LimitRange, ResourceList, ResourceName } from '../../crds/limit-range.ts';
+import { canonicalQuantity } from '../util/quantity.ts';
 
 export interface Bounds {
   minRequest: number;
@@ -11,14 +11,15 @@ export interface Bounds {
 
 const NANOS_PER_UNIT = { cpu: 1e6, memory: 2 ** 20 * 1e9, ratio: 1e9 };
 
+export const toAmount = (quantity: string, unit: keyof typeof NANOS_PER_UNIT): number =>
+  Number.parseFloat(String(canonicalQuantity(quantity))) / NANOS_PER_UNIT[unit];
+
 /** The strictest of all LimitRanges. A pod meets a ratio if each of its containers does. */
 export function boundsOf(limitRanges: readonly LimitRange[], name: ResourceName): Bounds {
   const limits = limitRanges.flatMap(({ spec }) => spec?.limits ?? []);
   const ofContainers = limits.filter(({ type }) => type === 'Container');
   const amounts = (lists: (ResourceList | undefined)[], unit: keyof typeof NANOS_PER_UNIT): number[] =>
-    lists
-      .flatMap((list) => list?.[name] ?? [])
-      .map((quantity) => Number.parseFloat(String(canonicalQuantity(quantity))) / NANOS_PER_UNIT[unit]);
+    lists.flatMap((list) => list?.[name] ?? []).map((quantity) => toAmount(quantity, unit));
   const [minimums, maximums] = [ofContainers.map(({ min }) => min), ofContainers.map(({ max }) => max)];
   const ratios = limits.map(({ maxLimitRequestRatio }) => maxLimitRequestRatio);
   return {
@@ -37,7 +38,7 @@ export function fitLimit(request: number, limit: { wanted: number; needed: numbe
   const capped = Math.min(limit.wanted, Math.max(maxLimit, limit.needed));
   if (request === 0 || capped / request < maxRatio) return capped;
   const highest = Math.floor(request * maxRatio);
-  // The API server compares thousandths in floating point, where 110 / 100 exceeds 1.1.
+  // The API server compares thousandths in floating point, where 2007 / 1000 exceeds 2.007.
   return (highest / request) * 1000 > Math.round(maxRatio * 1000) ? highest - 1 : highest;
 }
 
