@@ -96,8 +96,10 @@ export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
  * It is removed if the pod stops answering after its rollout has finished.
  */
 export const UNPLAYED_ANNOTATION = 'holdfast.dev/unplayed';
-/** On a pod: the names of its template's containers, separated by commas. A webhook has added any other. */
+/** On a pod: the names of its template's containers and native sidecars, separated by commas. */
 export const TEMPLATE_CONTAINERS_ANNOTATION = 'holdfast.dev/template-containers';
+/** On a pod: the default container that its template names. Istio sets kubectl's annotation on every pod. */
+export const TEMPLATE_DEFAULT_CONTAINER_ANNOTATION = 'holdfast.dev/template-default-container';
 /** On a HookRun: when its pod began to wait for the stop. `spec.players.maxWaitSeconds` counts from then. */
 export const WAITING_SINCE_ANNOTATION = 'holdfast.dev/waiting-since';
 /** On a pod with `leaveServices` or `maxWaitSeconds`: about when its eviction was last refused. */

@@ -171,7 +171,9 @@ export const workloadStatusFields = {
     .array(z.string().max(1024))
     .max(32)
     .optional()
-    .describe('The images of the containers of all active pods, whatever their revision. At most 32 are listed.'),
+    .describe(
+      'The images of the containers of all active pods, whatever their revision, without injected ones. At most 32 are listed.',
+    ),
   moving: z.boolean().optional().describe('True while the controller is creating, updating or deleting pods.'),
   updateStrategy: effectiveStrategySchema
     .optional()

@@ -1,6 +1,6 @@
 /** Decides where a pod's game is reached: only at the pod's own address, and at a declared port. */
 import { containerStatusOf } from '../../core/pods/containers.ts';
-import { findDeclaredPort } from '../../core/pods/declared-ports.ts';
+import { findPodPort } from '../../core/pods/declared-ports.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { IntOrString, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import type { GameAddress, PlayerAnswer, QueryPlayers } from './types.ts';
@@ -18,7 +18,7 @@ export function locateGame(
   port: IntOrString,
   template: PodSpec | undefined,
 ): GameAddress | { problem: string } {
-  const declared = findDeclaredPort(pod.spec, port, template);
+  const declared = findPodPort(pod, port, template);
   if (declared === undefined) return { problem: `${field} is ${port}, which no container declares` };
   // The address of a pod that has ended may belong to another pod by now.
   const hasEnded = pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';

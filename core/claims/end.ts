@@ -4,9 +4,10 @@ import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes.ts';
 import { isTerminal as hasResult } from '../hooks/phases.ts';
-import { containerStatusOf, ownContainersOf } from '../pods/containers.ts';
+import { containerStatusOf } from '../pods/containers.ts';
 import { classifyContainers, findExitedContainers, hasGameExited } from '../pods/game-containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
+import { ownContainersOf, ownSpecOf } from '../pods/own-containers.ts';
 import { conditionOf, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isListedForDeletion, retiredBy } from './claim.ts';
@@ -72,7 +73,7 @@ function listRestarts(pod: Pod): Exit[] {
 }
 
 const listFinalExits = (pod: Pod): Exit[] =>
-  findExitedContainers(pod).flatMap((container) => currentExitOf(pod, container));
+  findExitedContainers({ ...pod, spec: ownSpecOf(pod) }).flatMap((container) => currentExitOf(pod, container));
 
 function describeCrash(exits: Exit[]): string | undefined {
   const crash = exits.find(({ exitCode = 0 }) => exitCode !== 0);

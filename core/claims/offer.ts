@@ -13,9 +13,9 @@ import {
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { isPastStart, planAddress } from '../pods/address.ts';
-import { containerStatusOf, ownContainersOf } from '../pods/containers.ts';
+import { containerStatusOf } from '../pods/containers.ts';
 import { classifyContainers } from '../pods/game-containers.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
@@ -23,6 +23,7 @@ import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { imagePatchOf, inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
+import { ownContainersOf, planMissingRecord } from '../pods/own-containers.ts';
 import { isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
@@ -54,6 +55,8 @@ export interface OfferInput {
   nowMs: number;
   /** All pods of the workload. */
   siblings?: () => readonly Pod[];
+  /** The template of the pod's revision. */
+  findTemplate?: () => PodTemplateSpec | undefined;
   /** True only if it is known that an eviction of the pod waits for its claim. */
   evictionWaits?: boolean;
   /** The cluster refuses the annotations for autoscalers, so none is added, and those that Holdfast maintains are removed. */
@@ -228,9 +231,10 @@ export function planOffer(input: OfferInput): object | undefined {
   const autoscalers = isActive(input.pod)
     ? planAutoscalerAnnotations(input.pod, findOccupancy(input, state), input.evictionWaits === true)
     : undefined;
+  const record = input.findTemplate && isActive(input.pod) ? planMissingRecord(input.pod, input.findTemplate) : {};
   const ended = planSharedClaims(input, state);
   const labels = { ...ended.labels, ...planPlaces(input, state), ...state?.labels };
-  const annotations = { ...address, ...data, ...autoscalers, ...ended.annotations, ...state?.annotations };
+  const annotations = { ...address, ...record, ...data, ...autoscalers, ...ended.annotations, ...state?.annotations };
   const hasLabels = Object.keys(labels).length > 0;
   if (!hasLabels && Object.keys(annotations).length === 0) return undefined;
   return { metadata: { ...preconditions(input.pod), ...(hasLabels && { labels }), annotations } };

@@ -3,6 +3,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
+import { ownContainersOf } from '../pods/own-containers.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { isRetired, retiredBy, stateOf } from './claim.ts';
@@ -20,6 +21,13 @@ export const formatRestartCounts = (pod: Pod): string =>
 export function readRestartCountsAtOffer({ metadata, spec }: Pod): Map<string, number | undefined> | undefined {
   const counts = metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
   return counts && new Map(spec.containers.map(({ name }, index) => [name, counts[index]]));
+}
+
+function hasRestartedSinceOffer(pod: Pod): boolean {
+  const atOffer = readRestartCountsAtOffer(pod);
+  return ownContainersOf(pod).some(
+    ({ name }) => atOffer?.get(name) !== (containerStatusOf(pod, name)?.restartCount ?? 0),
+  );
 }
 
 export interface SpentInput {
@@ -63,6 +71,6 @@ export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
   if (!isReleased(pod)) return undefined;
   // The new process has seen the claim at its start, and may have loaded that match.
-  if (pod.metadata.annotations?.[OFFER_ANNOTATION] !== formatRestartCounts(pod)) return 'it restarted during its claim';
+  if (hasRestartedSinceOffer(pod)) return 'it restarted during its claim';
   return isRevisionWanted(revision, input) ? undefined : `its claim has ended, and ${revision} is outdated`;
 }

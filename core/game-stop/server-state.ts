@@ -5,7 +5,7 @@ import { isTerminal } from '../hooks/phases.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { lastCountOf } from '../players/wait.ts';
-import { containerStatusOf, ownContainersOf, runningContainers } from '../pods/containers.ts';
+import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import {
   cannotStart,
   classifyContainers,
@@ -16,6 +16,7 @@ import {
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
+import { ownContainersOf } from '../pods/own-containers.ts';
 import { isMuteSinceUpdate, isUnanswered, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import type { Stop } from './types.ts';

@@ -2,6 +2,7 @@
 
 import type { HookArgument } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { ownContainersOf } from '../pods/own-containers.ts';
 
 /** An argument with a value. */
 export interface GivenArgument {
@@ -60,12 +61,14 @@ export function describeUnresolved(templateName: string, unresolved: readonly st
  */
 export function podArguments(pod: Pod, modifiedContainers: readonly string[] = []): GivenArgument[] {
   const { metadata, spec, status } = pod;
+  // An added container must not shift the indexes of the template's.
+  const containers = [...new Set([...ownContainersOf(pod), ...spec.containers])];
   const entries: [string, string | undefined][] = [
     ['PodName', metadata.name],
     ['PodNamespace', metadata.namespace],
     ['PodIP', status?.podIP],
     ['HostIP', status?.hostIP],
-    ...spec.containers.map(({ name }, index): [string, string] => [`PodContainer[${index}]`, name]),
+    ...containers.map(({ name }, index): [string, string] => [`PodContainer[${index}]`, name]),
     ...modifiedContainers.map((name, index): [string, string] => [`ModifiedContainer[${index}]`, name]),
   ];
   return entries.flatMap(([name, value]) => (value === undefined || value === '' ? [] : [{ name, value }]));

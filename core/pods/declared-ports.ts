@@ -1,7 +1,8 @@
 /** Finds the ports that containers declare. Holdfast talks to a game on no other port. */
-import type { IntOrString, PodSpec } from '../../crds/kubernetes.ts';
+import type { IntOrString, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { runningContainers } from './containers.ts';
+import { ownSpecOf } from './own-containers.ts';
 
 export interface DeclaredPort {
   container: string;
@@ -32,3 +33,7 @@ export function findDeclaredPort(spec: PodSpec, port: IntOrString, template?: Po
   const declared = find(template, port);
   return (declared?.name === undefined ? undefined : find(spec, declared.name)) ?? declared;
 }
+
+/** A port name is unique only within a container, so a proxy may have the game's. Its port counts only if the template has none. */
+export const findPodPort = (pod: Pod, port: IntOrString, template?: PodSpec): DeclaredPort | undefined =>
+  findDeclaredPort(ownSpecOf(pod), port, template) ?? findDeclaredPort(pod.spec, port);

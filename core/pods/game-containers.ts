@@ -1,15 +1,10 @@
 /** Tells the game's containers from its helpers, and whether they run. The game is always among the template's containers. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
-import {
-  containerStatusOf,
-  DEFAULT_CONTAINER_ANNOTATION,
-  defaultContainerOf,
-  findContainer,
-  ownContainersOf,
-} from './containers.ts';
-import { findDeclaredPort, listDeclaredPorts } from './declared-ports.ts';
+import { containerStatusOf, findContainer } from './containers.ts';
+import { findPodPort, listDeclaredPorts } from './declared-ports.ts';
 import { getHostPorts } from './host-ports.ts';
+import { chosenContainerOf, defaultContainerOf, ownContainersOf } from './own-containers.ts';
 import { keepsFailingToStart } from './predicates.ts';
 
 /** Container names. No list is empty. */
@@ -34,7 +29,7 @@ export function findNamedContainers(pod: Pod, workload: GameWorkload | undefined
 
 export function findQueriedContainer(pod: Pod, workload: GameWorkload | undefined): string | undefined {
   const { players, template } = workload?.spec ?? {};
-  return players && findDeclaredPort(pod.spec, players.port, template?.spec)?.container;
+  return players && findPodPort(pod, players.port, template?.spec)?.container;
 }
 
 export function classifyContainers(pod: Pod, workload: GameWorkload | undefined): GameContainers {
@@ -54,7 +49,7 @@ export function classifyContainers(pod: Pod, workload: GameWorkload | undefined)
     return { all, possible, likely: identified, ending, isIdentified: true };
   }
   const main = defaultContainerOf(pod);
-  const isAnnotated = pod.metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION] === main;
+  const isAnnotated = chosenContainerOf(pod) === main;
   const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
   const possible = isAnnotated && !named ? among([...likely, queried]) : all;
   return { all, possible, likely, ending: all, isIdentified: false };

@@ -1,5 +1,6 @@
 /** Compares and lists image references. The container runtime reports `redis:7` as `docker.io/library/redis:7`. */
 import type { Container } from '../../crds/kubernetes.ts';
+import { ownSpecOf } from './own-containers.ts';
 import { unpin } from './pinned-images.ts';
 
 function normalizeImage(image: string): string {
@@ -31,13 +32,16 @@ export const IMAGE_FAILURE_REASONS: ReadonlySet<string> = new Set([
 const MAX_LISTED_IMAGES = 32;
 const MAX_IMAGE_LENGTH = 1024;
 
-/** The distinct images of these pods or templates. Those of first containers come first, because sidecars matter less. */
+/** The distinct images of these pods or templates, without injected ones. Those of first containers come first, because sidecars matter less. */
 export function listImages(
   pods: readonly { metadata?: { annotations?: Record<string, string> }; spec?: { containers?: Container[] } }[],
 ): string[] {
   const positions = new Map<string, number>();
   for (const pod of pods)
-    for (const [index, container] of (pod.spec?.containers ?? []).entries()) {
+    for (const [index, container] of ownSpecOf({
+      ...pod,
+      spec: { containers: pod.spec?.containers ?? [] },
+    }).containers.entries()) {
       const image = typeof container.image === 'string' ? unpin(pod, container.image) : undefined;
       if (image !== undefined && image.length <= MAX_IMAGE_LENGTH)
         positions.set(image, Math.min(index, positions.get(image) ?? index));

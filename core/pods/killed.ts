@@ -9,6 +9,7 @@ import { containerStatusOf, runningContainers, terminationGraceSecondsOf } from 
 import { LOADER_CONTAINER } from './hot-patch/loader-status.ts';
 import { appliedAtMs } from './in-place/completion.ts';
 import { imagePatchOf } from './in-place/state.ts';
+import { ownSpecOf } from './own-containers.ts';
 
 const SIGKILL_EXIT_CODE = 137;
 /** These have the same code. The kubelet makes up the second for a container that it cannot find. */
@@ -25,7 +26,7 @@ export interface Kill {
 
 /** Compares two successive versions of a pod, so that each kill is found once. */
 export function findKill(before: Pod, after: Pod): Kill | undefined {
-  const exits = runningContainers(after.spec).flatMap(({ name }) => findSigkill(before, after, name) ?? []);
+  const exits = runningContainers(ownSpecOf(after)).flatMap(({ name }) => findSigkill(before, after, name) ?? []);
   if (exits.length === 0) return undefined;
   const { name: pod, deletionTimestamp, deletionGracePeriodSeconds = 0 } = after.metadata;
   const toKill = (during: Kill['during'], graceSeconds: number, late: Exit[]): Kill | undefined =>

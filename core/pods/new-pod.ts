@@ -9,8 +9,8 @@ import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '
 import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
-import { recordOwnContainers } from './containers.ts';
 import { ordinalOf } from './ordinals.ts';
+import { recordOwnContainers } from './own-containers.ts';
 import { withReadinessGate } from './readiness-gate.ts';
 import { volumesWithClaims } from './volume-claims.ts';
 
@@ -46,7 +46,7 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string,
       [REVISION_LABEL]: revision.name,
       ...labelsOf(workload, name),
     },
-    annotations: { ...template.metadata?.annotations, ...recordOwnContainers(template.spec) },
+    annotations: { ...template.metadata?.annotations, ...recordOwnContainers(template) },
     ownerReferences: [ownerReference(workload)],
   };
   const finalizers = template.metadata?.finalizers;

@@ -3,13 +3,14 @@
 import { containerStatusOf, findContainer } from '../../core/pods/containers.ts';
 import { LOADER_CONTAINER, loadedContainerOf } from '../../core/pods/hot-patch/loader-status.ts';
 import { digestOf, sameImage } from '../../core/pods/images.ts';
+import { ownContainersOf } from '../../core/pods/own-containers.ts';
 import { printable } from '../../core/util/printable.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
 /** A hot-patched container runs the files of its loader's image. Containers that do not run are left out. */
 export function listRunningImages(pod: Pod): string[] {
   const loaded = loadedContainerOf(pod);
-  return pod.spec.containers.flatMap(({ name }) => {
+  return ownContainersOf(pod).flatMap(({ name }) => {
     if (containerStatusOf(pod, name)?.state?.running === undefined) return [];
     const source = name === loaded ? LOADER_CONTAINER : name;
     const { image = '', imageID = '' } = containerStatusOf(pod, source) ?? {};

@@ -7,10 +7,11 @@ import { offersPods, planOffer } from '../../core/claims/offer.ts';
 import { closesAtMs, isUpdateTakingOver, needsRoom } from '../../core/claims/places.ts';
 import { findAbortedRevision } from '../../core/claims/spent.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { isActive, isReady } from '../../core/pods/predicates.ts';
+import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
+import { templateOf } from '../../core/revisions/revisions.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
@@ -117,10 +118,19 @@ class Offers {
       workload,
       node,
       siblings,
+      findTemplate: () => workload && this.#findTemplate(pod),
       nowMs: nowMs(),
       evictionWaits: evictionWaits(pod),
       isAnnotationRefused,
     });
+  }
+
+  #findTemplate(pod: Pod): PodTemplateSpec | undefined {
+    const revision = this.#ports.stores.controllerRevisions.get({
+      namespace: pod.metadata.namespace,
+      name: revisionOf(pod),
+    });
+    return (revision && templateOf(revision)) ?? undefined;
   }
 
   /** Plans again, because the pod may have changed in the queue. */

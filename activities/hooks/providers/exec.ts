@@ -3,7 +3,8 @@
  * conditions are evaluated against standard output.
  */
 import { templateRenderer } from '../../../core/hooks/template.ts';
-import { containerStatusOf, defaultContainerOf } from '../../../core/pods/containers.ts';
+import { containerStatusOf } from '../../../core/pods/containers.ts';
+import { defaultContainerOf } from '../../../core/pods/own-containers.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ExecProvider } from '../../../crds/provider.ts';
 import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';

@@ -3,6 +3,7 @@ import type { Container, Pod, PodSpec } from '../../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
 import { BUSYBOX_INSTALLER, BUSYBOX_VOLUME } from '../busybox.ts';
 import { containerStatusOf } from '../containers.ts';
+import { ownContainersOf } from '../own-containers.ts';
 
 export const LOADER_CONTAINER = 'holdfast-loader';
 export const FILES_VOLUME = 'holdfast-hot-patch';
@@ -23,9 +24,9 @@ export const hasRestartProbe = (pod: Pod): boolean => loaderOf(pod)?.livenessPro
 const mountsFiles = ({ volumeMounts }: Container): boolean =>
   itemsOf(volumeMounts).some((mount) => fieldsOf(mount).name === FILES_VOLUME);
 
-/** The name of the container that gets its files from the loader. Read from the spec, which nobody can edit. */
+/** The name of the container that gets its files from the loader. An injected agent may copy its mounts. */
 export const loadedContainerOf = (pod: Pod): string | undefined =>
-  hasLoader(pod) ? pod.spec.containers.find(mountsFiles)?.name : undefined;
+  hasLoader(pod) ? ownContainersOf(pod).find(mountsFiles)?.name : undefined;
 
 /** Gives that container the loader's image, which makes the pod comparable with a template. */
 export function withLoadedImage(pod: Pod): Pod {

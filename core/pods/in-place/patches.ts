@@ -19,9 +19,10 @@ import {
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
 import { withManagedKeysReleased } from '../autoscaler-annotations.ts';
-import { buildContainersPatch, ownContainersOf, recordOwnContainers } from '../containers.ts';
+import { buildContainersPatch } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
+import { recordDefaultContainer } from '../own-containers.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
 import { REJECTION_ANNOTATION } from './admission.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
@@ -90,7 +91,7 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
     labels: changedKeys(before?.labels, to.metadata?.labels),
     annotations: {
       ...withManagedKeysReleased(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
-      ...(ownContainersOf(pod).length > to.spec.containers.length && recordOwnContainers(to.spec)),
+      ...changedKeys(recordDefaultContainer(before), recordDefaultContainer(to.metadata)),
     },
   };
 }

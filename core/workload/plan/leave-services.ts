@@ -7,6 +7,7 @@ import { isGameStatefulSet } from '../../kinds.ts';
 import { drainEndsAtMs } from '../../players/drain.ts';
 import { runningContainers } from '../../pods/containers.ts';
 import { hasUntoleratedTaint } from '../../pods/node-taints.ts';
+import { ownSpecOf } from '../../pods/own-containers.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
 import { hasReadinessGate } from '../../pods/predicates.ts';
 import { fieldsOf } from '../../util/plain-json.ts';
@@ -20,8 +21,8 @@ import type { Blocker, Move } from './types.ts';
 const isEnabled = ({ input }: PlanSnapshot): boolean => input.workload.spec.players?.leaveServices === true;
 
 /** Kubernetes 1.29 has no admission policy to refuse such a port, and a pod can be older than the template. */
-const hasOnlyTcpPorts = ({ spec }: Pod): boolean =>
-  runningContainers(spec).every(
+const hasOnlyTcpPorts = (pod: Pod): boolean =>
+  runningContainers(ownSpecOf(pod)).every(
     ({ ports }) => !Array.isArray(ports) || ports.every((port) => (fieldsOf(port).protocol ?? 'TCP') === 'TCP'),
   );
 

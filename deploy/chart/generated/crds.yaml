@@ -1143,7 +1143,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 images:
-                  description: The images of the containers of all active pods, whatever their revision. At most 32 are listed.
+                  description: The images of the containers of all active pods, whatever their revision, without injected ones. At most 32 are listed.
                   maxItems: 32
                   type: array
                   items:
@@ -2742,7 +2742,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 images:
-                  description: The images of the containers of all active pods, whatever their revision. At most 32 are listed.
+                  description: The images of the containers of all active pods, whatever their revision, without injected ones. At most 32 are listed.
                   maxItems: 32
                   type: array
                   items:

@@ -15,6 +15,7 @@ import { imagePatchOf } from '../../../pods/in-place/state.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { isWaitMark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
+import { ownSpecOf } from '../../../pods/own-containers.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
 
 export const getHookTypeForMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>): LifecycleHookType =>
@@ -30,9 +31,9 @@ export const getHookForMark = (
 export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): LifecycleHookType =>
   findStopHookType(workload, 'restart') ?? 'predelete';
 
-/** Leaves out Holdfast's sidecars, which are not in the user's template. */
+/** Only those of the user's template. A pod may lack the record of them, but Holdfast knows its own sidecars. */
 const getContainerNames = (pod: Pod): string[] =>
-  runningContainers(pod.spec).flatMap(({ name }) =>
+  runningContainers(ownSpecOf(pod)).flatMap(({ name }) =>
     name === LOADER_CONTAINER || isSdkContainer(pod, name) ? [] : [name],
   );
 
