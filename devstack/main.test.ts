@@ -33,6 +33,7 @@ test('parses every flag', () => {
     '--build-only',
     '--without-deployment-controller',
     '--postgres',
+    '--strict',
     '--help',
   ];
   const components = ['kwok', 'temporal'];
@@ -44,6 +45,7 @@ test('parses every flag', () => {
     buildOnly: true,
     withoutDeploymentController: true,
     postgres: true,
+    strict: true,
     help: true,
   });
 });

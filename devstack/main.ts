@@ -14,6 +14,7 @@ Builds missing programs, starts real servers on free ports and prints their envi
   --nodes N          fake nodes to create (default 3, or 0 with --real-nodes or --kvm-nodes)
   --real-nodes N     nodes with a real kubelet and containerd, plus a registry, DNS and volumes; needs root
   --kvm-nodes N      the same, but each is a virtual machine with systemd, cgroup v2 and /dev/kvm
+  --strict           with --real-nodes: enforce NetworkPolicies, and inject sidecars or user IDs by namespace
   --kubernetes V     ${KUBERNETES_VERSIONS.join(', ')} (default: 1.34 with micromamba on x86-64, else 1.37 built from source)
   --components A,B   only these servers and their dependencies: ${COMPONENT_NAMES.join(', ')}
   --without-deployment-controller
@@ -33,6 +34,7 @@ interface Arguments {
   components: readonly ComponentName[];
   withoutDeploymentController: boolean;
   postgres: boolean;
+  strict: boolean;
   envFile: string | undefined;
   dir: string | undefined;
   buildOnly: boolean;
@@ -51,6 +53,7 @@ export function readArguments(args: readonly string[]): Arguments {
       components: { type: 'string' },
       'without-deployment-controller': { type: 'boolean', default: false },
       postgres: { type: 'boolean', default: false },
+      strict: { type: 'boolean', default: false },
       'env-file': { type: 'string' },
       dir: { type: 'string' },
       'build-only': { type: 'boolean', default: false },
@@ -65,6 +68,7 @@ export function readArguments(args: readonly string[]): Arguments {
     components: readComponents(values.components),
     withoutDeploymentController: values['without-deployment-controller'],
     postgres: values.postgres,
+    strict: values.strict,
     envFile: values['env-file'],
     dir: values.dir,
     buildOnly: values['build-only'],

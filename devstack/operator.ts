@@ -43,6 +43,7 @@ export interface OperatorOptions
     | 'programs'
     | 'nodes'
     | 'realNodes'
+    | 'strict'
     | 'kubernetes'
     | 'audit'
     | 'withoutDeploymentController'

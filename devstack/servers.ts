@@ -69,6 +69,7 @@ export interface ServerContext {
   withoutDeploymentController?: boolean;
   withoutReplicaSetController?: boolean;
   postgres?: boolean;
+  strict?: boolean;
 }
 
 /** Such a stack has a private network, a registry and DNS. */
@@ -125,6 +126,7 @@ function describeApiserver({
   realNodes,
   kvmNodes,
   kubernetes,
+  strict,
 }: ServerContext): ServerCommand {
   // With real nodes it runs in a private network namespace. Otherwise it is on loopback, which is not a valid endpoint.
   // Without an address to advertise it would look for a default route, and exit on a machine that is offline.
@@ -154,6 +156,7 @@ function describeApiserver({
   if (audit === 'bodies') args.push('--etcd-compaction-interval=6h');
   // Without the controller-manager there is no default ServiceAccount, and admission would reject pods.
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
+  if (strict) args.push('--enable-admission-plugins=OwnerReferencesPermissionEnforcement,AlwaysPullImages');
   // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.
   if (components.includes('kwok') && hasOldEtcd(kubernetes)) args.push('--feature-gates=WatchList=false');
   return {

@@ -32,6 +32,7 @@ import {
   withDependencies,
 } from './servers.ts';
 import { logPathIn, targetsPath, writeConfigurations } from './stack-files.ts';
+import type { StrictCluster } from './strict/cluster.ts';
 import { describeTemporalOnPostgres, POSTGRES_BINARIES } from './temporal-postgres.ts';
 import { startWatchdog, type Watchdog } from './watchdog.ts';
 
@@ -42,6 +43,8 @@ export interface DevstackOptions {
   realNodes?: number;
   /** Nodes that are virtual machines, with systemd, cgroup v2 and /dev/kvm. Needs root. */
   kvmNodes?: number;
+  /** Adds an injector, enforced NetworkPolicies and more admission plugins. Needs `realNodes`. */
+  strict?: boolean;
   kubernetes?: KubernetesVersion;
   /** Turns off the native Deployment controller, for `--deployments=replace`. */
   withoutDeploymentController?: boolean;
@@ -92,6 +95,8 @@ export interface Devstack {
     RealCluster,
     'network' | 'sockets' | 'registry' | 'node' | 'kvmNode' | 'addNode' | 'poweredNodes' | 'powerOff' | 'powerOn'
   >;
+  /** The rules of a strict stack. @throws Error if the stack is not strict. */
+  strict(): Pick<StrictCluster, 'configure' | 'blockControlPlane'>;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }
@@ -102,6 +107,7 @@ export interface Devstack {
  */
 export async function startDevstack(options: DevstackOptions = {}): Promise<Devstack> {
   const { realNodes = 0, kvmNodes = 0, kubernetes = defaultKubernetesVersion() } = options;
+  const { withoutDeploymentController, withoutReplicaSetController, postgres, strict } = options;
   const { log = () => {}, onCrash = () => {} } = options;
   const components = resolveComponents(options);
   const cached = await buildStack(options);
@@ -113,10 +119,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   const api = connectApi(credentials);
   const context: ServerContext = {
     ...{ dir, ports, binaries, credentials, api: api.call, components, realNodes, kvmNodes, kubernetes },
-    withoutDeploymentController: options.withoutDeploymentController,
-    withoutReplicaSetController: options.withoutReplicaSetController,
-    postgres: options.postgres,
-    audit: options.audit ?? 'bodies',
+    ...{ withoutDeploymentController, withoutReplicaSetController, postgres, strict, audit: options.audit ?? 'bodies' },
   };
   writeConfigurations(dir, ports, context.audit);
   const watchdog = startWatchdog(options.dir === undefined ? dir : undefined);
@@ -165,6 +168,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     },
     rebootNode: async (name) => requireRealCluster(cluster).rebootNode(name),
     realCluster: () => requireRealCluster(cluster),
+    strict: () => requireRealCluster(cluster).strict(),
     stop: () => shutDown(options.dir !== undefined),
   };
 }
@@ -183,6 +187,7 @@ function resolveComponents(options: DevstackOptions): ComponentName[] {
 /** Checks the prerequisites of a stack and builds the programs that it needs. */
 export async function buildStack(options: DevstackOptions): Promise<Binaries> {
   const { realNodes, kvmNodes, kubernetes, signal, log = () => {} } = options;
+  if (options.strict && (!realNodes || kvmNodes)) throw new Error('--strict needs --real-nodes, and no --kvm-nodes');
   const wanted: BinaryName[] = [...resolveComponents(options), ...(hasKubelets(options) ? REAL_NODE_BINARIES : [])];
   if (wanted.includes('kube-apiserver')) wanted.push('kubectl');
   if (realNodes) wanted.push(...runtimeBinaries(kubernetes));

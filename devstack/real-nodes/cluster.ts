@@ -14,6 +14,7 @@ import { waitForBootedNode } from '../nodes.ts';
 import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
 import { respondsOk, type ServerContext } from '../servers.ts';
+import { StrictCluster } from '../strict/cluster.ts';
 import {
   CONTROL_PLANE_IP,
   findNodeOf,
@@ -48,6 +49,7 @@ export class RealCluster {
   readonly #kvmNodes = new Map<string, KvmNode>();
   readonly #poweredOff = new Set<string>();
   readonly #stopped = new AbortController();
+  #strict: StrictCluster | undefined;
 
   constructor(context: ServerContext, createProcess: (spec: ProcessSpec) => ServerProcess) {
     this.#context = context;
@@ -80,6 +82,9 @@ export class RealCluster {
       ...nodes.map((node) => this.#startNode(node)),
       ...kvmNodes.map((node) => this.#startKvmNode(node, log)),
     ]);
+    this.#stopped.signal.throwIfAborted();
+    if (this.#context.strict) this.#strict = new StrictCluster(this.#context, this);
+    await this.#strict?.start();
     log(`real nodes are ready: ${[...nodes, ...kvmNodes].map(({ name }) => name).join(', ')}`);
   }
 
@@ -137,8 +142,14 @@ export class RealCluster {
     return node;
   }
 
+  strict(): StrictCluster {
+    if (this.#strict === undefined) throw new Error('this devstack is not strict');
+    return this.#strict;
+  }
+
   async stop(): Promise<void> {
     this.#stopped.abort();
+    await this.#strict?.stop();
     await Promise.all(this.#servers.map((server) => server.kill()));
     await Promise.all(this.#machines.map((machine) => machine.close()));
   }

@@ -26,13 +26,13 @@ export function writeNodeConfig(node: NodeSettings, context: ServerContext): voi
 /** `dir` and `caFile` are paths as the node sees them. */
 export const commonNodeFiles = (
   { dir, podCidr }: Pick<NodeSettings, 'dir' | 'podCidr'>,
-  { ports, credentials }: ServerContext,
+  { ports, credentials, strict }: ServerContext,
   caFile: string,
 ): Record<string, string> => ({
   kubeconfig: renderKubeconfig(`https://${CONTROL_PLANE_IP}:${ports.apiserver}`, caFile, credentials.token),
   // Whatever registry an image names, it is pulled from the local one.
   'registries/_default/hosts.toml': `server = "http://${CONTROL_PLANE_IP}:${REGISTRY_PROXY_PORT}"\n[host]\n`,
-  'cni/pods.conflist': JSON.stringify(cniConfig(podCidr)),
+  'cni/pods.conflist': JSON.stringify(cniConfig(podCidr, strict)),
   'kube-proxy.json': JSON.stringify(kubeProxyConfig(dir)),
 });
 
@@ -66,11 +66,14 @@ conf_dir = ${JSON.stringify(join(dir, 'cni'))}
 config_path = ${JSON.stringify(join(dir, 'registries'))}
 `;
 
-const cniConfig = (podCidr: string): object => ({
+/** With `ptp` the node routes between its pods, so nftables sees their packets without the module br_netfilter. */
+const cniConfig = (podCidr: string, isRouted = false): object => ({
   cniVersion: '0.4.0',
   name: 'pods',
   plugins: [
-    { type: 'bridge', isDefaultGateway: true, hairpinMode: true, ipam: { type: 'host-local', subnet: podCidr } },
+    isRouted
+      ? { type: 'ptp', ipam: { type: 'host-local', subnet: podCidr, routes: [{ dst: '0.0.0.0/0' }] } }
+      : { type: 'bridge', isDefaultGateway: true, hairpinMode: true, ipam: { type: 'host-local', subnet: podCidr } },
     { type: 'portmap', capabilities: { portMappings: true } },
   ],
 });

@@ -20,6 +20,7 @@ const PACKAGE_OF_PROGRAM = {
   'docker-registry': 'docker-registry',
   ip: 'iproute2',
   iptables: 'iptables',
+  nft: 'nftables',
   conntrack: 'conntrack',
   unshare: 'util-linux',
 };

@@ -15,10 +15,10 @@ export const ARENA = 'gamedeployment/arena';
 export type ChartFixture = Commands & { stack: Devstack };
 
 /** Call in a `describe` block. Installs the chart with VMs, in a namespace with `restricted` Pod Security. */
-export function useChart(realNodes: number, values: object = {}, { kvmNodes = 0 } = {}): ChartFixture {
+export function useChart(realNodes: number, values: object = {}, { kvmNodes = 0, strict = false } = {}): ChartFixture {
   const cluster = {} as ChartFixture;
   beforeAll(async () => {
-    const stack = await startDevstack({ realNodes, kvmNodes, components: [] });
+    const stack = await startDevstack({ realNodes, kvmNodes, strict, components: [] });
     Object.assign(cluster, { stack }, commandsFor(stack.env));
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     await stack.api('POST', '/api/v1/namespaces', { metadata: { name: 'holdfast-system', labels } });

@@ -1,0 +1,14 @@
+/** Holdfast behind meshes, NetworkPolicies and admission rules. Each suite has a namespace of its own. */
+import { describe, test } from 'vitest';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { SYSTEM, useChart } from './chart.ts';
+
+describeWith(VM_PREREQUISITES, 'Holdfast in a strict cluster', () => {
+  const hooks = { providers: ['web', 'prometheus', 'kubernetes', 'rcon', 'job'] };
+  const cluster = useChart(1, { replicas: 1, execHooks: { enabled: true }, hooks }, { strict: true });
+
+  describe('the chart', () => {
+    test('is ready', () => cluster.kubectl('rollout', 'status', 'deployment/holdfast', SYSTEM));
+  });
+});
