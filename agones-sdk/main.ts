@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Server } from 'node:net';
 import { formatErrorLine } from '../core/errors.ts';
-import { type SdkSettings, SETTINGS_VARIABLE } from '../core/pods/agones-sdk.ts';
+import { POD_IPS_VARIABLE, type SdkSettings, SETTINGS_VARIABLE } from '../core/pods/agones-sdk.ts';
 import { createGrpcServer } from './grpc.ts';
 import { connectToOwnPod } from './own-pod.ts';
 import { PodFiles } from './pod-files.ts';
@@ -25,7 +25,8 @@ const { env } = process;
 const settings: SdkSettings = JSON.parse(env[SETTINGS_VARIABLE] ?? '');
 const { directory, ports } = settings;
 const files = new PodFiles(directory);
-const pod = files.readIfChanged()!;
+const podIPs = (env[POD_IPS_VARIABLE] ?? '').split(',').flatMap((ip) => (ip === '' ? [] : [{ ip }]));
+const pod = { ...files.readIfChanged()!, status: { podIPs } };
 const sidecar = new Sidecar(settings, pod, { patch: connectToOwnPod(directory, pod, env), nowMs: Date.now, log });
 
 // The kubelet sends it only after the game has exited.

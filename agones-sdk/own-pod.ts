@@ -11,6 +11,14 @@ export type PatchOwnPod = (body: object) => Promise<Pod | undefined>;
 
 const TIMEOUT_MS = 10_000;
 
+export function describeClosedPath({ host = '', port }: { host?: string; port?: string }, error: Error): string {
+  const cause = error.name === 'AbortError' ? `no answer in ${TIMEOUT_MS / 1000} s` : error.message;
+  return (
+    `The API server at ${host.includes(':') ? `[${host}]` : host}:${port} cannot be reached: ${cause}. ` +
+    "If a NetworkPolicy limits this pod's egress, allow the addresses and the port of `kubectl get endpointslice kubernetes -n default`."
+  );
+}
+
 export function connectToOwnPod(directory: string, { metadata }: Pod, env: NodeJS.ProcessEnv): PatchOwnPod {
   return async (body) => {
     // The kubelet rotates the token, so it is read for each request.
@@ -25,7 +33,9 @@ export function connectToOwnPod(directory: string, { metadata }: Pod, env: NodeJ
       signal: AbortSignal.timeout(TIMEOUT_MS),
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(options, resolve).on('error', reject).end(JSON.stringify(body));
+      request(options, resolve)
+        .on('error', (error) => reject(new Error(describeClosedPath(options, error))))
+        .end(JSON.stringify(body));
     });
     const answer = await text(response);
     if (response.statusCode === 409) return undefined;

@@ -5,6 +5,7 @@ import { invalid, quote, requireList } from '../agones-protocol/refusals.ts';
 import { type HeldClaim, listClaims } from '../core/claims/matches.ts';
 import { formatErrorLine } from '../core/errors.ts';
 import type { SdkSettings } from '../core/pods/agones-sdk.ts';
+import { CONNECTED_ANNOTATION, hasConnected } from '../core/pods/cut-off-sidecar.ts';
 import { getHostPorts, readAddress } from '../core/pods/host-ports.ts';
 import { canonicalJson } from '../core/util/canonical-json.ts';
 import type { Pod } from '../crds/kubernetes.ts';
@@ -26,6 +27,7 @@ const READ_TICKS = 10;
 /** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. */
 const METADATA_TICKS = 5;
 const RETRY_MS = { first: 200, max: 5_000 };
+const FIRST_PATCH = { metadata: { annotations: { [CONNECTED_ANNOTATION]: 'true' } } };
 const MAX_RESERVE_SECONDS = 2n ** 31n;
 
 const formatFields = ({ metadata: { labels = {}, annotations = {} } }: Pod): string =>
@@ -39,7 +41,6 @@ export class Sidecar {
   readonly #health: HealthCheck;
   readonly #view: View;
   #needsRead = true;
-  #hasRead = false;
   #ticks = 0;
   #metadataDueAtTick = 0;
   #isSyncing = false;
@@ -57,15 +58,16 @@ export class Sidecar {
     this.#publish(this.#game.listMatches());
   }
 
-  /** A game reads its address as it starts. One whose sidecar cannot write would never be released or retired. */
+  /** A game reads its address as it starts. That needs no API server, which a mesh may hide until the game runs. */
   get isStarted(): boolean {
     const { pod } = this.#game;
     const hasHostPorts = Object.keys(getHostPorts(pod)).length > 0;
-    return this.#hasRead && (hasHostPorts ? readAddress(pod) : pod.status?.podIPs?.[0]) !== undefined;
+    return (hasHostPorts ? readAddress(pod) : pod.status?.podIPs?.[0]) !== undefined;
   }
 
+  /** A game whose sidecar has never written would never be released or retired. */
   get isServing(): boolean {
-    return this.#game.isServing && this.#health.isProven;
+    return hasConnected(this.#game.pod) && this.#game.isServing && this.#health.isProven;
   }
 
   ready(): void {
@@ -132,7 +134,7 @@ export class Sidecar {
     if (this.#game.state !== state) this.#publish();
     this.#retry.afterTicks -= 1;
     this.#ticks += 1;
-    // The files do not show the pod's IP.
+    // A read may bring the address sooner than the files.
     if (!this.isStarted && this.#ticks % READ_TICKS === 0) this.#needsRead = true;
     void this.#sync();
   }
@@ -145,15 +147,16 @@ export class Sidecar {
   }
 
   /**
-   * The files have no version, and may be older than a response. So they only prompt a read, unless they have a newer claim:
-   * a game must learn of its match even if the API server is slow, or out of the sidecar's reach.
+   * The files have no version, and may be older than a response. So they only prompt a read, unless they have a newer claim
+   * or the address is missing: a game must start and learn of its match even if the API server is slow, or out of the sidecar's reach.
    */
   #observeFiles({ metadata }: Pod): void {
     const { pod } = this.#game;
     const next = { ...pod, metadata: { ...pod.metadata, ...metadata, resourceVersion: undefined } };
     if (formatFields(next) === formatFields(pod)) return;
     this.#needsRead = true;
-    if (listClaims(next).some(({ atMs }) => atMs > this.#latestClaimMs)) this.#publish(this.#game.observe(next));
+    if (!this.isStarted || listClaims(next).some(({ atMs }) => atMs > this.#latestClaimMs))
+      this.#publish(this.#game.observe(next));
   }
 
   #publish(newMatches: readonly HeldClaim[] = []): void {
@@ -168,7 +171,7 @@ export class Sidecar {
     if (this.#isSyncing || this.#retry.afterTicks > 0) return;
     this.#isSyncing = true;
     try {
-      if (this.#needsRead) await this.#send({});
+      if (this.#needsRead) await this.#send(hasConnected(this.#game.pod) ? {} : FIRST_PATCH);
       // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up a release.
       try {
         await this.#writeMetadata();
@@ -208,8 +211,8 @@ export class Sidecar {
       this.#needsRead = true;
       return;
     }
-    this.#hasRead = true;
     this.#metadata.observe(pod);
-    this.#publish(this.#game.observe(pod));
+    // The kubelet may not have reported the pod's IPs yet.
+    this.#publish(this.#game.observe(pod.status?.podIPs ? pod : { ...pod, status: known.status }));
   }
 }

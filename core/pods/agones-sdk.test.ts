@@ -103,3 +103,21 @@ function findProblem(changes: Record<string, unknown>): string | undefined {
 it.each(SDK_MISTAKES)('refuses %s', (path, changes) => expect(findProblem(changes)).toContain(` ${path} `));
 
 it.each(SDK_NEAR_MISSES)('accepts %s', (_name, changes) => expect(findProblem(changes)).toBeUndefined());
+
+it("starts the sidecar by a command, and adds its probes' port to those that the template leaves out of a mesh", () => {
+  const key = 'traffic.sidecar.istio.io/excludeInboundPorts';
+  const workload = aFleet(ON, { ...templateOf('game:1'), metadata: { annotations: { [key]: '8080' } } });
+  const pod = podOf(workload);
+  expect(pod.spec.initContainers![0]!.startupProbe).toHaveProperty('exec');
+  expect(pod.metadata.annotations![key]).toBe('8080,9359');
+  expect(conflictsWithRevision(workload, revisionOf(workload), pod)).toBe(false);
+});
+
+it("still matches a pod of 0.7.0, which has neither that port nor the namespace's pull secrets", () => {
+  const [workload, old] = [aFleet(ON), podOf(aFleet(ON))];
+  delete old.metadata.annotations!['traffic.sidecar.istio.io/excludeInboundPorts'];
+  const plain = newPod(workload, revisionOf(workload), 'lobby-a');
+  const dryRun = withRevisionSdk(plain, workload, PROGRAM, { pullSecrets: ['registry'] });
+  expect(dryRun.spec.imagePullSecrets).toEqual([{ name: 'registry' }]);
+  expect(matchesDryRunPod(withRevisionTemplate(workload), dryRun, old)).toBe(true);
+});

@@ -19,6 +19,8 @@ export const SDK_PORTS = { grpc: 9357, http: 9358, probes: 9359 } as const;
 export const SDK_VOLUME = 'holdfast-agones-sdk';
 const DIRECTORY = '/var/run/holdfast';
 export const SETTINGS_VARIABLE = 'HOLDFAST_AGONES_SDK';
+/** The files of the downward API cannot have these. */
+export const POD_IPS_VARIABLE = 'HOLDFAST_POD_IPS';
 
 /** What the sidecar is told, as JSON in `SETTINGS_VARIABLE`. */
 export interface SdkSettings {
@@ -80,12 +82,27 @@ const NEEDS: Needs = {
   memory: { request: 48, limit: 128, guaranteed: 128, least: 64 },
 };
 
-const probe = (path: string, failureThreshold: number): object => ({
-  httpGet: { path, port: SDK_PORTS.probes },
-  periodSeconds: 1,
-  timeoutSeconds: 5,
-  failureThreshold,
-});
+const PROGRAM_DIRECTORY = '/opt/holdfast/dist/agones-sdk';
+
+/** A restart would break the game's streams, so there is no liveness probe, and the startup probe never gives up. */
+const PROBES = {
+  startupProbe: {
+    exec: { command: ['node', ...SDK_NODE_FLAGS, `${PROGRAM_DIRECTORY}/wait-for-start.js`, String(SDK_PORTS.probes)] },
+    ...{ periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1_000_000 },
+  },
+  readinessProbe: {
+    httpGet: { path: '/ready', port: SDK_PORTS.probes },
+    ...{ periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 3 },
+  },
+};
+
+const MESH_EXCLUSIONS = 'traffic.sidecar.istio.io/excludeInboundPorts';
+
+/** The kubelet has no certificate, so Istio with strict mTLS resets a probe that it has not rewritten. Linkerd admits probes. */
+export function withProbesOutsideMesh(annotations: Record<string, string> = {}): Record<string, string> {
+  const listed = annotations[MESH_EXCLUSIONS]?.split(',').filter((port) => port.trim() !== '') ?? [];
+  return { ...annotations, [MESH_EXCLUSIONS]: [...new Set([...listed, String(SDK_PORTS.probes)])].join() };
+}
 
 function buildSidecar(spec: PodSpec, options: SdkOptions): Container {
   const { image, fleet, listName, health, claimsPerPod = 1, rules } = options;
@@ -98,15 +115,14 @@ function buildSidecar(spec: PodSpec, options: SdkOptions): Container {
     name: SDK_CONTAINER,
     image,
     restartPolicy: 'Always',
-    command: ['node', ...SDK_NODE_FLAGS, '/opt/holdfast/dist/agones-sdk/main.js'],
+    command: ['node', ...SDK_NODE_FLAGS, `${PROGRAM_DIRECTORY}/main.js`],
     env: [
       // The kubelet expands `$(NAME)` in a value, and turns `$$` into `$`.
       { name: SETTINGS_VARIABLE, value: JSON.stringify(settings).split('$').join('$$') },
+      { name: POD_IPS_VARIABLE, valueFrom: { fieldRef: { fieldPath: 'status.podIPs' } } },
       { name: 'UV_THREADPOOL_SIZE', value: '1' },
     ],
-    // A restart would break the game's streams, so there is no liveness probe, and this one never gives up.
-    startupProbe: probe('/started', 1_000_000),
-    readinessProbe: probe('/ready', 3),
+    ...PROBES,
     resources: fitResources(spec, NEEDS, rules),
     securityContext: fitOwnSecurityContext(spec, spec.containers[0]),
     volumeMounts: [{ name: SDK_VOLUME, mountPath: DIRECTORY, readOnly: true }],
@@ -118,6 +134,7 @@ function withAgonesSdk(pod: Pod, options: SdkOptions): Pod {
   const { spec } = pod;
   return {
     ...pod,
+    metadata: { ...pod.metadata, annotations: withProbesOutsideMesh(pod.metadata.annotations) },
     spec: {
       ...spec,
       serviceAccountName: AGONES_SDK_ACCOUNT,

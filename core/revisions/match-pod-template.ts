@@ -8,7 +8,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { withSnapshots } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
-import { findSdkChange, withoutSdkProgram } from '../pods/agones-sdk.ts';
+import { findSdkChange, hasAgonesSdk, withoutSdkProgram, withProbesOutsideMesh } from '../pods/agones-sdk.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
 import { getHostPorts, withHostPorts, withoutHostPorts } from '../pods/host-ports.ts';
 import {
@@ -49,9 +49,10 @@ export function matchesDryRunPod(workload: GameWorkload, dryRunPod: Pod, pod: Po
 
 function hasMetadataOf({ metadata }: PodTemplateSpec, pod: Pod): boolean {
   if (findSdkChange({ metadata }, pod) !== undefined) return false;
-  const [expected, actual] = [metadata?.annotations, pod.metadata.annotations].map((annotations = {}) =>
-    hasLoader(pod) ? withEvictableVolumes(annotations, LOADER_LOCAL_VOLUMES) : annotations,
-  );
+  const [expected, actual] = [metadata?.annotations, pod.metadata.annotations].map((annotations = {}) => {
+    if (hasAgonesSdk(pod)) return withProbesOutsideMesh(annotations);
+    return hasLoader(pod) ? withEvictableVolumes(annotations, LOADER_LOCAL_VOLUMES) : annotations;
+  });
   return isSubset(fieldsOf(metadata?.labels), pod.metadata.labels ?? {}) && isSubset(fieldsOf(expected), actual);
 }
 

@@ -81,7 +81,11 @@ async function createPod(cluster: SharedOperator, labels = {}) {
   };
 }
 
-async function startSidecar(cluster: SharedOperator, health: Partial<SdkSettings['health']> = { disabled: true }) {
+async function startSidecar(
+  cluster: SharedOperator,
+  health: Partial<SdkSettings['health']> = { disabled: true },
+  isCut = false,
+) {
   const game = await createPod(cluster);
   const { namespace = '', name, uid } = game.pod.metadata;
   const api = parse(readFileSync(cluster.stack.kubeconfig, 'utf8')).clusters[0].cluster;
@@ -98,6 +102,7 @@ async function startSidecar(cluster: SharedOperator, health: Partial<SdkSettings
     () => {},
   );
   const [link, ports] = [await startLink(new URL(api.server)), await findPorts(['grpc', 'http', 'probes'])];
+  link.isCut = isCut;
   const settings: SdkSettings = {
     ...{ fleet: 'arena', listName: 'matches', claimsPerPod: 4, ports, directory },
     health: { disabled: false, periodSeconds: 5, failureThreshold: 3, initialDelaySeconds: 5, ...health },
@@ -128,7 +133,7 @@ async function startSidecar(cluster: SharedOperator, health: Partial<SdkSettings
     const response = await fetch(`http://127.0.0.1:${ports.http}${path}`, { method, body: text });
     return { status: response.status, body: JSON.parse(await response.text()) };
   }
-  return { ...game, sdk, http, probe, ports, link };
+  return { ...game, sdk, http, probe, ports, link, readLog: () => log };
 }
 
 export function useSidecars(cluster: SharedOperator) {

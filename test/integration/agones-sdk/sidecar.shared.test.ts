@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { viewMetadata } from '../../../core/claims/agones-view.ts';
 import { buildChangePatch, listClaimIds, type NewClaim } from '../../../core/claims/matches.ts';
+import { hasConnected } from '../../../core/pods/cut-off-sidecar.ts';
 import { CLAIM_LABEL, OPEN_LABEL, RETIRED_BY_ANNOTATION, STATE_LABEL } from '../../../crds/api.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { ADDRESS, useSidecars } from './fixture.ts';
@@ -35,8 +36,8 @@ function watch({ sdk }: Game) {
   return seen;
 }
 
-test('a game on the official SDK is allocated, plays through an outage, is reused, and shuts down', async () => {
-  const game = await startSidecar();
+test('a game on the official SDK starts without the API server, is allocated, plays through an outage, is reused, and shuts down', async () => {
+  const game = await startSidecar(undefined, true);
   const { sdk, probe, labels, link } = game;
   expect(await probe('/started')).toBe(false);
   await game.patch({ metadata: { annotations: { 'holdfast.dev/address': JSON.stringify(ADDRESS) } } });
@@ -50,12 +51,17 @@ test('a game on the official SDK is allocated, plays through an outage, is reuse
   });
   await sdk.ready();
   sdk.health((error) => seen.push({ error }));
-  expect(await probe('/ready')).toBe(true);
+  expect(await probe('/ready')).toBe(false);
+  await expect.poll(game.readLog).toContain(`The API server at 127.0.0.1:${link.port} cannot be reached`);
+  link.isCut = false;
+  await expect.poll(() => probe('/ready')).toBe(true);
+  expect(hasConnected(await game.read())).toBe(true);
 
   link.cut();
   await allocate(game, [onMap('one', 'harbor')]);
   await expect.poll(() => seen.at(-1)).toMatchObject({ state: 'Allocated', map: 'harbor' });
   const { last } = seen.at(-1)!;
+  expect(await probe('/ready')).toBe(true);
   await sdk.setLabel('mode', 'duel');
   await sdk.ready();
   expect((await sdk.getGameServer()).objectMeta.labelsMap).toContainEqual(['agones.dev/sdk-mode', 'duel']);

@@ -1,6 +1,7 @@
 import type { StopPermit } from '../../../game-stop/types.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
+import { hasUnwrittenCall } from '../../../pods/cut-off-sidecar.ts';
 import { findExitedContainers } from '../../../pods/game-containers.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
@@ -80,7 +81,8 @@ function findUnreadyServers(snapshot: PlanSnapshot): Candidate[] {
     const { dueAtMs, ...trouble } = examinePod(view.pod);
     const isSlow = trouble.reason !== 'PodsFailing' && !hasServed(snapshot, view);
     const endsMs = isSlow && dueAtMs <= input.nowMs ? getSlowStartEndMs(snapshot, view, dueAtMs) : dueAtMs;
-    const startDeadlineMs = known.has(view.revision) ? endsMs : Number.POSITIVE_INFINITY;
+    // The game may have claimed its pod for a match, and a replacement would be cut off too.
+    const startDeadlineMs = known.has(view.revision) && !hasUnwrittenCall(view.pod) ? endsMs : Number.POSITIVE_INFINITY;
     return { view, state: 'stuck', startDeadlineMs, trouble, troubleAtMs: dueAtMs };
   });
 }

@@ -1,0 +1,53 @@
+/** A sidecar that starts without the API server. test/integration/agones-sdk has its protocols. */
+import { setImmediate as settle } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { SDK_PORTS } from '../core/pods/agones-sdk.ts';
+import { STATE_LABEL } from '../crds/api.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+import { merge } from '../test/support/strategic-merge.ts';
+import { describeClosedPath } from './own-pod.ts';
+import { Sidecar, TICK_MS } from './sidecar.ts';
+
+it('answers from the first call, and writes every call once the API server is in reach', async () => {
+  const metadata = { name: 'arena-a', uid: 'a', labels: {}, annotations: {} };
+  const server = {
+    isOpen: false,
+    pod: { metadata: { ...metadata, resourceVersion: '1' }, spec: { containers: [] } } as Pod,
+  };
+  async function patch(body: object): Promise<Pod> {
+    if (!server.isOpen) throw new Error('closed');
+    server.pod = merge(server.pod, body) as Pod;
+    return server.pod;
+  }
+  const health = { disabled: false, periodSeconds: 1, failureThreshold: 1, initialDelaySeconds: 0 };
+  const sidecar = new Sidecar(
+    { fleet: 'arena', listName: 'matches', claimsPerPod: 1, ports: SDK_PORTS, directory: '', health },
+    { metadata, spec: { containers: [] }, status: { podIPs: [{ ip: '10.0.0.7' }] } },
+    { patch, nowMs: () => 0, log: () => {} },
+  );
+  async function play(ms: number): Promise<void> {
+    for (let ticks = 0; ticks < ms / TICK_MS; ticks++) {
+      sidecar.ping();
+      sidecar.tick(undefined);
+      await settle();
+    }
+  }
+
+  expect([sidecar.isStarted, sidecar.get().status?.address]).toEqual([true, '10.0.0.7']);
+  sidecar.set('labels', 'mode', 'duel');
+  sidecar.ready();
+  await play(60_000);
+  expect([sidecar.isServing, sidecar.get().status?.state]).toEqual([false, 'Ready']);
+  sidecar.allocate();
+  server.isOpen = true;
+  await play(6_000);
+  expect(server.pod.metadata.labels).toMatchObject({ 'agones.dev/sdk-mode': 'duel', [STATE_LABEL]: 'claimed' });
+  expect([sidecar.isServing, sidecar.get().status?.address]).toEqual([true, '10.0.0.7']);
+});
+
+it('names the address and the remedy when a request gets no answer', () => {
+  const aborted = Object.assign(new Error('The operation was aborted'), { name: 'AbortError' });
+  expect(describeClosedPath({ host: 'fd00::1', port: '443' }, aborted)).toMatch(
+    /^The API server at \[fd00::1\]:443 cannot be reached: no answer in 10 s\. If a NetworkPolicy/,
+  );
+});
