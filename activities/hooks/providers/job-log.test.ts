@@ -24,11 +24,11 @@ async function describeLog(log: string): Promise<string> {
   const context = fixture.context();
   const client = {
     ...context.ports.client,
-    list: async () => ({ items: [{ metadata: { name: 'pod', namespace: 'default' } }] }),
     readLog: async (_pod: unknown, { limitBytes }: { limitBytes: number }) =>
       Buffer.from(log).subarray(0, limitBytes).toString('utf8'),
   } as unknown as ProviderPorts['client'];
-  return describeJobEnd(job, '', { ...context, ports: { ...context.ports, client } });
+  const pod = { metadata: { name: 'pod', namespace: 'default' }, spec: { containers: [{ name: 'c' }] } };
+  return describeJobEnd(job, pod, '', { ...context, ports: { ...context.ports, client } });
 }
 
 it.each<[string, string]>([

@@ -90,6 +90,7 @@ describe('Job history of a polling metric', () => {
         this.names.push(job.metadata.name);
         return created;
       },
+      list: async () => ({ items: [] }),
       patch: async (_type: unknown, { name }: { name: string }) => this.byName.get(name),
       delete: async (_type: unknown, { name }: { name: string }, options: object) => {
         if (this.failing !== undefined) await fail(this.failing, 500)();

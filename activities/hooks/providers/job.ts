@@ -2,6 +2,7 @@
  * The `job` provider: runs a Job in the HookRun's namespace and reports its outcome. Each measurement has a
  * deterministic Job name, so a retry after a crash finds the existing Job instead of creating another.
  */
+
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
 import { describeWrongPodTypes } from '../../../core/revisions/template-mistakes.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -13,6 +14,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { jobs, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { describeJobEnd } from './job-log.ts';
+import { endFinishedPods, hasHiddenSuccess, listJobPods } from './job-pods.ts';
 import {
   type Job,
   type MeasuredRun,
@@ -48,7 +50,7 @@ export const measureJob: MeasureProvider<JobProvider> = async (provider, context
   if (job === undefined) return pollAgain('is waiting for its Job to appear', context.begunAt);
   assertOwnedByRun(job, context.run);
   const result = await catchTransient(context, async () =>
-    evaluateJob(await unsuspendJob(job, provider, context), context),
+    evaluateJob(await unsuspendJob(job, provider, context), provider, context),
   );
   if (!(result instanceof ApiError)) return result;
   return pollAgain(`is waiting for the status of Job ${job.metadata.name}: ${result.message}`, createdAt(job));
@@ -197,16 +199,18 @@ function describeRejection({ message, reason, details }: ApiError): string {
     : `the Job was rejected: ${cause.field}: ${cause.message}`;
 }
 
-async function evaluateJob(job: Job, context: ProviderContext): Promise<ProviderResult> {
+async function evaluateJob(job: Job, provider: JobProvider, context: ProviderContext): Promise<ProviderResult> {
   const { namespace, name, deletionTimestamp } = job.metadata;
-  const outcome = getOutcome(job);
+  const jobPods = await listJobPods(job, provider, context);
+  await endFinishedPods(jobPods, context);
+  const outcome = hasHiddenSuccess(job, jobPods) ? SUCCESS : getOutcome(job);
   if (outcome === undefined && deletionTimestamp !== undefined) {
     throw new ProviderError(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
   }
   if (outcome === undefined) return pollAgain(`is waiting for Job ${name}${describeProgress(job)}`, createdAt(job));
   return {
     phase: outcome.phase,
-    message: await describeJobEnd(job, outcome.reason, context),
+    message: await describeJobEnd(job, jobPods.at(-1)?.own, outcome.reason, context),
     displayValue: name,
     startedAt: createdAt(job),
   };
@@ -217,9 +221,11 @@ interface JobOutcome {
   reason: string;
 }
 
+const SUCCESS: JobOutcome = { phase: 'Successful', reason: '' };
+
 function getOutcome({ status }: Job): JobOutcome | undefined {
   const trueConditions = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
-  if (trueConditions.some(({ type }) => type === 'Complete')) return { phase: 'Successful', reason: '' };
+  if (trueConditions.some(({ type }) => type === 'Complete')) return SUCCESS;
   const failed = findCondition(trueConditions, 'Failed');
   return failed && { phase: 'Failed', reason: failed.reason ?? 'it failed' };
 }
