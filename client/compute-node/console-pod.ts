@@ -1,5 +1,7 @@
 /** Finds the pod that serves a VM's serial console and screen, with the user's own credentials. */
+
 import { INSTANCE_LABEL } from '../../core/compute-node/names.ts';
+import { ownVmPod } from '../../core/compute-node/pod/own-pod.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -26,7 +28,7 @@ export async function findConsolePod(
       : cause;
   });
   if (pod?.metadata.labels?.[INSTANCE_LABEL] === placement.instanceId) {
-    if (pod.status?.phase === 'Running') return ref;
+    if (ownVmPod(pod).status?.phase === 'Running') return ref;
     throw new UserFacingError(noPod);
   }
   // This only chooses the error message, and many users may not read namespaces.

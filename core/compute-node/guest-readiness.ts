@@ -1,10 +1,12 @@
 /** What the readiness of a pod means if the VM has `spec.readinessProbe`. */
+
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { AGENT_CONTAINER, DEFINITION_ANNOTATION, VM_CONTAINER } from './names.ts';
 import { type Cause, readAnnotation } from './observation.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import { AGENT_PORT, PROBE_SOURCE, usesTap } from './pod-network.ts';
 import type { PowerStatus, VmDefinition } from './protocol.ts';
 
@@ -25,7 +27,7 @@ function describeFailedProbe(pod: Pod, { httpGet }: GuestProbe): string {
 
 /** `agent` must report a running guest. */
 export function findUnreadyCause(pod: Pod, probe: GuestProbe, agent: PowerStatus, nowMs: number): Cause | undefined {
-  const ready = conditionOf(pod, 'Ready');
+  const ready = conditionOf(ownVmPod(pod), 'Ready');
   // The container stays ready while the agent restarts.
   const hasPassed = ready?.status === 'True' || containerStatusOf(pod, VM_CONTAINER)?.ready === true;
   if (!hasPassed) return { reason: GUEST_NOT_READY, message: describeFailedProbe(pod, probe) };

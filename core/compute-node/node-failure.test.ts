@@ -26,5 +26,8 @@ test.each<[string, object, string | undefined]>([
     { name: 'prepare', state: PASSED },
     { name: 'vm', ...status },
   ];
-  expect(nodeAgentFailure({ metadata: { name: 'agent' }, status: { initContainerStatuses } } as Pod)).toBe(expected);
+  const spec = { containers: [{ name: 'agent' }] };
+  expect(nodeAgentFailure({ metadata: { name: 'agent' }, spec, status: { initContainerStatuses } } as Pod)).toBe(
+    expected,
+  );
 });

@@ -1,8 +1,10 @@
 /** Why a node agent is not ready, for the owners of VMs and for `holdfast doctor`. */
+
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isReady, isTerminating } from '../pods/predicates.ts';
 import { truncateText } from '../util/truncate.ts';
 import { describeKill } from './container-kill.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import type { NodeRuntime } from './protocol.ts';
 
 /** A node agent whose container has failed. Its qemu image can still delete disks. */
@@ -18,8 +20,9 @@ export const MAX_FAILURE_LENGTH = 240;
  * container, so it causes no further status writes.
  */
 export function nodeAgentFailure(pod: Pod): string | undefined {
-  if (isReady(pod) || isTerminating(pod)) return undefined;
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const own = ownVmPod(pod);
+  if (isReady(own) || isTerminating(pod)) return undefined;
+  const { initContainerStatuses = [], containerStatuses = [] } = own.status ?? {};
   for (const { name, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
     const { exitCode = 0, message = '', reason } = state?.terminated ?? lastState?.terminated ?? {};
     if (exitCode === 0) continue;

@@ -16,6 +16,7 @@ import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
 import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
@@ -158,11 +159,14 @@ function summarizeAgent({ status }: Vm, pod: Pod, agent: PowerStatus, nowMs: num
   if (power.restart?.result === 'Pending') return { phase: 'Restarting' };
   if (hasFault) return { phase: 'Running', reason, message };
   if (probe !== undefined) return { phase: 'Running', ...findUnreadyCause(pod, probe, agent, nowMs) };
-  return { phase: conditionOf(pod, 'Ready')?.status === 'True' || status.phase === 'Running' ? 'Running' : 'Starting' };
+  return {
+    phase:
+      conditionOf(ownVmPod(pod), 'Ready')?.status === 'True' || status.phase === 'Running' ? 'Running' : 'Starting',
+  };
 }
 
 function unreadySinceMs(pod: Pod, { since }: PowerStatus): number | undefined {
-  const ready = conditionOf(pod, 'Ready');
+  const ready = conditionOf(ownVmPod(pod), 'Ready');
   if (ready?.status === 'True') return undefined;
   return Math.max(Date.parse(since), Date.parse(ready?.lastTransitionTime ?? since));
 }

@@ -20,6 +20,7 @@ import { advanceReattachment, needsNewTarget } from './migration/reattach.ts';
 import { isReattaching } from './migration/record.ts';
 import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { advanceRestore } from './restore/advance.ts';
 import { followFence } from './restore/fence.ts';
@@ -98,7 +99,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   // A ready pod proves a boot, even if its agent cannot reach the API server. Only the agent can end a restore.
   const provenBoots =
-    pod !== undefined && isReady(pod) && (backupToRestore(vm) ?? status.restore) === undefined ? 1 : 0;
+    pod !== undefined && isReady(ownVmPod(pod)) && (backupToRestore(vm) ?? status.restore) === undefined ? 1 : 0;
   return {
     ...status,
     placement: { ...placement, state },

@@ -1,9 +1,11 @@
 /** Finds the container or node that keeps a pod from running. */
+
 import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { IMAGE_FAILURE_REASONS } from '../pods/images.ts';
 import { describeKill } from './container-kill.ts';
 import { CDROM_CONTAINER } from './names.ts';
 import type { Cause } from './observation.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import { imageOf } from './pod-updates.ts';
 
 const START_ERRORS = new Set([
@@ -19,7 +21,7 @@ export const explainDeadNode = ({ metadata, spec }: Pod): Cause => ({
 });
 
 export function findContainerProblem(pod: Pod, containerDisk?: string): Cause | undefined {
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const { initContainerStatuses = [], containerStatuses = [] } = ownVmPod(pod).status ?? {};
   for (const status of [...initContainerStatuses, ...containerStatuses]) {
     if (IMAGE_FAILURE_REASONS.has(status.state?.waiting?.reason ?? '')) {
       const image = imageOf(pod, status.name);

@@ -10,6 +10,7 @@ import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-ch
 import { isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isReattaching } from './migration/record.ts';
 import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
+import { ownVmPod } from './pod/own-pod.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
 import { wantedNodeOf } from './restore/overrides.ts';
 
@@ -91,7 +92,8 @@ export const canCreatePod = (vm: PlacedVm, { node, runtime }: Instance): boolean
   node === 'Ready' && runtime !== undefined && !awaitsRecovery(vm);
 
 /** A Pending pod has no qemu container, for example because its volume cannot be attached on this node. */
-const isOff = (instance: Instance): boolean => isPoweredOff(instance) || instance.pod?.status?.phase === 'Pending';
+const isOff = (instance: Instance): boolean =>
+  isPoweredOff(instance) || (instance.pod && ownVmPod(instance.pod))?.status?.phase === 'Pending';
 
 const isRunning = ({ agent }: Instance): boolean => agent?.state === 'running';
 

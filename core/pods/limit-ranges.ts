@@ -29,6 +29,21 @@ export function boundsOf(limitRanges: readonly LimitRange[], name: ResourceName)
   };
 }
 
+/** Restates the bounds of a whole pod as those of each of its `count` equal containers. */
+export const perContainer = (limitRanges: readonly LimitRange[], count: number): LimitRange[] =>
+  limitRanges.map(({ metadata, spec }) => {
+    const share = (list: ResourceList | undefined, round: (amount: number) => number): ResourceList => ({
+      cpu: list?.cpu && `${round(toAmount(list.cpu, 'cpu') / count)}m`,
+      memory: list?.memory && `${round(toAmount(list.memory, 'memory') / count)}Mi`,
+    });
+    const limits = spec?.limits?.map((each) =>
+      each.type === 'Pod'
+        ? { ...each, type: 'Container', min: share(each.min, Math.ceil), max: share(each.max, Math.floor) }
+        : each,
+    );
+    return { metadata, spec: { limits } };
+  });
+
 /**
  * Lowers `wanted` to the maximum and the ratio. A maximum below `needed` is ignored, so that the API server refuses the
  * pod and says why.

@@ -1,13 +1,18 @@
 /** The leader erases and deletes discarded claims, and watches for claims that go without an erasure. */
+
+import { ensureBoundAccount } from '../../activities/bound-account.ts';
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { StepError } from '../../activities/compute-node/provider.ts';
 import { withLimitRanges } from '../../activities/compute-node/qemu/limit-ranges.ts';
 import { ERASED_LABEL, isDiscarded, nextDiscardStep } from '../../core/compute-node/disks/discarded-claim.ts';
+import { AGENT_ACCOUNT } from '../../core/compute-node/names.ts';
 import { claimErasePodRef, renderClaimErasePod } from '../../core/compute-node/pod/claim-erase-pod.ts';
 import { STAGE_VOLUME, stageOf } from '../../core/compute-node/restic/stage.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import type { PersistentVolumeClaim } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
@@ -26,6 +31,8 @@ interface Work {
   key: Key;
   /** When this leader first saw the claim, so that an outage does not use up the time for the erasure. */
   sinceMs: number;
+  /** Why the API server last refused the pod that erases the claim. */
+  refusal?: string;
 }
 
 /** Returns the function that stops it. */
@@ -44,7 +51,9 @@ export function eraseDiscardedClaims(ports: Ports): () => void {
   const listWork = (cluster: Cluster): Work[] =>
     cluster.cache.storage.claims
       .byIndex('discarded', 'true')
-      .map(({ metadata: key }) => ({ cluster, key, sinceMs: planned.get(key.uid)?.sinceMs ?? performance.now() }));
+      .map(({ metadata: key }) =>
+        Object.assign(planned.get(key.uid) ?? { sinceMs: performance.now() }, { cluster, key }),
+      );
   const stopLoop = startLoop({
     log: ports.log,
     failureMessage: 'failed to erase a temporary claim',
@@ -75,7 +84,8 @@ const listClusters = ({ clusters }: Ports): Cluster[] =>
       connection ? { name, cache: connection.cache, client: connection.client } : [],
     );
 
-async function advance(ports: Ports, { cluster, key, sinceMs }: Work, signal: AbortSignal): Promise<void> {
+async function advance(ports: Ports, work: Work, signal: AbortSignal): Promise<void> {
+  const { cluster, key, sinceMs, refusal } = work;
   const { client, cache } = cluster;
   // A pod mounts a claim by name, and the stage of the next attempt has the same one.
   const claim = await findObject(client, persistentVolumeClaims, key, { signal });
@@ -83,10 +93,15 @@ async function advance(ports: Ports, { cluster, key, sinceMs }: Work, signal: Ab
   const { metadata } = claim;
   const erasePod = await findObject(client, pods, claimErasePodRef(claim), { signal });
   const waitedMs = performance.now() - sinceMs;
-  const step = nextDiscardStep({ claim, erasePod, isMounted: isMounted(cache, claim), waitedMs });
+  const step = nextDiscardStep({ claim, erasePod, isMounted: isMounted(cache, claim), waitedMs, refusal });
   signal.throwIfAborted();
   if (step.verb === 'wait') return;
-  if (step.verb === 'erase') return createErasePod(cluster, claim);
+  if (step.verb === 'erase')
+    return createErasePod(cluster, claim).catch((error) => {
+      if (error instanceof StepError || isApiError(error, 'forbidden', 'invalid', 'badRequest'))
+        work.refusal = error.message;
+      throw error;
+    });
   if (step.verb === 'giveUp') warnOfVolume(ports, cluster, claim, step.cause);
   if (step.verb !== 'delete') {
     const labels = { [ERASED_LABEL]: String(step.verb === 'markErased') };
@@ -110,9 +125,11 @@ async function createErasePod({ client, cache }: Cluster, claim: PersistentVolum
     const { node, isCordoned, isBeingRemoved } = cache.describeNode(name);
     return node === 'Ready' && !isCordoned && !isBeingRemoved;
   });
+  const { namespace = '' } = claim.metadata;
+  await ensureBoundAccount(client, namespace, AGENT_ACCOUNT);
   await withLimitRanges(
     client,
-    claim.metadata.namespace ?? '',
+    namespace,
     (limitRanges) => ensure(client, pods, renderClaimErasePod(claim, image, limitRanges, healthyNodes)),
     'The pod that erases the claim',
   );

@@ -1,7 +1,9 @@
 /** The leader erases the disks of deleted VMs when they expire, and cancels the expiry of those that a VM takes. */
+
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { removeUnchanged, startErasure } from '../../activities/compute-node/qemu/erasure.ts';
+import { ensureCleanupPod } from '../../activities/compute-node/qemu/limit-ranges.ts';
 import { SETTLE_MS } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import {
   type DiskUse,
@@ -13,12 +15,11 @@ import {
   planExpiry,
 } from '../../core/compute-node/disks/expiry.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
-import { renderErasePod, renderRetainPod } from '../../core/compute-node/pod/cleanup-pod.ts';
+import { renderErasePod, renderRetainPod, repeatRetainPod } from '../../core/compute-node/pod/cleanup-pod.ts';
 import { COMPUTE_API_VERSION, COMPUTE_DISK } from '../../crds/api.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
-import { ensure } from '../../kubernetes/idempotent-writes.ts';
-import { computeNodes, pods } from '../../kubernetes/resource-types.ts';
+import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { startLoop } from '../reconcile-loop.ts';
 
@@ -95,9 +96,7 @@ async function carryOut(
   const { client, cache, uid = '' } = connection;
   if ('pod' in task) {
     await removeUnchanged(client, task.pod);
-    const { namespace, name, labels } = task.pod.metadata;
-    if (task.verb === 'recreatePod')
-      await ensure(client, pods, { metadata: { namespace, name, labels }, spec: task.pod.spec });
+    if (task.verb === 'recreatePod') await ensureCleanupPod(client, repeatRetainPod(task.pod));
     return;
   }
   const { disk } = task;
@@ -111,7 +110,7 @@ async function carryOut(
     const isUnused = async (): Promise<boolean> => (await readUse()) === 'Unused';
     const report = (): void => reportErasure(ports, cluster, disk, task.cause);
     await startErasure(client, { diskId: disk.diskId, pod: renderErasePod(disk, image), isUnused, report }, signal);
-  } else if ((await readUse()) === 'Taken' && (await ensure(client, pods, renderRetainPod(disk, image)))) {
+  } else if ((await readUse()) === 'Taken' && (await ensureCleanupPod(client, renderRetainPod(disk, image)))) {
     ports.log.info({ cluster, node: disk.node, disk: disk.diskId }, 'a VM has taken the disk of a deleted VM');
   }
 }

@@ -2,9 +2,11 @@
  * The leader deletes the restic pod of a backup or a VM that was abandoned, or whose finalizer was removed. Such a pod
  * owns a Secret with the repository's credentials, and a claim with the staged disks.
  */
+
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
+import { ownTaskPod } from '../../core/compute-node/pod/own-pod.ts';
 import { RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -63,7 +65,7 @@ function listOrphans(ports: Ports): Orphan[] {
     return pods
       .indexKeys('repository')
       .flatMap((key) => pods.byIndex('repository', key))
-      .filter((pod) => pod.status?.phase !== 'Running' && !isTerminating(pod))
+      .filter((pod) => ownTaskPod(pod).status?.phase !== 'Running' && !isTerminating(pod))
       .flatMap((pod) => {
         const owner = findMissingOwner(ports, pod);
         return owner === undefined ? [] : { connection, pod, owner };

@@ -1,4 +1,5 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
+
 import { hasNoDiskYet, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
@@ -6,6 +7,7 @@ import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts'
 import { SYSTEM_NAMESPACE, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
 import { cleanupPodName, renderCleanupPod, renderRetainPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import { heldEarlierDisks, onEarlierDisks, pendingRootCopy } from '../../../core/compute-node/restore/earlier-disks.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
@@ -19,6 +21,7 @@ import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernete
 import type { StorageCache } from '../clusters/storage.ts';
 import { DELETING_DISK, type DiskRelease, StepError } from '../provider.ts';
 import { stopErasure } from './erasure.ts';
+import { ensureCleanupPod } from './limit-ranges.ts';
 import { renderVolumeClaim, volumeClaimResources } from './objects.ts';
 
 export class VmDisks {
@@ -139,7 +142,7 @@ export class VmDisks {
         ? usesExistingDisk(vm)
         : runtime.disks?.some(({ id, expiresAt }) => id === diskId && expiresAt !== undefined);
     if (image !== undefined && mayExpire)
-      await ensure(this.#client, pods, renderRetainPod({ diskId, node: vm.status.placement.node }, image));
+      await ensureCleanupPod(this.#client, renderRetainPod({ diskId, node: vm.status.placement.node }, image));
   }
 
   async #unmark(ref: ObjectRef, instanceId: string): Promise<void> {
@@ -155,14 +158,14 @@ export class VmDisks {
   async #deleteLocalDisk(placement: Placement, instance: Instance, ref: ObjectRef, expiresAt?: string): Promise<void> {
     const runtime = instance.runtime ?? instance.failedNodeAgent;
     const pod = await findObject(this.#client, pods, ref);
-    if (pod?.status?.phase === 'Succeeded') return;
+    if (pod !== undefined && ownTaskPod(pod).status?.phase === 'Succeeded') return;
     if (runtime === undefined)
       throw new StepError({
         reason: 'NodeAgentNotReady',
         message: `The disk cannot be deleted while the node agent on ${placement.node} is not ready`,
       });
-    if (pod === undefined) await ensure(this.#client, pods, renderCleanupPod(placement, runtime, expiresAt));
-    else if (isTerminal(pod)) await remove(this.#client, pods, ref, { uid: pod.metadata.uid });
+    if (pod === undefined) await ensureCleanupPod(this.#client, renderCleanupPod(placement, runtime, expiresAt));
+    else if (isTerminal(ownTaskPod(pod))) await remove(this.#client, pods, ref, { uid: pod.metadata.uid });
     throw new StepError({ reason: DELETING_DISK, message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
   }
 }

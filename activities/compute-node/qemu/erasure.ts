@@ -3,14 +3,17 @@
  * pod, then lists the VMs, and only then removes the gate. A VM exists before it looks for that pod. So at least one of
  * them sees the other.
  */
+
 import { erasePodRef, isGated, retainPodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
+import { remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { StepError } from '../provider.ts';
+import { ensureCleanupPod } from './limit-ranges.ts';
 
 export interface Erasure {
   diskId: string;
@@ -24,7 +27,7 @@ export interface Erasure {
 
 export async function startErasure(client: KubernetesClient, erasure: Erasure, signal: AbortSignal): Promise<void> {
   const { diskId } = erasure;
-  const pod = (await ensure(client, pods, erasure.pod)) ?? (await client.get(pods, erasePodRef(diskId)));
+  const pod = (await ensureCleanupPod(client, erasure.pod)) ?? (await client.get(pods, erasePodRef(diskId)));
   if (!isGated(pod)) return;
   // A VM creates the retain pod before it goes, so the order of these two reads matters.
   const mayErase = (await erasure.isUnused()) && (await findObject(client, pods, retainPodRef(diskId))) === undefined;
@@ -38,7 +41,7 @@ export async function startErasure(client: KubernetesClient, erasure: Erasure, s
 /** For a VM that is about to take the disk. @throws StepError if it is too late. */
 export async function stopErasure(client: KubernetesClient, diskId: string): Promise<void> {
   const pod = await findObject(client, pods, erasePodRef(diskId));
-  if (pod === undefined || pod.status?.phase === 'Failed') return;
+  if (pod === undefined || ownTaskPod(pod).status?.phase === 'Failed') return;
   if (isGated(pod)) return await removeUnchanged(client, pod);
   throw new StepError({ reason: 'DiskNotFound', message: `spec.root: disk ${diskId} of a deleted VM is being erased` });
 }

@@ -1,21 +1,26 @@
-/** The LimitRanges that a VM's pod must meet. */
+/** The LimitRanges that the pods of VMs must meet. */
+
+import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { withCleanupResources } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { isLimitRangeRefusal } from '../../../core/pods/limit-ranges.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
-import { limitRanges } from '../../../kubernetes/resource-types.ts';
+import { ensure } from '../../../kubernetes/idempotent-writes.ts';
+import { limitRanges, pods } from '../../../kubernetes/resource-types.ts';
 import { StepError } from '../provider.ts';
 
 /** Calls `createPod` with the namespace's LimitRanges, and explains a refusal that one of them caused. */
-export async function withLimitRanges(
+export async function withLimitRanges<T>(
   client: KubernetesClient,
   namespace: string,
-  createPod: (limitRanges: readonly LimitRange[]) => Promise<unknown>,
+  createPod: (limitRanges: readonly LimitRange[]) => Promise<T>,
   subject = 'The pod for spec.resources',
-): Promise<void> {
+): Promise<T> {
   const ranges = await listIfAllowed(client, namespace);
   try {
-    await createPod(ranges ?? []);
+    return await createPod(ranges ?? []);
   } catch (error) {
     if (!isApiError(error, 'forbidden') || !isLimitRangeRefusal(error.message)) throw error;
     const hint = ranges === undefined ? ', which the controller may not list; upgrade Holdfast in that cluster' : '';
@@ -23,6 +28,15 @@ export async function withLimitRanges(
     throw new StepError({ reason: 'RequestRejected', message });
   }
 }
+
+/** Creates a pod of `cleanup-pod.ts`. Returns undefined if it exists. */
+export const ensureCleanupPod = (client: KubernetesClient, pod: Pod): Promise<Pod | undefined> =>
+  withLimitRanges(
+    client,
+    SYSTEM_NAMESPACE,
+    (ranges) => ensure(client, pods, withCleanupResources(pod, ranges)),
+    `Pod ${pod.metadata.name}`,
+  );
 
 /** A member cluster may still have the RBAC permissions of 0.2. */
 async function listIfAllowed(client: KubernetesClient, namespace: string): Promise<LimitRange[] | undefined> {

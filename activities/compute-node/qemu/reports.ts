@@ -1,4 +1,5 @@
 /** Parses the annotations that the agents write. An invalid one counts as absent. */
+
 import { z } from 'zod';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
 import {
@@ -10,6 +11,7 @@ import {
 } from '../../../core/compute-node/names.ts';
 import { type FailedNodeAgent, MAX_FAILURE_LENGTH, nodeAgentFailure } from '../../../core/compute-node/node-failure.ts';
 import { isUuid } from '../../../core/compute-node/pod/layout.ts';
+import { ownVmPod } from '../../../core/compute-node/pod/own-pod.ts';
 import { imageOf } from '../../../core/compute-node/pod-updates.ts';
 import {
   AGENT_STATES,
@@ -149,7 +151,7 @@ export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>
 
 /** Returns undefined unless the node agent's pod is ready, which proves that both images work on its node. */
 export function readNodeRuntime(pod: Pod): NodeRuntime | undefined {
-  if (isTerminating(pod) || !isReady(pod)) return undefined;
+  if (isTerminating(pod) || !isReady(ownVmPod(pod))) return undefined;
   const report = parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema);
   const [agentImage, vmImage] = [imageOf(pod, AGENT_CONTAINER), imageOf(pod, VM_CONTAINER)];
   if (report === undefined || agentImage === undefined || vmImage === undefined) return undefined;

@@ -1,5 +1,7 @@
 /** Reads and writes the restic pods of one cluster, and their Secrets. Every write is idempotent. */
+
 import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
+import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import {
   type ResticPodInput,
@@ -98,7 +100,7 @@ export class ResticPods {
     if (pod?.metadata.labels?.[REPOSITORY_LABEL] === undefined) return undefined;
     const { nodeName } = pod.spec;
     const isNodeDown = nodeName !== undefined && this.#cache.describeNode(nodeName).node !== 'Ready';
-    return { pod, report: readResticReport(pod), isNodeDown };
+    return { pod: ownTaskPod(pod), report: readResticReport(pod), isNodeDown };
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Decides when the node-local disk of a deleted VM is erased, and when a VM has taken it again. */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
@@ -7,6 +8,7 @@ import { EXPIRING_DISK_LABEL } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { erasePodRef, isGated } from '../pod/cleanup-pod.ts';
 import { targetNodeOf } from '../pod/node-affinity.ts';
+import { ownTaskPod } from '../pod/own-pod.ts';
 import type { DiskOwner, NodeRuntime } from '../protocol.ts';
 import { hasNoDiskYet, indexHolders, isNodeLocal, usesExistingDisk } from './disk.ts';
 
@@ -121,8 +123,9 @@ function planPod({ disks, describeNode, nowMs }: ExpiryInput, pod: Pod, due: Rea
   if (isTerminating(pod)) return [];
   if (describeNode(nodeOf(pod)).node === 'Missing') return remove;
   if (isGated(pod)) return due.has(diskIdOf(pod)) ? [] : remove;
-  if (!isTerminal(pod)) return [];
-  const hasFailed = pod.status?.phase === 'Failed';
+  const own = ownTaskPod(pod);
+  if (!isTerminal(own)) return [];
+  const hasFailed = own.status?.phase === 'Failed';
   const isReported = disks.some(({ diskId, node }) => diskId === diskIdOf(pod) && node === nodeOf(pod));
   if (!hasFailed && !isReported) return remove;
   if (nowMs - parseTimestampMs(pod.metadata.creationTimestamp) < RETRY_AFTER_MS) return [];

@@ -1,15 +1,23 @@
 /** The pod that removes a guest's data from a discarded claim. It runs in the claim's namespace, without privileges. */
+
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
-import { boundsOf } from '../../pods/limit-ranges.ts';
+import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
+import { perContainer } from '../../pods/limit-ranges.ts';
+import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { DISCARDED_LABEL } from '../disks/discarded-claim.ts';
+import { AGENT_ACCOUNT, TASK_CONTAINERS } from '../names.ts';
 import { STAGED_FILES } from '../restic/stage.ts';
 import type { CleanupImage } from './cleanup-pod.ts';
 import { CONTAINER_DEFAULTS, restrictedContext } from './container-defaults.ts';
-import { MESH_OPT_OUT, userContext } from './vm-pod.ts';
+import { userContext } from './vm-pod.ts';
 
 const MOUNT = { name: 'claim', mountPath: '/claim' };
+const NEEDS: Needs = {
+  cpu: { request: 100, limit: 100, guaranteed: 100 },
+  memory: { request: 64, limit: 64, guaranteed: 64, least: 16 },
+};
 const MAX_PREFERRED_NODES = 50;
 const CLOCK_SKEW_MS = 60_000;
 /** The first matches the complete or partial disk of a backup in a claim. */
@@ -37,10 +45,6 @@ export function renderClaimErasePod(
 ): Pod {
   const { name, uid = '', creationTimestamp } = claim.metadata;
   const sinceSeconds = Math.floor((parseTimestampMs(creationTimestamp) - CLOCK_SKEW_MS) / 1000);
-  const amounts = {
-    cpu: `${Math.max(100, boundsOf(limitRanges, 'cpu').minRequest)}m`,
-    memory: `${Math.max(64, boundsOf(limitRanges, 'memory').minRequest)}Mi`,
-  };
   const preferences = healthyNodes.slice(0, MAX_PREFERRED_NODES).map((node) => ({
     weight: 100,
     preference: { matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] },
@@ -59,6 +63,8 @@ export function renderClaimErasePod(
       affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferences } },
       restartPolicy: 'Never',
       terminationGracePeriodSeconds: 1,
+      // The account of the VM, which can have its pull secrets, or the permission to use its user ID. The pod gets no token.
+      serviceAccountName: AGENT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       imagePullSecrets: image.imagePullSecrets.map((secret) => ({ name: secret })),
@@ -66,10 +72,10 @@ export function renderClaimErasePod(
       containers: [
         {
           ...CONTAINER_DEFAULTS,
-          name: 'erase',
+          name: TASK_CONTAINERS.erase,
           image: image.vmImage,
           command: ['sh', '-c', SCRIPT, 'sh', String(sinceSeconds), MOUNT.mountPath],
-          resources: { requests: amounts, limits: amounts },
+          resources: fitToLimitRanges(NEEDS, { limitRanges: perContainer(limitRanges, 1) }),
           securityContext: restrictedContext(),
           volumeMounts: [MOUNT],
         },

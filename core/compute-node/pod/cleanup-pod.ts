@@ -1,11 +1,18 @@
 /** The pods that remove a node-local disk, set its expiry, or cancel that. */
+
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { DISK_ROOT, EXPIRING_DISK_LABEL, KEY_PREFIX, SYSTEM_NAMESPACE } from '../names.ts';
+import type { LimitRange } from '../../../crds/limit-range.ts';
+import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
+import { perContainer } from '../../pods/limit-ranges.ts';
+import { withMeshOptOut } from '../../pods/mesh-opt-out.ts';
+import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
+import { DISK_ROOT, EXPIRING_DISK_LABEL, KEY_PREFIX, SYSTEM_NAMESPACE, TASK_CONTAINERS } from '../names.ts';
 import type { NodeRuntime } from '../protocol.ts';
 import { CONTAINER_DEFAULTS, rootContext } from './container-defaults.ts';
 import { EXPIRY_LINK, nodeDirectory } from './layout.ts';
 import { affinityTo } from './node-affinity.ts';
+import { ownTaskPod } from './own-pod.ts';
 
 export type CleanupImage = Pick<NodeRuntime, 'vmImage' | 'imagePullSecrets'>;
 type PodRef = { namespace: string; name: string };
@@ -50,8 +57,8 @@ export function renderCleanupPod(
 }
 
 /** The `expiresAt` of a pod from `renderCleanupPod`. */
-export function expiryOf({ spec }: Pod): string | undefined {
-  const command = spec.containers[0]?.command;
+export function expiryOf(pod: Pod): string | undefined {
+  const command = ownTaskPod(pod).spec.containers[0]?.command;
   return Array.isArray(command) && command.includes(KEEP_SCRIPT) ? command.at(-1) : undefined;
 }
 
@@ -74,14 +81,31 @@ export function renderRetainPod({ diskId, node }: DiskOnNode, image: CleanupImag
   return renderPod(metadata, { nodeName: node }, ['rm', '-f', `${nodeDirectory(diskId)}/${EXPIRY_LINK}`], image);
 }
 
-/** Explicit zero requests and limits satisfy a ResourceQuota, and the pod still fits on a full node. */
-const RESOURCES = { requests: { cpu: '0', memory: '0' }, limits: { cpu: '1', memory: '256Mi' } };
+/** Repeats a pod from `renderRetainPod`. A copy of its spec would have the injected containers twice. */
+export function repeatRetainPod(pod: Pod): Pod {
+  const { metadata, spec } = ownTaskPod(pod);
+  const imagePullSecrets = itemsOf(spec.imagePullSecrets).map((secret) => String(fieldsOf(secret).name));
+  const disk = { diskId: metadata.labels?.[EXPIRING_DISK_LABEL] ?? '', node: spec.nodeName ?? '' };
+  return renderRetainPod(disk, { vmImage: spec.containers[0]?.image ?? '', imagePullSecrets });
+}
+
+/** With zero requests, the pod fits on a full node. */
+const NEEDS: Needs = {
+  cpu: { request: 0, limit: 1000, guaranteed: 100 },
+  memory: { request: 0, limit: 256, guaranteed: 64, least: 16 },
+};
+
+/** Completes a pod of this file. Explicit requests and limits satisfy a ResourceQuota. */
+export function withCleanupResources(pod: Pod, limitRanges: readonly LimitRange[]): Pod {
+  const resources = fitToLimitRanges(NEEDS, { limitRanges: perContainer(limitRanges, 1) });
+  return { ...pod, spec: { ...pod.spec, containers: pod.spec.containers.map((each) => ({ ...each, resources })) } };
+}
 
 function renderPod(metadata: Pod['metadata'], scheduling: object, command: string[], image: CleanupImage): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata,
+    metadata: withMeshOptOut(metadata),
     spec: {
       ...scheduling,
       restartPolicy: 'Never',
@@ -93,10 +117,9 @@ function renderPod(metadata: Pod['metadata'], scheduling: object, command: strin
       containers: [
         {
           ...CONTAINER_DEFAULTS,
-          name: 'cleanup',
+          name: TASK_CONTAINERS.cleanup,
           image: image.vmImage,
           command,
-          resources: RESOURCES,
           securityContext: rootContext(['DAC_OVERRIDE', 'FOWNER']),
           volumeMounts: [{ name: 'disks', mountPath: DISK_ROOT }],
         },

@@ -1,6 +1,14 @@
 /** The containers of a VM's pod. */
+
 import type { Container } from '../../../crds/kubernetes.ts';
-import { AGENT_CONTAINER, AGENT_IMAGE_ANNOTATION, CDROM_CONTAINER, VM_CONTAINER } from '../names.ts';
+import {
+  AGENT_CONTAINER,
+  AGENT_IMAGE_ANNOTATION,
+  CDROM_CONTAINER,
+  DISK_CONTAINER,
+  PREPARE_CONTAINER,
+  VM_CONTAINER,
+} from '../names.ts';
 import { NETWORK_INIT_CAPABILITIES, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from './container-defaults.ts';
@@ -24,7 +32,7 @@ export function initContainers(input: ContainerInput): Container[] {
   const diskImage = definition.requireDisk ? undefined : definition.image.containerDisk;
   const { cdrom = {} } = definition;
   const copies = [
-    ...(diskImage ? [copyContainer('container-disk', diskImage, resources)] : []),
+    ...(diskImage ? [copyContainer(DISK_CONTAINER, diskImage, resources)] : []),
     ...(cdrom.containerDisk
       ? [copyContainer(CDROM_CONTAINER, cdrom.containerDisk, resources, cdromDirectoryName(cdrom))]
       : []),
@@ -47,7 +55,7 @@ function prepareContainer({ runtime, resources, definition, isNodeLocal }: Conta
   const capabilities = [...(isNodeLocal ? ['CHOWN', 'FOWNER'] : []), ...(hasTap ? NETWORK_INIT_CAPABILITIES : [])];
   return {
     ...CONTAINER_DEFAULTS,
-    name: 'prepare',
+    name: PREPARE_CONTAINER,
     image: runtime.agentImage,
     args: ['prepare'],
     resources: agentResources(resources),

@@ -4,6 +4,7 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
 import { CORDON_TAINT, REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
@@ -36,15 +37,6 @@ export interface VmPodInput {
   bypassesScheduler?: boolean;
 }
 
-/**
- * The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the
- * probes. Istio reads the label, or in older versions the annotation.
- */
-export const MESH_OPT_OUT = {
-  labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
-  annotations: { 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
-};
-
 export function renderVmPod({
   vm,
   placement,
@@ -57,6 +49,7 @@ export function renderVmPod({
   const root = rootDiskOf(vm, placement);
   const isNodeLocal = root.diskId !== undefined;
   const containers = { resources: { placement, limitRanges }, runtime, definition, isNodeLocal };
+  // The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the probes.
   const mesh = usesTap(definition.network) ? MESH_OPT_OUT : undefined;
   return {
     apiVersion: 'v1',

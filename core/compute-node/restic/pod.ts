@@ -1,15 +1,17 @@
 /** The pod that runs one restic task. It has no qemu, and is the only kind of pod that gets a repository's credentials. */
+
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange, ResourceName } from '../../../crds/limit-range.ts';
-import { type Bounds, boundsOf, fitLimit } from '../../pods/limit-ranges.ts';
+import { type Bounds, boundsOf, fitLimit, perContainer } from '../../pods/limit-ranges.ts';
+import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import type { DiskRef } from '../disks/disk.ts';
-import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../names.ts';
+import { AGENT_ACCOUNT, RESTIC_ACCOUNT, TASK_CONTAINERS } from '../names.ts';
 import { CONTAINER_DEFAULTS, restrictedContext } from '../pod/container-defaults.ts';
 import { OWN_POD_VARIABLES } from '../pod/containers.ts';
-import { MESH_OPT_OUT, userContext } from '../pod/vm-pod.ts';
+import { userContext } from '../pod/vm-pod.ts';
 import {
   annotationFile,
   dataDiskDevices,
@@ -107,7 +109,7 @@ export function renderResticPod(input: ResticPodInput, limitRanges: readonly Lim
       enableServiceLinks: false,
       imagePullSecrets: runtime.imagePullSecrets.map((secret) => ({ name: secret })),
       securityContext: userContext(dataDisks),
-      containers: [resticContainer(input, limitRanges)],
+      containers: [resticContainer(input, perContainer(limitRanges, 1))],
       volumes: [
         secretVolume(taskSecretName(task.id)),
         TOKEN_VOLUME,
@@ -134,7 +136,7 @@ function resticContainer(input: ResticPodInput, limitRanges: readonly LimitRange
   }
   return {
     ...CONTAINER_DEFAULTS,
-    name: 'restic',
+    name: TASK_CONTAINERS.restic,
     image: input.runtime.agentImage,
     args: ['restic-task'],
     env: OWN_POD_VARIABLES,

@@ -10,6 +10,7 @@ import type { Clock } from '../migration/abort.ts';
 import { isAlive } from '../migration/peer.ts';
 import { type Cause, type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from '../observation.ts';
 import { targetNodeOf } from '../pod/node-affinity.ts';
+import { ownVmPod } from '../pod/own-pod.ts';
 import { outcomeOf } from '../restic/outcome.ts';
 import { taskIdOf } from '../restic/pod.ts';
 import {
@@ -107,7 +108,7 @@ const isDue = ({ failure }: Restore, nowMs: number): boolean =>
 export function hasPreparedVolumes(vm: PlacedVm, { pod, agent }: Instance): boolean {
   if (pod === undefined || !isAlive(pod) || isPodOutdated(vm, pod) || vm.status.placement.state !== 'Bound')
     return false;
-  return agent === undefined ? pod.status?.phase === 'Running' : agent.state !== 'failed';
+  return agent === undefined ? ownVmPod(pod).status?.phase === 'Running' : agent.state !== 'failed';
 }
 
 /** Why no restic pod may start. A repair of the repository can end a snapshot's problem, so none of these is final. */

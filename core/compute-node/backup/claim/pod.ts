@@ -1,7 +1,9 @@
 /** The claim of a backup, and the pod that fills it or reads it. The pod has a VM's containers, and never runs a guest. */
+
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../../crds/limit-range.ts';
+import { MESH_OPT_OUT } from '../../../pods/mesh-opt-out.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { canonicalJson } from '../../../util/canonical-json.ts';
 import { volumeClaimGiBFor } from '../../disks/volume-claim-size.ts';
@@ -17,7 +19,7 @@ import type { StoredVm } from '../../observation.ts';
 import { podMemoryMiB } from '../../overhead.ts';
 import { type ContainerInput, initContainers, vmContainer } from '../../pod/containers.ts';
 import { qemuResources } from '../../pod/resources.ts';
-import { MESH_OPT_OUT, securityContext, userTolerations } from '../../pod/vm-pod.ts';
+import { securityContext, userTolerations } from '../../pod/vm-pod.ts';
 import { annotationFile, commonVolumes, MOUNTS, rootVolumes } from '../../pod/volumes.ts';
 import type { PodPatch } from '../../pod-updates.ts';
 import type { GuestConfig, NodeRuntime, PowerRequest, VmDefinition } from '../../protocol.ts';
