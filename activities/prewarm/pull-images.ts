@@ -2,6 +2,7 @@
  * Implements `pullImages`. Each pass stores the progress before it creates or deletes pods, so another replica can take
  * over at any point. It also reads the job again, which is how a newer template supersedes it.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { isActive } from '../../core/pods/predicates.ts';
 import {
@@ -17,11 +18,12 @@ import {
   isPausedByFailure,
   summarizePulls,
 } from '../../core/prewarm/progress.ts';
-import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
+import { findUser, PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
 import type { PullProgress } from '../../core/prewarm/types.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
@@ -112,13 +114,16 @@ function createLoaderJobReader(
   key: PrewarmKey,
   signal: AbortSignal,
 ): () => Promise<StoredJob | undefined> {
-  let listed: { version: string; nodes: string[] } | undefined;
+  let listed: { version: string; nodes: string[]; user: number | undefined } | undefined;
   return async () => {
     const loader = ports.imageLoaders.get(key);
     if (loader === undefined || isLoaderFinished(loader)) return undefined;
     const version = `${loader.metadata.uid}/${loader.metadata.generation}`;
-    if (listed?.version !== version) listed = { version, nodes: await listPodNodes(ports, loader, signal) };
-    const job = buildLoaderJob(loader, ports.stores.nodes.list(), listed.nodes);
+    if (listed?.version !== version) {
+      const selected = await listSelectedPods(ports, loader, signal);
+      listed = { version, nodes: selected.flatMap((pod) => pod.spec.nodeName ?? []), user: findUser(selected) };
+    }
+    const job = { ...buildLoaderJob(loader, ports.stores.nodes.list(), listed.nodes), user: listed.user };
     return {
       subject: loader,
       job,
@@ -133,13 +138,13 @@ function createLoaderJobReader(
   };
 }
 
-async function listPodNodes(
+async function listSelectedPods(
   { client }: PrewarmPorts,
   { metadata: { namespace }, spec }: ImageLoader,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Pod[]> {
   if (spec.podSelector === undefined) return [];
   const labelSelector = [formatLabelSelector(spec.podSelector), `!${PULL_POD_KEY}`].filter(Boolean).join();
   const { items } = await client.list(pods, { namespace, labelSelector, signal });
-  return items.filter(isActive).flatMap((pod) => pod.spec.nodeName ?? []);
+  return items.filter(isActive);
 }

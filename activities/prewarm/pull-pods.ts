@@ -1,12 +1,22 @@
 /** Keeps one pod for each active pull of a workflow, and no others. */
+
+import { assignedUserOf } from '../../core/pods/added-containers.ts';
+import { BUSYBOX_INSTALLER, RESTRICTED_SECURITY_CONTEXT } from '../../core/pods/busybox.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { PullResult } from '../../core/prewarm/progress.ts';
-import { buildPullPod, PULL_RESOURCES, pullPodName, readPullResult } from '../../core/prewarm/pull-pod.ts';
+import {
+  buildPullPod,
+  findUser,
+  type PullPodOptions,
+  pullPodName,
+  readPullResult,
+} from '../../core/prewarm/pull-pod.ts';
 import type { PullJob } from '../../core/prewarm/types.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { ActivePull } from '../../crds/image-loader.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import { readAdmittedPod, readLimitRanges } from '../../kubernetes/namespace-rules.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { type PrewarmPorts, WORKFLOW_INDEX } from './ports.ts';
 import type { PrewarmRequest } from './types.ts';
@@ -38,7 +48,9 @@ export class PullPods {
     await this.deleteExcept(active.map((pull) => pullPodName(job, pull)));
     const due = active.filter(({ startTime }) => parseTimestampMs(startTime) <= this.#ports.nowMs());
     const missing = due.filter((pull) => this.#get(pullPodName(job, pull)) === undefined);
-    await Promise.all(missing.map((pull) => this.#create(job, pull)));
+    if (missing[0] === undefined) return;
+    const options = await this.#readOptions(job, missing[0]);
+    await Promise.all(missing.map((pull) => this.#create(buildPullPod(job, pull, options))));
   }
 
   /** A pull pod has nothing to shut down, and on a dead node a graceful deletion would never finish. */
@@ -58,24 +70,24 @@ export class PullPods {
     await Promise.all(deletions);
   }
 
-  /** A LimitRange can reject the zero requests. A pod without resources then gets the defaults of that LimitRange. */
-  async #create(job: PullJob, pull: ActivePull): Promise<void> {
-    const options = { ...this.#request, busyboxImage: this.#ports.busyboxImage };
-    let rejection = await this.#tryCreate(buildPullPod(job, pull, { ...options, resources: PULL_RESOURCES }));
-    if (/ per (Container|Pod) /.test(rejection ?? ''))
-      rejection = await this.#tryCreate(buildPullPod(job, pull, { ...options, resources: {} }));
-    if (rejection !== undefined) this.#rejections.set(pullPodName(job, pull), rejection);
+  async #readOptions(job: PullJob, pull: ActivePull): Promise<PullPodOptions> {
+    const { client, busyboxImage } = this.#ports;
+    const limitRanges = await readLimitRanges(client, this.#request.namespace);
+    const options = { ...this.#request, busyboxImage, limitRanges, user: job.user ?? findUser(this.#list()) };
+    if (options.user !== undefined) return options;
+    // A namespace may assign a user, and refuse any other. No real pull has attempt 0, so the name is free.
+    const admitted = await readAdmittedPod(client, buildPullPod(job, { ...pull, attempt: 0 }, options));
+    return { ...options, user: assignedUserOf(admitted, BUSYBOX_INSTALLER) || RESTRICTED_SECURITY_CONTEXT.runAsUser };
   }
 
-  /** Returns the reason if the pod is rejected. */
-  async #tryCreate(pod: Pod): Promise<string | undefined> {
+  async #create(pod: Pod): Promise<void> {
     try {
       await this.#ports.client.create(pods, pod, { signal: this.#signal });
     } catch (error) {
-      if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) return error.message;
-      if (!isApiError(error, 'alreadyExists')) throw error;
+      if (isApiError(error, 'forbidden', 'invalid', 'badRequest'))
+        this.#rejections.set(pod.metadata.name, error.message);
+      else if (!isApiError(error, 'alreadyExists')) throw error;
     }
-    return undefined;
   }
 
   #get(name: string): Pod | undefined {

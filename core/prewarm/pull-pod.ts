@@ -1,8 +1,12 @@
 /** The pod that makes one kubelet pull a job's images, and how to read its result. */
+
 import type { ActivePull } from '../../crds/image-loader.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { LimitRange } from '../../crds/limit-range.ts';
+import { assignedUserOf, fitToLimitRanges, type Needs } from '../pods/added-containers.ts';
 import {
   BUSYBOX,
+  BUSYBOX_INSTALLER,
   BUSYBOX_MOUNT,
   BUSYBOX_VOLUME,
   buildBusyboxInstaller,
@@ -10,19 +14,27 @@ import {
 } from '../pods/busybox.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION } from '../pods/hot-patch/config.ts';
+import { perContainer } from '../pods/limit-ranges.ts';
+import { withMeshOptOut } from '../pods/mesh-opt-out.ts';
+import { ownContainersOf } from '../pods/own-containers.ts';
 import { isTerminal } from '../pods/predicates.ts';
+import { withoutInjected } from '../pods/without-injected.ts';
 import { shortHash } from '../util/hash.ts';
-import { type Fields, itemsOf } from '../util/plain-json.ts';
+import { itemsOf } from '../util/plain-json.ts';
 import type { PullResult } from './progress.ts';
 import type { PullError, PullImage, PullJob } from './types.ts';
 
-/** The only label of a pull pod. The annotation with the same key has the ID of its workflow. */
+/** Labels a pull pod. The annotation with the same key has the ID of its workflow. */
 export const PULL_POD_KEY = 'holdfast.dev/prewarm';
 
 /** Explicit zero requests satisfy a ResourceQuota, and fit on a node whose CPU and memory are fully requested. */
-export const PULL_RESOURCES: Fields = { requests: { cpu: '0', memory: '0' }, limits: { cpu: '250m', memory: '64Mi' } };
+const NEEDS: Needs = {
+  cpu: { request: 0, limit: 250, guaranteed: 100 },
+  memory: { request: 0, limit: 64, guaranteed: 64, least: 16 },
+};
 
 const CONTAINER_PREFIX = 'pull-';
+const OWN_NAME = new RegExp(`^${CONTAINER_PREFIX}\\d+$`);
 const FIRST_PATH_EXIT_CODE = 64;
 /** The exit code identifies the path. One that this unprivileged user cannot reach is left for the loader to check. */
 const CHECK_DIRECTORIES = `code=${FIRST_PATH_EXIT_CODE}
@@ -37,7 +49,18 @@ export interface PullPodOptions {
   namespace: string;
   workflowId: string;
   busyboxImage?: string;
-  resources: Fields;
+  limitRanges: readonly LimitRange[];
+  /** Of every container. Without one, admission may assign it. */
+  user: number | undefined;
+}
+
+/** The first user other than root that the main container of one of `pods` names. */
+export function findUser(pods: readonly (Pick<Pod, 'spec'> & Partial<Pod>)[]): number | undefined {
+  for (const { metadata = { name: '' }, spec } of pods) {
+    const user = assignedUserOf({ metadata, spec }, ownContainersOf({ metadata, spec })[0]?.name ?? '');
+    if (user) return user;
+  }
+  return undefined;
 }
 
 /** The name follows from the stored progress, so a repeated create cannot start a second pull. */
@@ -49,21 +72,22 @@ export function pullPodName({ owner, number }: PullJob, { node, attempt, startTi
 export function buildPullPod(
   job: PullJob,
   pull: ActivePull,
-  { namespace, workflowId, busyboxImage, resources }: PullPodOptions,
+  { namespace, workflowId, busyboxImage, limitRanges, user }: PullPodOptions,
 ): Pod {
+  const fitted = {
+    resources: fitToLimitRanges(NEEDS, { limitRanges: perContainer(limitRanges, job.images.length) }),
+    securityContext: { ...RESTRICTED_SECURITY_CONTEXT, runAsUser: user },
+  };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: {
+    metadata: withMeshOptOut({
       namespace,
       name: pullPodName(job, pull),
       labels: { [PULL_POD_KEY]: 'true' },
-      annotations: withEvictableVolumes(
-        { [PULL_POD_KEY]: workflowId, 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
-        [BUSYBOX_VOLUME.name],
-      ),
+      annotations: withEvictableVolumes({ [PULL_POD_KEY]: workflowId }, [BUSYBOX_VOLUME.name]),
       ownerReferences: [{ ...job.owner, controller: true }],
-    },
+    }),
     spec: {
       ...job.podSpec,
       // Bypasses the scheduler, because pods on a cordoned node are updated too.
@@ -73,8 +97,8 @@ export function buildPullPod(
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       volumes: [BUSYBOX_VOLUME],
-      initContainers: [{ ...buildBusyboxInstaller(busyboxImage), resources }],
-      containers: job.images.map((image, index) => ({ ...buildContainer(image, index), resources })),
+      initContainers: [{ ...buildBusyboxInstaller(busyboxImage), ...fitted }],
+      containers: job.images.map((image, index) => ({ ...buildContainer(image, index), ...fitted })),
     },
   };
 }
@@ -86,21 +110,19 @@ const buildContainer = ({ directories, ...image }: PullImage, index: number): Co
     ? { command: [BUSYBOX, 'true'] }
     : { command: [BUSYBOX, 'sh', '-c', CHECK_DIRECTORIES, 'check'], args: directories }),
   workingDir: '/',
-  securityContext: RESTRICTED_SECURITY_CONTEXT,
   volumeMounts: [{ ...BUSYBOX_MOUNT, readOnly: true }],
 });
 
-/** Does not wait for the pod to succeed, which an injected sidecar would prevent. */
-export function readPullResult(pod: Pod): PullResult {
+export function readPullResult(stored: Pod): PullResult {
+  const names = stored.spec.containers.map(({ name }) => name).filter((name) => OWN_NAME.test(name));
+  const pod = withoutInjected(stored, [BUSYBOX_INSTALLER, ...names]);
   const { containerStatuses = [], initContainerStatuses = [], reason, message } = pod.status ?? {};
-  const results = pod.spec.containers
-    .filter(({ name }) => name.startsWith(CONTAINER_PREFIX))
-    .map((container) =>
-      readContainerResult(
-        container,
-        containerStatuses.find(({ name }) => name === container.name),
-      ),
-    );
+  const results = pod.spec.containers.map((container) =>
+    readContainerResult(
+      container,
+      containerStatuses.find(({ name }) => name === container.name),
+    ),
+  );
   if (results.every((result) => result === 'pulled')) return 'pulled';
   if (isTerminal(pod) && reason !== undefined)
     return { message: `the pull pod failed: ${joinDetails(reason, message)}` };

@@ -26,6 +26,8 @@ export interface PullJob extends PullSettings {
   images: PullImage[];
   /** The fields of a pod spec that affect a pull. */
   podSpec: Fields;
+  /** The user of the pods that need the images, which the namespace therefore allows. */
+  user?: number;
   /** The Ready nodes that need the images. */
   nodes: string[];
 }

@@ -1,4 +1,5 @@
 /** Decides what a workload must pull, and where. The planner and the prewarm activity share this decision. */
+
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, ControllerRevision, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { initContainersOf } from '../pods/containers.ts';
@@ -10,6 +11,7 @@ import { templateOf } from '../revisions/revisions.ts';
 import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
+import { findUser } from './pull-pod.ts';
 import { readRecord } from './record.ts';
 import { DEFAULT_SETTINGS, isOptedIn, parsePrewarmSettings } from './settings.ts';
 import type { PullImage, PullJob, PullProgress } from './types.ts';
@@ -73,6 +75,7 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
     number: revision.revision,
     images: toPullImages(containers, template),
     podSpec: Object.fromEntries(Object.entries(template.spec).filter(([field]) => POD_FIELDS.includes(field))),
+    user: findUser([{ spec: template.spec }, ...pods]),
     nodes,
   };
   return {
