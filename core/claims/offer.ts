@@ -26,6 +26,7 @@ import { findLeavingTaints } from '../pods/node-taints.ts';
 import { ownContainersOf, planMissingRecord } from '../pods/own-containers.ts';
 import { isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { findBrokenRange } from '../pods/replaced-ports.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
 import {
@@ -112,7 +113,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
     abortedRevision: findAbortedRevision(workload),
     isListed: isListedForDeletion(pod, workload),
   });
-  return whySpent === undefined;
+  return whySpent === undefined && findBrokenRange(pod, workload) === undefined;
 }
 
 /** An idle server that hangs is not claimed, or an abort could not take it back. */

@@ -12,7 +12,7 @@ const FIELD_PATHS: unknown[] = ['metadata.annotations', `metadata.annotations['$
 const itemsOf = (list: unknown) => (Array.isArray(list) ? list.map(fieldsOf) : []);
 
 /** Whether a file or a variable of the downward API has the annotation. */
-function readsAddress({ spec }: Pod): boolean {
+export function readsAddress({ spec }: Pod): boolean {
   const files = itemsOf(spec.volumes)
     .flatMap((volume) => [volume, ...itemsOf(fieldsOf(volume.projected).sources)])
     .flatMap(({ downwardAPI }) => itemsOf(fieldsOf(downwardAPI).items));

@@ -4,10 +4,11 @@ import type { HostPortRange } from '../../crds/host-ports.ts';
 import type { Container, Node, NodeAddress, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, isFields } from '../util/plain-json.ts';
 import { isSidecar, runningContainers } from './containers.ts';
+import { ownSpecOf } from './own-containers.ts';
 import { PortGroup, portNamesOf } from './port-group.ts';
 import { listProbedPorts, mapProbedPorts } from './probed-ports.ts';
 
-/** On a pod: its `HostPorts` as JSON, set at creation. */
+/** On a pod: the `HostPorts` that it was sent with, as JSON. */
 export const HOST_PORTS_ANNOTATION = 'holdfast.dev/host-ports';
 /** On a pod with passthrough ports: the `containerPort` that each has in the template, as JSON. */
 const TEMPLATE_PORTS_ANNOTATION = 'holdfast.dev/template-ports';
@@ -27,7 +28,7 @@ type Item = Record<string, unknown>;
 const objectsOf = (list: unknown): Item[] => (Array.isArray(list) ? list.filter(isFields) : []);
 
 const suffixOf = (port: string): string => port.toUpperCase().replaceAll('-', '_');
-const hostVariableOf = (port: string): string => `HOST_PORT_${suffixOf(port)}`;
+export const hostVariableOf = (port: string): string => `HOST_PORT_${suffixOf(port)}`;
 /** Only a pod with passthrough has it. A server that falls back to its usual port thus also works in older pods. */
 const containerVariableOf = (port: string): string => `CONTAINER_PORT_${suffixOf(port)}`;
 
@@ -171,7 +172,7 @@ export const withAnyHostPorts = (pod: Pod, { spec: { hostPorts = [] } }: GameWor
 
 /** Undoes in `spec` what `withHostPorts` did to the pod, for a comparison with a template. */
 export function withoutHostPorts(spec: PodSpec, pod: Pod): PodSpec {
-  const names = Object.keys(getHostPorts(pod));
+  const names = Object.keys(getRequestedPorts(pod));
   if (names.length === 0) return spec;
   const variables = [...names.map(hostVariableOf), ...names.map(containerVariableOf)];
   const replaced = readNumbers(pod, TEMPLATE_PORTS_ANNOTATION);
@@ -203,8 +204,30 @@ export const readNumbers = (pod: Pod, key: string): HostPorts =>
     Object.entries(parseAnnotation(pod, key)).filter(([, number]) => Number.isInteger(number)),
   ) as HostPorts;
 
-/** Empty if the pod has none, or if the annotation is malformed. */
-export const getHostPorts = (pod: Pod): HostPorts => readNumbers(pod, HOST_PORTS_ANNOTATION);
+/** The planner's choice, which the variables have too. Empty if the pod has none, or if the annotation is malformed. */
+export const getRequestedPorts = (pod: Pod): HostPorts => readNumbers(pod, HOST_PORTS_ANNOTATION);
+
+/** The numbers that the pod has. A webhook may have replaced the requested ones, as GKE Autopilot does. */
+export function getHostPorts(pod: Pod): HostPorts {
+  const requested = Object.entries(getRequestedPorts(pod));
+  if (requested.length === 0) return {};
+  const containers = runningContainers(ownSpecOf(pod));
+  return Object.fromEntries(
+    requested.map(([name, number]) => [name, Number(findPort(containers, name)?.hostPort) || number]),
+  );
+}
+
+/** Finds a port in `names` whose other protocol has another host port, and no entry of its own in the address. */
+export function findSplitPort(pod: Pod, names: string[]): string | undefined {
+  for (const container of ownSpecOf(pod).containers) {
+    const ports = objectsOf(container.ports);
+    for (const port of ports) {
+      const name = findName(port, ports, names);
+      if (name !== undefined && findPort([container], name)?.hostPort !== port.hostPort) return name;
+    }
+  }
+  return undefined;
+}
 
 /** A number that two protocols share counts once. */
 export const listNumbers = (ports: HostPorts): number[] => [...new Set(Object.values(ports))];

@@ -2,7 +2,7 @@
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { MovedHostPort } from '../../crds/host-ports.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { getHostPorts, type HostPorts, readNumbers } from './host-ports.ts';
+import { getRequestedPorts, type HostPorts, readNumbers } from './host-ports.ts';
 import { isScheduled, isTerminal } from './predicates.ts';
 
 /** The numbers of the pod's ordinal, as JSON. Without them, a pod from before a change of the range would seem moved. */
@@ -21,7 +21,7 @@ const isPort = (number: number): boolean => number >= 1 && number <= 65_535;
 /** An edited annotation must not make the API server refuse the status. */
 const readMovedPorts = (pod: Pod, names: string[]): MovedHostPort[] =>
   Object.entries(readNumbers(pod, INSTEAD_OF_ANNOTATION))
-    .map(([name, insteadOf]) => ({ pod: pod.metadata.name, name, port: getHostPorts(pod)[name] ?? 0, insteadOf }))
+    .map(([name, insteadOf]) => ({ pod: pod.metadata.name, name, port: getRequestedPorts(pod)[name] ?? 0, insteadOf }))
     .filter(({ name, port, insteadOf }) => names.includes(name) && isPort(port) && isPort(insteadOf));
 
 /** A number counts once its pod has a node. Like a volume claim, it outlasts the pod and a scale-in. */

@@ -8,6 +8,7 @@ import { isGameStatefulSet } from '../../kinds.ts';
 import { findHostPortProblem, getHostPorts, type HostPorts } from '../../pods/host-ports.ts';
 import { PortGroup, portNamesOf } from '../../pods/port-group.ts';
 import { conditionOf } from '../../pods/predicates.ts';
+import { findBrokenRange } from '../../pods/replaced-ports.ts';
 import { fnv32 } from '../../util/hash.ts';
 import { OrdinalPorts } from './ordinal-ports.ts';
 import type { PodView } from './pod-view.ts';
@@ -108,6 +109,21 @@ export function checkHostPorts<W extends GameWorkload>(
       { reason: 'FailedScale', message: `No pod gets this template, because of an error in the spec. ${problem}.` },
     ],
   };
+}
+
+export function getReplacedPortBlockers({ active, input: { workload } }: PlanSnapshot): Blocker[] {
+  if (workload.spec.hostPorts === undefined) return [];
+  return active.flatMap(({ name, pod }): Blocker[] => {
+    const problem = findBrokenRange(pod, workload);
+    if (problem === undefined) return [];
+    return [
+      {
+        reason: 'FailedScale',
+        message: `The cluster has replaced the host ports of pod ${name}, so ${problem}.`,
+        pod: name,
+      },
+    ];
+  });
 }
 
 /** Finds the pods that may be waiting for a host port. */

@@ -26,7 +26,7 @@ import { planReplacements, type Replacements } from './failed-starts/replace.ts'
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { filterIdle, planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
-import { addHostPorts, checkHostPorts, getHostPortBlockers } from './host-ports.ts';
+import { addHostPorts, checkHostPorts, getHostPortBlockers, getReplacedPortBlockers } from './host-ports.ts';
 import { getAbandonedUpdateBlockers, planInPlaceProgress, planNextContainers } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
 import { planFrozenReturns, planLeavingServices } from './leave-services.ts';
@@ -121,6 +121,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       // The rollout hears only of the first blocker.
       ...getLostCanaryBlockers(snapshot, decision.moves),
       ...specErrors,
+      ...getReplacedPortBlockers(snapshot),
       ...getUpdateFailureBlockers(snapshot),
       ...creation.blockers,
       ...decision.blockers,

@@ -8,6 +8,7 @@ import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/legacy.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
+import { describeStaleVariable } from '../../pods/replaced-ports.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
@@ -65,6 +66,8 @@ export interface WorkloadAssessment {
   blockers: (Blocker & Finding)[];
   /** It is not among the blockers, because the workload can be Ready all the same. */
   failingNodes: Finding | null;
+  /** The same for host ports that the cluster has replaced. */
+  staleVariable?: string;
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
   isHeldByPartition: boolean;
 }
@@ -109,6 +112,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     deadline: isOpenView(view) ? describeExceededDeadline(planInput, view) : null,
     blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
     failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
+    staleVariable: workload.spec.hostPorts && describeStaleVariable(planInput.pods),
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }

@@ -197,6 +197,8 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   // In the other conditions, an abort or a missed deadline would hide why the game is down.
   if (assessment.plan.trouble?.reason === 'WaitsForVolume') return { status: 'True', ...assessment.plan.trouble };
   if (assessment.failingNodes !== null) return { status: 'True', ...assessment.failingNodes };
+  if (assessment.staleVariable)
+    return { status: 'True', reason: 'HostPortReplaced', message: assessment.staleVariable };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
 }
 

@@ -1,10 +1,13 @@
 /** Finds the unschedulable pods that should have other host ports. None of them has ever run. */
 import { isGameStatefulSet } from '../../../kinds.ts';
-import { findHostPortProblem, getHostPorts } from '../../../pods/host-ports.ts';
+import { findHostPortProblem, getHostPorts, getRequestedPorts, listNumbers } from '../../../pods/host-ports.ts';
 import type { PortGroup } from '../../../pods/port-group.ts';
+import { isActive } from '../../../pods/predicates.ts';
+import { listReplacedPorts } from '../../../pods/replaced-ports.ts';
 import { createGroupLookup, findUnschedulable } from '../host-ports.ts';
 import { OrdinalPorts } from '../ordinal-ports.ts';
 import type { PodView } from '../pod-view.ts';
+import { PortUsage } from '../port-usage.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 
 /** The scheduler also refuses a pod for a moment, as while its volume is bound. That must not cost it its number. */
@@ -59,14 +62,21 @@ export function findRefusedPods(snapshot: PlanSnapshot): RefusedPod[] {
   const [rules, groupsOf] = [getRules(snapshot, waiting), createGroupLookup(snapshot)];
   // During a rollout, outage mode can give each replacement the numbers that were planned for the other revision.
   const mayRepeat = snapshot.input.isOutage === true && snapshot.stable !== snapshot.target;
+  let usage: PortUsage | undefined;
+  const isTaken = ({ pod }: PodView): boolean => {
+    usage ??= new PortUsage(snapshot.input);
+    return usage.findHolders(listNumbers(getHostPorts(pod))).some(isActive);
+  };
   return waiting.flatMap((view): RefusedPod[] => {
-    const ports = getHostPorts(view.pod);
+    const ports = getRequestedPorts(view.pod);
     const groups = groupsOf(view.revision).filter(({ name }) => Object.hasOwn(ports, name));
     if (groups.some((group) => !rules.isCurrent(group, view.name, ports[group.name]!)))
       return [{ view, state: mayRepeat ? 'unschedulable' : 'misnumbered', startDeadlineMs: 0 }];
     const refused: RefusedPod = { view, state: 'unschedulable', startDeadlineMs: rules.getStartDeadlineMs(view) };
     // The pods of other workloads cause no plan, so this deadline is needed even while none of them has the number.
     if (refused.startDeadlineMs > snapshot.input.nowMs) return [refused];
+    // A new pod would get another number, whichever it asks for. That helps only if this one is taken.
+    if (listReplacedPorts(view.pod).length > 0) return isTaken(view) ? [refused] : [];
     const hasRemovedPort = Object.keys(ports).length > groups.flatMap(({ distances }) => distances).length;
     return hasRemovedPort || groups.some((group) => rules.hasAlternative(group, view.name)) ? [refused] : [];
   });
