@@ -7,7 +7,7 @@ import { findLeavingTaints } from '../pods/node-taints.ts';
 import { isActive, isNodeReady, revisionOf } from '../pods/predicates.ts';
 import { isListedForDeletion, isShared } from './claim.ts';
 import { listClaims } from './matches.ts';
-import { findAbortedRevision, formatRestartCounts, isRevisionWanted, OFFER_ANNOTATION } from './spent.ts';
+import { findAbortedRevision, hasRestartedSinceOffer, isRevisionWanted } from './spent.ts';
 
 const isUpdateServing = ({ status = {} }: GameDeployment): boolean =>
   status.fleet?.revisions?.some(({ name }) => name === status.updateRevision) === true;
@@ -54,6 +54,5 @@ export function mayStayOpen(pod: Pod, workload: GameDeployment, node: Node | und
   // After a canceled deletion, the post-update hook must first undo what the pre-delete hook has told the server.
   if (isListedForDeletion(pod, workload) || (getMoveMark(pod) ?? getPostUpdateMark(pod)) !== undefined) return false;
   // A pod that has restarted is spent after its last claim.
-  const hasRestarted = pod.metadata.annotations?.[OFFER_ANNOTATION] !== formatRestartCounts(pod);
-  return !hasRestarted && nowMs < closesAtMs(pod, workload);
+  return !hasRestartedSinceOffer(pod) && nowMs < closesAtMs(pod, workload);
 }

@@ -23,7 +23,8 @@ export function readRestartCountsAtOffer({ metadata, spec }: Pod): Map<string, n
   return counts && new Map(spec.containers.map(({ name }, index) => [name, counts[index]]));
 }
 
-function hasRestartedSinceOffer(pod: Pod): boolean {
+/** An injected container has seen nothing of a match. */
+export function hasRestartedSinceOffer(pod: Pod): boolean {
   const atOffer = readRestartCountsAtOffer(pod);
   return ownContainersOf(pod).some(
     ({ name }) => atOffer?.get(name) !== (containerStatusOf(pod, name)?.restartCount ?? 0),
