@@ -224,7 +224,8 @@ function renderStepLog(log: StepLogEntry[], nowMs: number, width: number): strin
 
 function renderRevisions(overview: RolloutOverview, width: number): string {
   const { workload, revisions, revisionWithoutPods } = overview;
-  if (revisions.length === 0) return 'No pods.';
+  // Terminating and ended pods are not counted, and the workload may be waiting for one.
+  if (revisions.length === 0) return 'No active pods.';
   const target = getRolloutTarget(overview);
   const role = ({ name }: RevisionCount): string => {
     if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
