@@ -75,7 +75,9 @@ function getNamesToRetry(snapshot: StatefulSetSnapshot, pending: PendingWrites):
   const next = getNextMissingNames(snapshot, pending);
   const rejected = new Set(getRejectedCreateNames(snapshot.input));
   const wanted = [...snapshot.slots, ...snapshot.surgeSlots].map(({ name }) => name);
-  const names = wanted.filter((name) => issued.has(name) && open.has(name) && (next.has(name) || !rejected.has(name)));
+  // A rejection is forgotten while its slot waits for a lower ordinal, or it would hide that wait without ever being retried.
+  const due = new Set(getEligibleSlots(snapshot).flatMap(({ name }) => (next.has(name) ? name : [])));
+  const names = wanted.filter((name) => issued.has(name) && open.has(name) && (due.has(name) || !rejected.has(name)));
   return names.slice(0, countAllowedCreates(snapshot, pending));
 }
 

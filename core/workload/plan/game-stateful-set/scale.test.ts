@@ -105,6 +105,16 @@ describe('creation', () => {
     );
   });
 
+  it('forgets a rejected create while a lower ordinal is terminating', () => {
+    const { trouble, retired } = statefulSetPlan({
+      ...STABLE,
+      pods: [terminating(aStatefulPod(0, 'r2').build(), NOW - 600_000)],
+      unresolved: [{ act: 'create', pod: 'lobby-1', outcome: 'refused', message: 'exceeded quota' }],
+      issued: [{ pod: 'lobby-1', revision: 'r2' }],
+    });
+    expect([retired, trouble?.reason]).toEqual([['lobby-1'], 'PodTerminating']);
+  });
+
   it('creates nothing at a missing revision', () => {
     const gone = statefulSetPlan({ ...STABLE, revisions: [] });
     expect([gone.moves, gone.blockers[0]?.reason]).toEqual([[], 'RevisionMissing']);
