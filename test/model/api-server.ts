@@ -86,7 +86,11 @@ export class ModelApi {
     this.history.push({ version: this.#version, atMs: this.nowMs, name, pod: stored });
   }
 
-  create(pod: Pod): WriteResult {
+  /** Plays a mutating webhook for new pods. */
+  mutatePod = (pod: Pod): Pod => pod;
+
+  create(sent: Pod): WriteResult {
+    const pod = this.mutatePod(sent);
     if (this.pods.has(pod.metadata.name)) return 'exists';
     if (!this.admitsPods || this.pods.size >= this.maxPods) return 'rejected';
     const uid = `${pod.metadata.name}/${this.#version}`;

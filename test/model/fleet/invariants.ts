@@ -9,6 +9,7 @@ import { hasController } from '../../../core/util/ownership.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import { OPEN_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { withoutProxy } from '../injector.ts';
 import { awaitsPostUpdateHook, InvariantChecker, isUpToDate } from '../invariants.ts';
 import { FreePodBudget } from './budget.ts';
 
@@ -105,7 +106,7 @@ export class FleetChecker extends InvariantChecker {
     if (isMarked(pod)) this.report(`${name} is offered while it is marked`);
     if (getReadinessGateState(pod) === 'closed' || !isUpToDate(pod) || isResizing)
       this.report(`${name} is offered while it is being updated`);
-    const [game] = pod.spec.containers[0]!.ports as { hostPort?: number }[];
+    const [game] = withoutProxy(pod.spec.containers)[0]!.ports as { hostPort?: number }[];
     if (game?.hostPort === undefined || readAddress(pod)?.ports.players !== game.hostPort)
       this.report(`${name} is offered without its address`);
   }

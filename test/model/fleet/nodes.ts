@@ -23,8 +23,8 @@ const isAmong = (faults: readonly NodeFault[], fault: NodeFault | undefined) =>
 
 /** The game exits for good, as under `restartPolicy: Never`, and the second container keeps the pod Running. */
 export function withGameExited(pod: Pod, nowMs: number): Pod {
-  const containerStatuses = pod.status?.containerStatuses?.map((each, index) =>
-    index === 0 ? { ...each, ready: false, state: { terminated: { exitCode: 1 } } } : each,
+  const containerStatuses = pod.status?.containerStatuses?.map((each) =>
+    each.name === 'game' ? { ...each, ready: false, state: { terminated: { exitCode: 1 } } } : each,
   );
   const { status } = withCondition(pod, conditionAt('Ready', 'False', nowMs));
   return { ...pod, spec: { ...pod.spec, restartPolicy: 'Never' }, status: { ...status, containerStatuses } };
@@ -130,7 +130,7 @@ export class ModelNodes implements NodeModel {
   }
 
   isDown(pod: Pod): boolean {
-    const state = pod.status?.containerStatuses?.[0]?.state;
+    const state = pod.status?.containerStatuses?.find(({ name }) => name === 'game')?.state;
     const isLooping = state?.waiting !== undefined && this.faultOf(pod.spec.nodeName) === 'crashing';
     return isActive(pod) && (isLooping || state?.terminated !== undefined);
   }

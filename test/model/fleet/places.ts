@@ -1,4 +1,5 @@
 /** What the labels of a claimed pod must say once the leader has caught up. */
+
 import { isClaimed, isOpen, isShared } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
@@ -6,6 +7,7 @@ import { hasController } from '../../../core/util/ownership.ts';
 import { OPEN_LABEL, OUTDATED_LABEL } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { withoutProxy } from '../injector.ts';
 import { type FleetChecker, isMarked } from './invariants.ts';
 import type { ModelNodes } from './nodes.ts';
 
@@ -57,7 +59,7 @@ export function checkPlaces(pod: Pod, context: Context): void {
   if (!isShared(pod)) return;
   if (listClaimIds(pod).length === 0) checker.report(`${name} stays claimed without a claim`);
   const why = findWhyClosed(pod, context);
-  const hasRestarted = pod.status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
+  const hasRestarted = withoutProxy(pod.status?.containerStatuses).some(({ restartCount }) => restartCount > 0);
   if (why !== undefined && isOpen(pod)) checker.report(`${name} is ${why}, and still open`);
   else if (why !== undefined) checker.seen.add(`a shared pod is ${why}`);
   else if (!hasRestarted && labels[OPEN_LABEL] !== workload.spec.fleet?.claimsPerPod?.toString())

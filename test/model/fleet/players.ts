@@ -5,12 +5,15 @@ import { isActive } from '../../../core/pods/predicates.ts';
 import { SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionAt, type ModelApi, withCondition } from '../api-server.ts';
+import { PROXY } from '../injector.ts';
 import { crash } from '../kubelet.ts';
 import type { Random } from '../random.ts';
 import { ModelWorker } from '../worker.ts';
 import type { FleetChecker } from './invariants.ts';
 import { sendPatch } from './leader.ts';
 import { withGameExited } from './nodes.ts';
+
+const BOTH = ['game', 'side'];
 
 const MAX_LAG_MS = 2_000;
 
@@ -57,13 +60,13 @@ export class ModelPlayers {
     const roll = this.#random.below(isShared(pod) ? 6 : 4);
     if (roll === 0) this.#exit(pod);
     else if (roll === 1) this.#api.put(pod.metadata.name, withGameExited(pod, this.#api.nowMs));
-    else if (roll === 2) this.#restart(pod, pod.spec.containers.length, this.#api.nowMs);
+    else if (roll === 2) this.#restart(pod, BOTH, this.#api.nowMs);
     else if (id !== undefined) this.release(pod, id);
   }
 
   /** The match goes on, but the pod is not Ready for a while. */
   restartOneContainer(pod: Pod): void {
-    this.#restart(pod, 1, this.#api.nowMs);
+    this.#restart(pod, ['game'], this.#api.nowMs);
   }
 
   stepAtRandom(): void {
@@ -76,15 +79,16 @@ export class ModelPlayers {
     const roll = random.next();
     if (isClaimed(pod)) this.#disturbMatch(pod, roll);
     else if (roll < 0.02) sendPatch(api, pod.metadata.name, buildRetirePatch(pod));
-    else if (roll < 0.04) this.#restart(pod, 2, api.nowMs);
+    else if (roll < 0.04) this.#restart(pod, BOTH, api.nowMs);
   }
 
   #disturbMatch(pod: Pod, roll: number): void {
     if (roll < 0.3) this.endMatch(pod);
     // Neither of these ends the match: one container restarts, or the kubelet reports restarts from before the latest claim.
     else if (roll < 0.35) this.restartOneContainer(pod);
-    else if (roll < 0.4) this.#restart(pod, 2, this.#checker.claimedAtMs(pod) - 1);
+    else if (roll < 0.4) this.#restart(pod, BOTH, this.#checker.claimedAtMs(pod) - 1);
     else if (roll < 0.45 && isOpen(pod)) sendPatch(this.#api, pod.metadata.name, buildRetirePatch(pod));
+    else if (roll > 0.95) this.#restart(pod, [PROXY.name], this.#api.nowMs);
   }
 
   #exit(pod: Pod): void {
@@ -92,10 +96,11 @@ export class ModelPlayers {
     this.#api.put(pod.metadata.name, { ...unready, status: { ...unready.status, phase: 'Succeeded' } });
   }
 
-  /** Restarts the first `count` containers. One alone has crashed. The kubelet's timestamps are whole seconds. */
-  #restart(pod: Pod, count: number, endedMs: number): void {
-    const statuses = pod.status?.containerStatuses?.slice(0, count);
-    if (statuses === undefined) return;
+  /** Restarts those of the containers that the pod has. One alone has crashed. The kubelet's timestamps are whole seconds. */
+  #restart(pod: Pod, names: string[], endedMs: number): void {
+    const statuses = pod.status?.containerStatuses?.filter(({ name }) => names.includes(name)) ?? [];
+    const count = statuses.length;
+    if (count === 0) return;
     if (count > 1 && pod.spec.restartPolicy === 'Never') {
       this.#exit(pod);
       return;
@@ -104,10 +109,10 @@ export class ModelPlayers {
       terminated: { exitCode: count === 1 ? 1 : 0, finishedAt: new Date(endedMs - (endedMs % 1000)).toISOString() },
     };
     const next = withCondition(statuses.reduce(crash, pod), conditionAt('Ready', 'False', this.#api.nowMs));
-    const containerStatuses = next.status?.containerStatuses?.map((each, index) =>
-      index < count ? { ...each, lastState } : each,
+    const containerStatuses = next.status?.containerStatuses?.map((each) =>
+      names.includes(each.name) ? { ...each, lastState } : each,
     );
     this.#api.put(pod.metadata.name, { ...next, status: { ...next.status, containerStatuses } });
-    if (count === pod.spec.containers.length) this.#checker.recordRestart(pod, endedMs);
+    if (count === BOTH.length) this.#checker.recordRestart(pod, endedMs);
   }
 }

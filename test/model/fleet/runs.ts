@@ -3,6 +3,7 @@ import { isClaimed, isFree } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { INJECTIONS, inject } from '../injector.ts';
 import { Random } from '../random.ts';
 import { Simulation } from '../simulation.ts';
 import { ModelFleet } from './desired-state.ts';
@@ -10,6 +11,7 @@ import { FleetChecker } from './invariants.ts';
 
 const STEPS_WITH_FAULTS = 80;
 
+/** In two of three seeds, a webhook adds a proxy to each pod. */
 export function createFleet(seed: number, scale = 1, hasSdk = false) {
   let checker!: FleetChecker;
   let fleet!: ModelFleet;
@@ -18,6 +20,7 @@ export function createFleet(seed: number, scale = 1, hasSdk = false) {
     createWorkload: (env) => (fleet = new ModelFleet(env, checker, hasSdk ? new Random(-seed) : undefined)),
     scale,
   });
+  simulation.api.mutatePod = (pod) => inject(pod, INJECTIONS[seed % INJECTIONS.length]!);
   return { simulation, checker, fleet };
 }
 

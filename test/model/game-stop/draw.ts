@@ -1,15 +1,18 @@
 /** What a seed draws, and which pairs of those the seeds must cover. A new feature or fault is one more entry here. */
+import { INJECTIONS } from '../injector.ts';
 import { Random } from '../random.ts';
 
 /** `timed` saves within a time limit, `kick` sends the players away, and `deadline` waits for them and gives up. */
 const HOOKS = ['none', 'timed', 'kick', 'deadline'] as const;
 
-/** These have a generator of their own, so that adding one leaves the runs of the other kinds as they are. */
-const FLEET_FEATURES = {
+/** These have a generator of their own, so that adding one leaves the runs without it as they are. */
+const SEPARATE_FEATURES = {
   claimsPerPod: [undefined, 3],
   claimSeconds: [undefined, 10],
   /** Games with the Agones SDK claim their own pods, and their sidecars retire pods for this cause. */
   sdk: ['none', 'unhealthy', 'shutdown'],
+  /** A webhook adds a proxy, which has a port, never exits, and restarts now and then. */
+  injected: INJECTIONS,
 } as const;
 
 const FEATURES = {
@@ -36,7 +39,7 @@ const FEATURES = {
   query: ['same', 'moves'],
   /** A game that hangs passes a `shallow` readiness probe. It fails a `deep` one, and has closed its port. */
   probe: ['none', 'shallow', 'deep'],
-  ...FLEET_FEATURES,
+  ...SEPARATE_FEATURES,
 } as const;
 
 const FAULTS = [
@@ -77,9 +80,9 @@ const listChoices = (scope: Scope) => Object.entries<readonly unknown[]>({ ...FE
 
 /** The faults take turns, because chance would need many more seeds to reach each pair of them. */
 export function drawFor(seed: number, random: Random, scope: Scope): Draw {
-  const forFleet = new Random(-seed);
+  const separate = new Random(-seed);
   const features = Object.fromEntries(
-    listChoices(scope).map(([name, values]) => [name, (name in FLEET_FEATURES ? forFleet : random).pick(values)]),
+    listChoices(scope).map(([name, values]) => [name, (name in SEPARATE_FEATURES ? separate : random).pick(values)]),
   );
   return { ...(features as Features), faults: FAULT_SETS[seed % FAULT_SETS.length]! };
 }

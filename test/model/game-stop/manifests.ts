@@ -39,6 +39,8 @@ const EDITS: Record<string, { game?: number; side?: number; settings?: number; v
   r6: { variable: 'new' },
 };
 
+export const QUERY_PORT = 7001;
+
 /** The containers that have the host port, and that answer the query. */
 export const rolesOf = ({ sidecar, ports }: Draw) => ({
   exposed: sidecar !== 'none' && ports === 'relay' ? 'side' : 'game',
@@ -49,7 +51,7 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
   const { exposed, queried } = rolesOf(draw);
   const portsOf = (name: string) => [
     ...(name === exposed ? [{ name: 'play', containerPort: 7000 }] : []),
-    ...(name === queried ? [{ name: 'query', containerPort: 7001 }] : []),
+    ...(name === queried ? [{ name: 'query', containerPort: QUERY_PORT }] : []),
   ];
   const probe = draw.probe !== 'none' && { readinessProbe: { tcpSocket: { port: 7000 } } };
   const main = {

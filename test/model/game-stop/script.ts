@@ -29,6 +29,7 @@ const PLAIN: Draw = {
   claimsPerPod: undefined,
   claimSeconds: undefined,
   sdk: 'none',
+  injected: 'none',
   faults: [],
 };
 

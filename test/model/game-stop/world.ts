@@ -9,10 +9,11 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
+import { inject, PROXY, withoutProxy } from '../injector.ts';
 import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
-import { pathOf, rolesOf } from './manifests.ts';
+import { pathOf, QUERY_PORT, rolesOf } from './manifests.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -107,6 +108,7 @@ export class World {
     this.draw = draw;
     this.random = random;
     this.sdkRandom = new Random(seed + 1_000_000);
+    this.api.server.mutatePod = (pod) => inject(pod, draw.injected);
     this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
   }
 
@@ -138,10 +140,10 @@ export class World {
   }
 
   /** A pod's address is its name. Somebody may join right after the answer. */
-  readonly queryPlayers: QueryPlayers = async ({ host, path }) => {
+  readonly queryPlayers: QueryPlayers = async ({ host, port, path }) => {
     const pod = this.api.objects.get(host) as Pod;
     const server = this.serverOf(pod);
-    const answers = this.answers(pod) && path === pathOf(this.draw, revisionOf(pod));
+    const answers = this.answers(pod) && port === QUERY_PORT && path === pathOf(this.draw, revisionOf(pod));
     server.lastCheck = answers ? server.players.length : 'silent';
     if (server.lastCheck === 'silent')
       return this.#refuses(pod) ? { problem: 'the connection is refused' } : { problem: 'no reply', isTimeout: true };
@@ -197,7 +199,7 @@ export class World {
     const reported = status?.containerStatuses?.find(({ name }) => name === rolesOf(this.draw).queried);
     if (!this.#refuses(pod) && reported?.state?.running) return false;
     const game = this.draw.players === 'named' ? 'game' : rolesOf(this.draw).exposed;
-    const running = status?.containerStatuses?.filter(({ state }) => state?.running) ?? [];
+    const running = withoutProxy(status?.containerStatuses).filter(({ state }) => state?.running);
     const isGame = ({ name }: ContainerStatus) =>
       name === game ||
       (this.draw.ports === 'internal' && this.draw.sidecar === 'first' && this.draw.players !== 'named');
@@ -279,6 +281,11 @@ export class World {
     return isLate;
   }
 
+  #crashes(pod: Pod, name: string): boolean {
+    if (name === PROXY.name) return this.isOpen && this.random.chance(isUp(pod, name) ? 0.01 : 0.5);
+    return this.has(name === 'side' ? 'sidecarCrash' : 'gameCrash', pod);
+  }
+
   #run(pod: Pod, { name, image = '' }: Container): ContainerStatus {
     const before = actualStatusOf(pod, name);
     if (before?.state?.terminated) return before;
@@ -288,10 +295,9 @@ export class World {
       return down({ waiting: { reason: 'ImagePullBackOff' } });
     if (before?.containerID && name === 'side' && this.has('sidecarExit', pod))
       return down({ terminated: { exitCode: 1, finishedAt: now } });
-    if (before?.containerID && this.has(name === 'side' ? 'sidecarCrash' : 'gameCrash', pod))
-      return down({ waiting: { reason: 'CrashLoopBackOff' } });
+    if (before?.containerID && this.#crashes(pod, name)) return down({ waiting: { reason: 'CrashLoopBackOff' } });
     const { startedAt = now } = before?.state?.running ?? {};
-    if (before && isUp(pod, name)) return { ...before, ready: !this.#failsProbe(pod) };
+    if (before && isUp(pod, name)) return { ...before, ready: name === PROXY.name || !this.#failsProbe(pod) };
     return {
       name,
       image,
