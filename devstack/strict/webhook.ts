@@ -12,6 +12,9 @@ import { readRules } from './rules.ts';
 
 const PORT = 15017;
 
+/** OpenShift's permission to choose any user ID. */
+const PRIVILEGED = { group: 'security.openshift.io', resource: 'securitycontextconstraints', name: 'privileged' };
+
 interface Review {
   request: { uid: string; namespace: string; object: Pod };
 }
@@ -31,6 +34,10 @@ export async function startWebhook(api: ApiCall, sockets: NamespaceSockets, cert
   // A pod's creation is not retried on a connection that the server has just closed.
   server.keepAliveTimeout = 0;
   (await sockets.listen(PORT)).on('connection', (socket) => server.emit('connection', socket));
+  await createIfAbsent(api, '/apis/rbac.authorization.k8s.io/v1/clusterroles', {
+    metadata: { name: 'system:openshift:scc:privileged' },
+    rules: [{ apiGroups: [PRIVILEGED.group], resources: [PRIVILEGED.resource], verbs: ['use'] }],
+  });
   await createIfAbsent(api, '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations', {
     metadata: { name: 'devstack-strict' },
     webhooks: [
@@ -51,8 +58,10 @@ export async function startWebhook(api: ApiCall, sockets: NamespaceSockets, cert
 
 async function respond(api: ApiCall, { request: { uid, namespace, object } }: Review): Promise<object> {
   const { body } = await api('GET', `/api/v1/namespaces/${namespace}`);
+  const rules = readRules((body as KubernetesObject).metadata);
+  if (rules.userIds && (await mayUseAnyId(api, namespace, object))) rules.userIds = false;
   try {
-    const { metadata, spec } = admitPod(object, readRules((body as KubernetesObject).metadata), Math.random);
+    const { metadata, spec } = admitPod(object, rules, Math.random);
     const patch = [
       { op: 'replace', path: '/metadata', value: metadata },
       { op: 'replace', path: '/spec', value: spec },
@@ -61,4 +70,11 @@ async function respond(api: ApiCall, { request: { uid, namespace, object } }: Re
   } catch (error) {
     return { uid, allowed: false, status: { code: 403, message: (error as Error).message } };
   }
+}
+
+async function mayUseAnyId(api: ApiCall, namespace: string, { spec }: Pod): Promise<boolean> {
+  const user = `system:serviceaccount:${namespace}:${String(spec.serviceAccountName)}`;
+  const review = { spec: { user, resourceAttributes: { ...PRIVILEGED, namespace, verb: 'use' } } };
+  const { body } = await api('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', review);
+  return (body as { status: { allowed: boolean } }).status.allowed;
 }
