@@ -66,7 +66,18 @@ test('only a pod with a TAP device opts out of service meshes', () => {
     labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
     annotations: { 'linkerd.io/inject': 'disabled' },
   });
-  expect(JSON.stringify(render({ spec: UNPRIVILEGED }))).not.toMatch(/istio|linkerd/);
+  expect(JSON.stringify(render({ spec: UNPRIVILEGED }))).not.toMatch(/inject|dataplane-mode/);
+});
+
+test("in User mode, the ports of migrations and backups bypass a mesh, and the guest's do not", () => {
+  const podAnnotations = { 'config.linkerd.io/skip-inbound-ports': '22' };
+  const network = { mode: 'User', ports: [{ port: 29_701 }], podAnnotations };
+  expect(render({ spec: { network } }).metadata.annotations).toMatchObject({
+    'traffic.sidecar.istio.io/excludeInboundPorts': expect.stringMatching(/^29700,29702,.*,29799$/),
+    'traffic.sidecar.istio.io/excludeOutboundPorts': expect.stringMatching(/^29700,29701,.*,29799$/),
+    'config.linkerd.io/skip-inbound-ports': expect.stringMatching(/^22,29700,29702,.*,29799$/),
+    'config.linkerd.io/skip-outbound-ports': expect.stringMatching(/^29700,29701,.*,29799$/),
+  });
 });
 
 test('a pod in Nat mode is that of Bridge mode', () => {

@@ -4,7 +4,6 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
-import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
 import { CORDON_TAINT, REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
@@ -24,6 +23,7 @@ import { podSysctls, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { initContainers, vmContainer } from './containers.ts';
 import { VM_USER } from './layout.ts';
+import { meshMetadata } from './mesh.ts';
 import { affinityTo } from './node-affinity.ts';
 import { commonVolumes, dataDiskVolumes, rootVolumes, secretVolume, TUN_VOLUME } from './volumes.ts';
 
@@ -49,19 +49,18 @@ export function renderVmPod({
   const root = rootDiskOf(vm, placement);
   const isNodeLocal = root.diskId !== undefined;
   const containers = { resources: { placement, limitRanges }, runtime, definition, isNodeLocal };
-  // The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the probes.
-  const mesh = usesTap(definition.network) ? MESH_OPT_OUT : undefined;
+  const mesh = meshMetadata(definition.network, vm.spec.network.podAnnotations);
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
       name,
       namespace: vm.metadata.namespace,
-      labels: { ...mesh?.labels, [NAME_LABEL]: vm.metadata.name, [INSTANCE_LABEL]: placement.instanceId },
+      labels: { ...mesh.labels, [NAME_LABEL]: vm.metadata.name, [INSTANCE_LABEL]: placement.instanceId },
       annotations: {
         ...vm.spec.network.podAnnotations,
         ...attachmentAnnotations(vm),
-        ...mesh?.annotations,
+        ...mesh.annotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
         'karpenter.sh/do-not-disrupt': 'true',
         'kubectl.kubernetes.io/default-container': AGENT_CONTAINER,

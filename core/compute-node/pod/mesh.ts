@@ -1,0 +1,29 @@
+/** What a VM's pod tells Istio and Linkerd. */
+import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
+import { AGENT_PORT, RESERVED_PORTS, usesTap } from '../pod-network.ts';
+import type { VmDefinition } from '../protocol.ts';
+
+type Strings = Record<string, string>;
+
+/** Istio takes no ranges. */
+const TRANSFER_PORTS = Array.from({ length: AGENT_PORT - RESERVED_PORTS.first }, (_, i) => RESERVED_PORTS.first + i);
+const INBOUND_KEYS = ['traffic.sidecar.istio.io/excludeInboundPorts', 'config.linkerd.io/skip-inbound-ports'];
+const OUTBOUND_KEYS = ['traffic.sidecar.istio.io/excludeOutboundPorts', 'config.linkerd.io/skip-outbound-ports'];
+
+/** `own` has the VM's own annotations, whose lists of ports are extended. */
+export function meshMetadata(
+  network: VmDefinition['network'],
+  own: Strings = {},
+): { labels?: Strings; annotations: Strings } {
+  // The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the probes.
+  if (usesTap(network)) return MESH_OPT_OUT;
+  // A migration or a backup calls the pod's address with its own TLS, which a strict mesh resets. The guest's ports stay in the mesh.
+  const inbound = TRANSFER_PORTS.filter((port) => !network.ports?.some((each) => each.port === port));
+  const exclude = (ports: number[]) => (key: string) => [key, [own[key], ...ports].filter(Boolean).join()];
+  return {
+    annotations: Object.fromEntries([
+      ...INBOUND_KEYS.map(exclude(inbound)),
+      ...OUTBOUND_KEYS.map(exclude(TRANSFER_PORTS)),
+    ]),
+  };
+}
