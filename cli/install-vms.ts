@@ -3,7 +3,12 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { UserFacingError } from '../core/errors.ts';
 import { DNS_NAME_PATTERN, LABEL_KEY_PATTERN, LABEL_VALUE_PATTERN } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { type NodeAgentSettings, nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
+import {
+  KUBELET_DIRECTORY_PATTERN,
+  type NodeAgentSettings,
+  nodeAgentDaemonSet,
+  nodeAgentDependencies,
+} from '../manifests/node-agent.ts';
 import { vmAccessObjects, vmControllerObjects } from '../manifests/vm-rbac.ts';
 
 export interface VmInstallFlags {
@@ -14,6 +19,7 @@ export interface VmInstallFlags {
   vmAccelerator?: NodeAgentSettings['accelerator'];
   vmNodeSelector?: Record<string, string>;
   vmPullSecrets?: string[];
+  vmKubeletDirectory?: string;
 }
 
 export function addVmInstallOptions(command: Command): Command {
@@ -43,6 +49,11 @@ export function addVmInstallOptions(command: Command): Command {
       '--vm-pull-secrets <names>',
       'comma-separated pull Secrets for the two images; they must exist in holdfast-vm-system and in every namespace with VMs',
       parseNames,
+    )
+    .option(
+      '--vm-kubelet-directory <path>',
+      "the folder on the nodes that holds the kubelet's device-plugins; defaults to /var/lib/kubelet",
+      parseDirectory,
     );
 }
 
@@ -53,6 +64,7 @@ export function vmObjects(flags: VmInstallFlags): KubernetesObject[] {
     accelerator: flags.vmAccelerator,
     nodeSelector: flags.vmNodeSelector,
     imagePullSecrets: flags.vmPullSecrets,
+    kubeletDirectory: flags.vmKubeletDirectory,
   };
   if (!flags.vms && !flags.vmMember) {
     if ([agentImage, runtimeImage, ...Object.values(optional)].every((value) => value === undefined)) return [];
@@ -72,6 +84,11 @@ export function vmObjects(flags: VmInstallFlags): KubernetesObject[] {
 function parseImage(text: string): string {
   if (/^[\w[][!-~]*$/.test(text)) return text;
   throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.8.0.');
+}
+
+function parseDirectory(text: string): string {
+  if (KUBELET_DIRECTORY_PATTERN.test(text)) return text;
+  throw new InvalidArgumentError('Expected an absolute path such as /var/snap/microk8s/common/var/lib/kubelet.');
 }
 
 function parseLabels(text: string): Record<string, string> {

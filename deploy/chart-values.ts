@@ -4,6 +4,7 @@ import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
 import { SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
+import { KUBELET_DIRECTORY_PATTERN } from '../manifests/node-agent.ts';
 import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
 import { HOOK_KIND, SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
@@ -62,6 +63,7 @@ const vm = z.strictObject({
   accelerator: z.enum(['kvm', 'tcg']),
   nodeSelector: labels,
   tolerations: objects,
+  kubeletDirectory: text.regex(KUBELET_DIRECTORY_PATTERN),
   keepDeletedDisks: flag,
   controller: vmController.partial(),
 });
@@ -82,6 +84,9 @@ const admissionTls = z.strictObject({
 const admission = z.strictObject({
   enabled: flag,
   failurePolicy: z.enum(FAILURE_POLICIES),
+  hostNetwork: flag,
+  // The server is not root, and on a node's network it also takes the next port.
+  port: z.int32().min(1024).max(65_534),
   namespaceSelector: z.strictObject({ matchLabels: labels, matchExpressions: objects }),
   podRemoval: podRemoval.partial(),
   hookTemplates: z.strictObject({ enabled: flag }).partial(),

@@ -1,5 +1,5 @@
 /** The node agent's DaemonSet, for both `holdfast install` and the chart. */
-import { basename } from 'node:path';
+import { basename, posix } from 'node:path';
 import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
@@ -11,6 +11,7 @@ import {
 import { AGENT_COMMAND, VM_USER } from '../core/compute-node/pod/layout.ts';
 import { NETWORK_INIT_CAPABILITIES } from '../core/compute-node/pod-network.ts';
 import type { NodeReport } from '../core/compute-node/protocol.ts';
+import { MESH_OPT_OUT } from '../core/pods/mesh-opt-out.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import {
   CHECK_DEVICES,
@@ -31,7 +32,12 @@ export interface NodeAgentSettings {
   /** In addition to the operating system and architecture of the images. */
   nodeSelector?: Record<string, string>;
   imagePullSecrets?: string[];
+  /** The folder on the nodes that holds the kubelet's `device-plugins`. The path in the pod stays the same. */
+  kubeletDirectory?: string;
 }
+
+/** An absolute path without `..`, which the API server refuses in a hostPath. */
+export const KUBELET_DIRECTORY_PATTERN: RegExp = /^(\/\.?[\w@+-][\w.@+-]*)+\/?$/;
 
 const NAME = 'holdfast-node-agent';
 const HIGHEST_USER_PRIORITY = 1_000_000_000;
@@ -71,12 +77,13 @@ export function nodeAgentDaemonSet(settings: NodeAgentSettings): KubernetesObjec
     selector: { matchLabels: labels },
     // Nodes that are down count as unavailable, so one of them would block a rollout with the default of 1.
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%' } },
-    template: { metadata: { labels }, spec: podSpec(settings) },
+    template: { metadata: { ...MESH_OPT_OUT, labels: { ...labels, ...MESH_OPT_OUT.labels } }, spec: podSpec(settings) },
   };
   return object('apps/v1', 'DaemonSet', { name: NAME, namespace: SYSTEM_NAMESPACE }, { spec });
 }
 
 function podSpec(settings: NodeAgentSettings): object {
+  const { kubeletDirectory = posix.dirname(PLUGIN_DIRECTORY) } = settings;
   return {
     serviceAccountName: AGENT_ACCOUNT,
     priorityClassName: NAME,
@@ -90,7 +97,7 @@ function podSpec(settings: NodeAgentSettings): object {
     initContainers: [prepareContainer(settings), checkContainer(settings)],
     containers: [agentContainer(settings)],
     volumes: [
-      { name: 'device-plugins', hostPath: { path: PLUGIN_DIRECTORY, type: 'Directory' } },
+      { name: 'device-plugins', hostPath: { path: posix.join(kubeletDirectory, 'device-plugins'), type: 'Directory' } },
       { name: 'devices', hostPath: { path: DEVICE_DIRECTORY, type: 'DirectoryOrCreate' } },
       { name: 'host-dev', hostPath: { path: '/dev', type: 'Directory' } },
       // In memory, because the node's file system may be mounted with nodev.

@@ -120,6 +120,11 @@ admission:
   enabled: false
   # While neither of those pods answers, Ignore allows requests and Fail refuses them.
   failurePolicy: Ignore
+  # The port at which the API server calls the pods, from 1024 to 65534. The Service keeps 443. Private GKE admits 10250.
+  port: 9443
+  # Runs the pods on their nodes' network, for a control plane that cannot reach pods, such as EKS with an overlay. Metrics
+  # and probes then use the next port. The namespace needs the Pod Security level `privileged`.
+  hostNetwork: false
   # A label selector. If empty, all namespaces except kube-system.
   namespaceSelector: {}
   podRemoval:
@@ -193,6 +198,7 @@ resources:
   limits: { memory: 4Gi }
 # For all pods except those of Temporal and the node agents. See also allPods.
 podLabels: {}
+# The ports that these or allPods.annotations leave out of Istio or Linkerd are added to the chart's own.
 podAnnotations: {}
 # Unless this has podAntiAffinity, the replicas prefer different nodes.
 affinity: {}
@@ -236,7 +242,8 @@ grafanaDashboard:
   labels: {}
 
 networkPolicy:
-  # Admits only metrics and admission traffic to the controller, and only the controller to the chart's Temporal.
+  # Gives every pod of the chart the traffic that it needs, even if its namespace denies all by default. Other ingress is
+  # denied, so only the controller reaches the chart's Temporal.
   enabled: false
   # NetworkPolicy peers that may scrape metrics. If empty, all may.
   metricsFrom: []
@@ -246,8 +253,8 @@ networkPolicy:
   dashboardFrom: []
   # NetworkPolicy peers that may call the allocator: your matchmakers. If empty, all may.
   allocatorFrom: []
-  # Egress rules for the controller, the admission server, the allocator and the dashboard. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
-  # The controller and the admission server may also reach the pods of game workloads, to count their players.
+  # Egress rules. If empty, egress is open. They must cover DNS, the API server, hook targets, an external Temporal and a mesh's
+  # control plane. The chart adds the pods of game workloads and its own Temporal. Temporal on PostgreSQL keeps open egress.
   egress: []
 
 # Virtual machines (ComputeNodes). They need Kubernetes 1.30.
@@ -255,7 +262,7 @@ vm:
   # Runs a node agent on each VM node, and lets the controller manage ComputeNodes.
   enabled: false
   # Installs only the node agents and the ServiceAccount holdfast-member, so that the controller of another cluster
-  # can run VMs here. Values outside `vm` and `allPods` are then ignored.
+  # can run VMs here. Values outside `vm`, `allPods` and `networkPolicy.enabled` are then ignored.
   member: false
   # Both repositories are required for VMs. The tags default to the chart's version.
   agentImage: { repository: "", tag: "", digest: "" }
@@ -268,6 +275,8 @@ vm:
   nodeSelector: {}
   tolerations:
     - operator: Exists
+  # The folder on the nodes that holds the kubelet's `device-plugins`. The kubelet's --root-dir does not move that.
+  kubeletDirectory: /var/lib/kubelet
   # Keeps the node-local root disk of a deleted VM for a day, unless its node needs the space. If false, it is erased at once.
   keepDeletedDisks: true
   # The other --vm-* flags of `holdfast controller`.

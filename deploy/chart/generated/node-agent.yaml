@@ -17,6 +17,11 @@ kvm:
       metadata:
         labels:
           compute.holdfast.dev/node-agent: "true"
+          sidecar.istio.io/inject: "false"
+          istio.io/dataplane-mode: none
+        annotations:
+          sidecar.istio.io/inject: "false"
+          linkerd.io/inject: disabled
       spec:
         serviceAccountName: holdfast-vm-agent
         priorityClassName: holdfast-node-agent
@@ -198,6 +203,11 @@ tcg:
       metadata:
         labels:
           compute.holdfast.dev/node-agent: "true"
+          sidecar.istio.io/inject: "false"
+          istio.io/dataplane-mode: none
+        annotations:
+          sidecar.istio.io/inject: "false"
+          linkerd.io/inject: disabled
       spec:
         serviceAccountName: holdfast-vm-agent
         priorityClassName: holdfast-node-agent

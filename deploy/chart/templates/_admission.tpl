@@ -91,3 +91,23 @@ holdfast-admission-kept
 {{- define "holdfast.setupJob" -}}
 holdfast-setup-{{ include "holdfast.inputsHash" . }}
 {{- end }}
+
+{{- define "holdfast.admissionPort" -}}
+{{ (.Values.admission).port | default 9443 | int }}
+{{- end }}
+
+{{/* On a node's network either port may be taken, so admission.port moves both. */}}
+{{- define "holdfast.admissionMetricsPort" -}}
+{{ if (.Values.admission).hostNetwork }}{{ include "holdfast.admissionPort" . | add1 }}{{ else }}10251{{ end }}
+{{- end }}
+
+{{/*
+Two, so that one answers while the other is replaced. But only one fits on a node's network, and a second that stays
+Pending would block every update. Without `lookup`, only `replicas: 1` tells of a cluster with one node.
+*/}}
+{{- define "holdfast.admissionReplicas" -}}
+{{- if not (.Values.admission).hostNetwork }}2
+{{- else if include "holdfast.lacksLookup" . }}{{ eq (int .Values.replicas) 1 | ternary 1 2 }}
+{{- else }}{{ (lookup "v1" "Node" "" "").items | default list | len | eq 1 | ternary 1 2 }}
+{{- end }}
+{{- end }}

@@ -62,11 +62,10 @@ securityContext:
 
 {{/* The metadata of every pod, as JSON. Takes the root and the pod's own metadata, which wins over `allPods`. */}}
 {{- define "holdfast.podMetadata" -}}
-{{- $metadata := dict }}
-{{- range $field := list "labels" "annotations" }}
-  {{- with merge (dict) (get (last $) $field | default dict) (get ((first $).Values.allPods | default dict) $field | default dict) }}
-    {{- $_ := set $metadata $field . }}
-  {{- end }}
+{{- $all := (first .).Values.allPods | default dict }}
+{{- $metadata := dict "labels" (merge (dict) (last .).labels ($all.labels | default dict)) }}
+{{- with include "holdfast.mergeAnnotations" (list (last .).annotations $all.annotations) | fromJson }}
+  {{- $_ := set $metadata "annotations" . }}
 {{- end }}
 {{- toJson $metadata }}
 {{- end }}
@@ -74,9 +73,10 @@ securityContext:
 {{/* The same, with podLabels and podAnnotations. Takes the root, the component's name, and optionally more metadata. */}}
 {{- define "holdfast.componentMetadata" -}}
 {{- $values := (first .).Values }}
-{{- $own := dict "labels" (include "holdfast.selector" (index . 1) | fromYaml) }}
-{{- $given := dict "labels" ($values.podLabels | default dict) "annotations" ($values.podAnnotations | default dict) }}
-{{- include "holdfast.podMetadata" (list (first .) (merge $own (slice . 2 | first | default dict) (deepCopy $given))) }}
+{{- $own := slice . 2 | first | default dict }}
+{{- $labels := merge (include "holdfast.selector" (index . 1) | fromYaml) ($own.labels | default dict) ($values.podLabels | default dict) }}
+{{- $annotations := include "holdfast.mergeAnnotations" (list $own.annotations $values.podAnnotations) | fromJson }}
+{{- include "holdfast.podMetadata" (list (first .) (dict "labels" $labels "annotations" $annotations)) }}
 {{- end }}
 
 {{/* The resources of every container, as JSON. Takes the root and the container's own, which win over `allPods`. */}}

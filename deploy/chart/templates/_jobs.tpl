@@ -5,6 +5,14 @@ argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 argocd.argoproj.io/sync-wave: "-1"
 {{- end }}
 
+{{/* The same for Helm too. Takes the weight by which Helm orders its hooks. It deletes them after the last one. */}}
+{{- define "holdfast.schemaHook" -}}
+helm.sh/hook: pre-install,pre-upgrade
+helm.sh/hook-weight: {{ quote . }}
+helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{ include "holdfast.syncHook" . }}
+{{- end }}
+
 {{/* For the name of a Job, because `kubectl apply` can neither change one nor run it again. */}}
 {{- define "holdfast.inputsHash" -}}
 {{ list .Values .Chart.Version .Chart.AppVersion | toJson | sha256sum | trunc 8 }}

@@ -16,16 +16,13 @@
 {{- end }}
 
 {{/*
-Not empty if the trial Temporal gets the keep-alive settings. They are not worth a restart, so only a pod that is new, or that
-restarts to get TLS, gains them. Without `lookup` that is unknown.
+Not empty if the trial Temporal gets a setting that is not worth a restart. Takes the root and a word of that setting. Only a
+pod that is new, or that restarts to get TLS, gains it. Without `lookup` every pod looks new.
 */}}
-{{- define "holdfast.trialPings" -}}
-{{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast-temporal" | dig "spec" "template" dict }}
-{{- $tls := include "holdfast.temporalTls" . }}
-{{- $gainsTls := and $tls (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
-{{- if include "holdfast.lacksLookup" . }}
-{{- else if or (not $pod) $gainsTls (contains "frontend.keepAliveTime" (toJson $pod)) }}true
-{{- end }}
+{{- define "holdfast.trialGets" -}}
+{{- $pod := lookup "apps/v1" "StatefulSet" (first .).Release.Namespace "holdfast-temporal" | dig "spec" "template" dict }}
+{{- $gainsTls := and (include "holdfast.temporalTls" (first .)) (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
+{{- if or (not $pod) $gainsTls (contains (last .) (toJson $pod)) }}true{{ end }}
 {{- end }}
 
 {{/* The two servers have different labels, so that the Service never leads to both. */}}

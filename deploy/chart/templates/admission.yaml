@@ -4,6 +4,8 @@
 {{- $isForDrains := has $scope (list "drains" "stored") }}
 {{- if $plugins }}
 {{- $admission := .Values.admission | default dict }}
+{{- $port := include "holdfast.admissionPort" . }}
+{{- $metricsPort := include "holdfast.admissionMetricsPort" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -29,19 +31,27 @@ metadata:
   name: holdfast-admission
   {{- include "holdfast.metadata" . | nindent 2 }}
 spec:
-  # With one replica, the drain of its node would evict it together with the pods that it protects.
-  replicas: 2
+  replicas: {{ include "holdfast.admissionReplicas" . }}
   # Time for every node to route to a new pod before an old one stops.
   minReadySeconds: 5
   strategy:
+    {{- if $admission.hostNetwork }}
+    # A new pod may need the ports of an old one.
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+    {{- else }}
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+    {{- end }}
   selector:
     matchLabels:
       {{- include "holdfast.selector" "admission" | nindent 6 }}
   template:
-    metadata: {{ include "holdfast.componentMetadata" (list . "admission") }}
+    metadata: {{ include "holdfast.componentMetadata" (list . "admission" (include "holdfast.portsOutsideMesh" (list $metricsPort $port) | fromJson)) }}
     spec:
       serviceAccountName: holdfast-admission
+      {{- if $admission.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- include "holdfast.pod" . | nindent 6 }}
       {{- with (.Values.affinity).nodeAffinity }}
       affinity:
@@ -60,7 +70,8 @@ spec:
           {{- include "holdfast.container" (merge (dict) .Values.image (dict "tag" .Chart.AppVersion)) | nindent 10 }}
           args:
             - admission
-            - --listen=:10251
+            - --listen=:{{ $metricsPort }}
+            - --admission-listen=:{{ $port }}
             - --log-level={{ .Values.logLevel }}
             - {{ printf "--temporal-namespace=%s" .Values.temporal.namespace | quote }}
             - --admission-plugins={{ $plugins }}
@@ -99,8 +110,8 @@ spec:
               {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
             {{- end }}
           ports:
-            - { name: metrics, containerPort: 10251 }
-            - { name: admission, containerPort: 9443 }
+            - { name: metrics, containerPort: {{ $metricsPort }} }
+            - { name: admission, containerPort: {{ $port }} }
           startupProbe:
             httpGet: { path: /healthz, port: metrics }
             periodSeconds: 2

@@ -47,7 +47,12 @@ spec:
     matchLabels:
       {{- include "holdfast.selector" "allocator" | nindent 6 }}
   template:
-    metadata: {{ include "holdfast.componentMetadata" (list . "allocator") }}
+    {{- $mesh := include "holdfast.portsOutsideMesh" (list 10251 8443) | fromJson }}
+    {{- /* Then the mesh may be all that checks a caller. */}}
+    {{- if not $checksClients }}
+      {{- $mesh = omit (include "holdfast.portsOutsideMesh" (list 10251) | fromJson) "labels" }}
+    {{- end }}
+    metadata: {{ include "holdfast.componentMetadata" (list . "allocator" $mesh) }}
     spec:
       serviceAccountName: holdfast-allocator
       {{- include "holdfast.pod" . | nindent 6 }}

@@ -100,4 +100,5 @@ spec:
           {{- include "holdfast.container" (merge (dict) $.Values.image (dict "tag" $.Chart.AppVersion)) | nindent 10 }}
           args: [argocd-watcher, {{ printf "--namespace=%s" . | quote }}]
           resources: {{ include "holdfast.fixedResources" (list $ "20m" "128Mi" "1Gi") }}
+{{- include "holdfast.networkPolicy" (dict "root" $ "name" $name "component" "argocd-watcher") }}
 {{- end }}

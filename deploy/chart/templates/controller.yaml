@@ -37,7 +37,7 @@ spec:
     {{- /* The first label tells the Job of setup.yaml that these pods are no sign of an earlier installation. */}}
     {{- /* The second replaces the controllers with their Temporal, which they prepare when they start. */}}
     {{- $labels := dict "holdfast.dev/knows-safe-defaults" "true" "holdfast.dev/temporal" $temporalKind }}
-    metadata: {{ include "holdfast.componentMetadata" (list . "controller" (dict "labels" $labels)) }}
+    metadata: {{ include "holdfast.componentMetadata" (list . "controller" (merge (dict "labels" $labels) (include "holdfast.portsOutsideMesh" (list 10251) | fromJson))) }}
     spec:
       serviceAccountName: holdfast
       {{- include "holdfast.pod" . | nindent 6 }}

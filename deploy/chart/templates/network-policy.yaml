@@ -1,115 +1,46 @@
-{{- if and (include "holdfast.hasController" .) .Values.networkPolicy.enabled }}
-{{- $egress := list dict }}
-{{- with .Values.networkPolicy.egress }}
-{{- $egress = . }}
+{{- /* The policies of the Jobs, the Argo CD watcher and the node agent are beside those. */}}
+{{- if include "holdfast.hasController" . }}
+{{- $values := .Values.networkPolicy }}
+{{- $temporalKind := include "holdfast.temporalKind" . }}
+{{- $temporal := eq $temporalKind "trial" | ternary "temporal" "temporal-server" }}
+{{- $temporalPeers := list (include "holdfast.peer" $temporal | fromJson) }}
+{{- $metrics := list 10251 $values.metricsFrom }}
+
 {{- /* For spec.players and rcon. Every pod of a game workload has one of these labels. */}}
+{{- $toGames := list }}
 {{- range list "tkex.bkbcs.tencent.com/gamedeployment-instance-id" "gamestatefulset.kubernetes.io/pod-name" }}
-{{- $games := dict "matchExpressions" (list (dict "key" . "operator" "Exists")) }}
-{{- $egress = append $egress (dict "to" (list (dict "namespaceSelector" (dict) "podSelector" $games))) }}
+  {{- $games := dict "matchExpressions" (list (dict "key" . "operator" "Exists")) }}
+  {{- $toGames = append $toGames (dict "to" (list (dict "namespaceSelector" (dict) "podSelector" $games))) }}
 {{- end }}
+
+{{- $to := $toGames }}
+{{- if ne $temporalKind "external" }}
+  {{- $to = append $to (dict "to" $temporalPeers "ports" (list (dict "port" 7233 "protocol" "TCP"))) }}
 {{- end }}
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: holdfast
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "holdfast.selector" "controller" | nindent 6 }}
-  policyTypes: [Ingress, Egress]
-  ingress:
-    - ports: [{ port: 10251, protocol: TCP }]
-      {{- with .Values.networkPolicy.metricsFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-  egress: {{ toJson $egress }}
+{{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast" "component" "controller" "ports" (list $metrics) "to" $to) }}
+
 {{- if include "holdfast.admissionPlugins" . }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: holdfast-admission
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "holdfast.selector" "admission" | nindent 6 }}
-  policyTypes: [Ingress, Egress]
-  ingress:
-    - ports: [{ port: 10251, protocol: TCP }]
-      {{- with .Values.networkPolicy.metricsFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-    - ports: [{ port: 9443, protocol: TCP }]
-      {{- with .Values.networkPolicy.admissionFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-  egress: {{ toJson $egress }}
+  {{- $ports := list (list (include "holdfast.admissionMetricsPort" .) $values.metricsFrom) (list (include "holdfast.admissionPort" .) $values.admissionFrom) }}
+  {{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-admission" "component" "admission" "ports" $ports "to" $toGames) }}
 {{- end }}
+
 {{- if include "holdfast.hasAllocator" . }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: holdfast-allocator
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "holdfast.selector" "allocator" | nindent 6 }}
-  policyTypes: [Ingress, Egress]
-  ingress:
-    - ports: [{ port: 10251, protocol: TCP }]
-      {{- with .Values.networkPolicy.metricsFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-    - ports: [{ port: 8443, protocol: TCP }]
-      {{- with .Values.networkPolicy.allocatorFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+  {{- $ports := list $metrics (list 8443 $values.allocatorFrom) }}
+  {{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-allocator" "component" "allocator" "ports" $ports) }}
 {{- end }}
+
 {{- if include "holdfast.hasDashboard" . }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: holdfast-dashboard
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "holdfast.selector" "dashboard" | nindent 6 }}
-  policyTypes: [Ingress, Egress]
-  ingress:
-    - ports: [{ port: 8080, protocol: TCP }]
-      {{- with .Values.networkPolicy.dashboardFrom }}
-      from: {{ toJson . }}
-      {{- end }}
-  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+  {{- $ports := list (list 8080 $values.dashboardFrom) }}
+  {{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-dashboard" "component" "dashboard" "ports" $ports) }}
 {{- end }}
-{{- if not .Values.temporal.address }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: holdfast-temporal
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- include "holdfast.temporalSelector" . | nindent 6 }}
-  policyTypes: [Ingress]
-  ingress:
-    - from:
-        - podSelector:
-            matchLabels:
-              {{- include "holdfast.temporalSelector" . | nindent 14 }}
-    - ports: [{ port: 7233, protocol: TCP }]
-      from:
-        - podSelector:
-            matchLabels:
-              {{- include "holdfast.selector" "controller" | nindent 14 }}
+
+{{- if ne $temporalKind "external" }}
+  {{- $ports := list (list 7233 (list (include "holdfast.peer" "controller" | fromJson))) }}
+  {{- $policy := dict "root" . "name" "holdfast-temporal" "component" $temporal "ingress" (list (dict "from" $temporalPeers)) "ports" $ports }}
+  {{- /* Only the Secret has the database's address. */}}
+  {{- if eq $temporalKind "postgres" }}
+    {{- $_ := set $policy "egress" (list dict) }}
+  {{- end }}
+  {{- include "holdfast.networkPolicy" $policy }}
 {{- end }}
 {{- end }}

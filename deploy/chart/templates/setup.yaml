@@ -54,6 +54,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ . }}, name: {{ $name }}
 subjects:
   - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ $namespace }} }
 {{- end }}
+{{- include "holdfast.networkPolicy" (dict "root" . "name" $name "component" "setup" "annotations" (include "holdfast.syncHook" .)) }}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -29,7 +29,13 @@ spec:
       {{- include "holdfast.temporalSelector" . | nindent 6 }}
   template:
     {{- $annotations := dict "holdfast.dev/config" (toJson $files | sha256sum | trunc 16) }}
-    metadata: {{ include "holdfast.podMetadata" (list . (dict "labels" (include "holdfast.temporalSelector" . | fromYaml) "annotations" $annotations)) }}
+    {{- /* Those of temporal/server.yaml. The servers call each other by pod address, with a mutual TLS of their own. */}}
+    {{- $ports := list 7233 7234 7235 7239 6933 6934 6935 6939 }}
+    {{- range list "traffic.sidecar.istio.io/excludeOutboundPorts" "config.linkerd.io/skip-outbound-ports" }}
+      {{- $_ := set $annotations . (join "," $ports) }}
+    {{- end }}
+    {{- $metadata := dict "labels" (include "holdfast.temporalSelector" . | fromYaml) "annotations" $annotations }}
+    metadata: {{ include "holdfast.podMetadata" (list . (merge $metadata (include "holdfast.portsOutsideMesh" $ports | fromJson))) }}
     spec:
       automountServiceAccountToken: false
       hostname: temporal
@@ -93,6 +99,7 @@ spec:
     matchLabels:
       {{- include "holdfast.temporalSelector" . | nindent 6 }}
 {{- end }}
+{{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-temporal-schema" "component" "temporal-schema" "egress" (list dict) "annotations" (include "holdfast.schemaHook" -1)) }}
 ---
 # Before everything else, so that an upgrade with a wrong password fails while the old Temporal still runs.
 apiVersion: batch/v1
@@ -100,10 +107,8 @@ kind: Job
 metadata:
   name: holdfast-temporal-schema{{ if include "holdfast.lacksLookup" . }}-{{ include "holdfast.inputsHash" . }}{{ end }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
-    {{- include "holdfast.syncHook" . | nindent 4 }}
+    {{- include "holdfast.schemaHook" 0 | nindent 4 }}
   {{- include "holdfast.metadata" . | nindent 2 }}
 spec:
   # `kubectl apply` does not wait for the Job, so there it must go on trying while someone corrects the Secret.

@@ -33,6 +33,10 @@ spec:
     {{- if $tls }}
       {{- $_ := set $metadata "annotations" (dict "holdfast.dev/config" (sha256sum $proxy | trunc 16)) }}
     {{- end }}
+    {{- /* Without TLS, a mesh may be all that checks a caller. The controller reaches the Service through it. */}}
+    {{- if and (eq $tls "true") (include "holdfast.trialGets" (list . "security.istio.io/tlsMode")) }}
+      {{- $metadata = merge $metadata (include "holdfast.portsOutsideMesh" (list 7233) | fromJson) }}
+    {{- end }}
     metadata: {{ include "holdfast.podMetadata" (list . $metadata) }}
     spec:
       automountServiceAccountToken: false
@@ -58,7 +62,7 @@ spec:
             # Task queue partitions only add latency on a single server.
             - --dynamic-config-value=matching.numTaskqueueReadPartitions=1
             - --dynamic-config-value=matching.numTaskqueueWritePartitions=1
-            {{- if include "holdfast.trialPings" . }}
+            {{- if and (not (include "holdfast.lacksLookup" .)) (include "holdfast.trialGets" (list . "frontend.keepAliveTime")) }}
             # A dead node closes no connection. Without these pings, its controller's open polls would swallow tasks for a minute.
             - --dynamic-config-value=frontend.keepAliveTime="3s"
             - --dynamic-config-value=frontend.keepAliveTimeout="5s"

@@ -101,4 +101,22 @@
   {{- else if and $caSources (not $tls.secretName) }}
     {{- fail "admission.tls.caBundle and admission.tls.certManagerCertificate need admission.tls.secretName" }}
   {{- end }}
+  {{- $port := include "holdfast.admissionPort" . }}
+  {{- if (.Values.admission).hostNetwork }}
+    {{- range list $port (include "holdfast.admissionMetricsPort" .) }}
+      {{- if has . (list "10248" "10249" "10250" "10255" "10256") }}
+        {{- fail (printf "admission.port: with admission.hostNetwork the server listens on %s and the next port, but the kubelet or kube-proxy has %s: choose another, such as 9443" $port .) }}
+      {{- end }}
+    {{- end }}
+    {{- if and .Values.networkPolicy.enabled .Values.networkPolicy.admissionFrom }}
+      {{- fail "networkPolicy.admissionFrom has no effect with admission.hostNetwork: remove it, and limit admission.port in the nodes' firewall" }}
+    {{- end }}
+    {{- /* Otherwise the upgrade would stop an old pod, and the API server would refuse the new one. */}}
+    {{- $level := lookup "v1" "Namespace" "" .Release.Namespace | dig "metadata" "labels" "pod-security.kubernetes.io/enforce" "privileged" }}
+    {{- if ne $level "privileged" }}
+      {{- fail (printf "admission.hostNetwork is forbidden by the Pod Security level %s: run `kubectl label --overwrite namespace %s pod-security.kubernetes.io/enforce=privileged`" $level .Release.Namespace) }}
+    {{- end }}
+  {{- else if eq $port "10251" }}
+    {{- fail "admission.port may not be 10251, which serves the metrics" }}
+  {{- end }}
 {{- end }}

@@ -20,7 +20,17 @@
 {{- with $vm.imagePullSecrets }}
   {{- $_ := set $pod "imagePullSecrets" . }}
 {{- end }}
+{{- with $vm.kubeletDirectory }}
+  {{- range $volume := $pod.volumes }}
+    {{- if eq $volume.name "device-plugins" }}
+      {{- $_ := set $volume.hostPath "path" (printf "%s/device-plugins" $vm.kubeletDirectory | clean) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{ toYaml $daemonSet }}
+{{- /* In a member cluster, networkPolicy.egress may be that of the controller's cluster. */}}
+{{- $policy := dict "root" . "labels" $daemonSet.spec.selector.matchLabels "egress" (and $vm.member (list dict)) }}
+{{- include "holdfast.networkPolicy" (merge $policy (pick $daemonSet.metadata "name" "namespace")) }}
 ---
 {{ .Files.Get "generated/vm.yaml" }}
 {{- if $vm.member }}

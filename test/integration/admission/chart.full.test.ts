@@ -181,8 +181,12 @@ test("lets the controller and the admission server query game pods, within the h
   const games = [INSTANCE_ID_LABEL, POD_NAME_LABEL].map((key) => ({
     to: [{ namespaceSelector: {}, podSelector: { matchExpressions: [{ key, operator: 'Exists' }] } }],
   }));
-  for (const name of ['holdfast', 'holdfast-admission'])
-    expect(objects[`NetworkPolicy/${name}`].spec.egress).toEqual([...egress, ...games]);
+  expect(objects['NetworkPolicy/holdfast-admission'].spec.egress).toEqual([...egress, ...games]);
+  expect(objects['NetworkPolicy/holdfast'].spec.egress).toMatchObject([
+    ...egress,
+    ...games,
+    { ports: [{ port: 7233 }] },
+  ]);
   expect(objects['Deployment/holdfast-admission'].spec.template.spec.containers[0].args.slice(-3)).toEqual([
     '--hook-deny-endpoints=temporal,*:7233,*:7243',
     '--hook-allow=127.0.0.0/8',

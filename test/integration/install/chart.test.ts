@@ -241,6 +241,14 @@ describe('rendering', () => {
     [{ dashboard: { publicUrl: 'https://example.com/?holdfast' } }, '/dashboard/publicUrl'],
     [{ allocator: { namespaces: ['games'] } }, 'allocator.namespaces needs Kubernetes 1.30'],
     [{ allocator: { tls: { extraHosts: ['example.com:443'] } } }, '/allocator/tls/extraHosts/0'],
+    [{ admission: { port: 443 } }, '/admission/port'],
+    [{ admission: { port: 10_251 } }, 'admission.port may not be 10251'],
+    [{ admission: { port: 10_250, hostNetwork: true } }, 'the kubelet or kube-proxy has 10250'],
+    [
+      { admission: { hostNetwork: true }, networkPolicy: { enabled: true, admissionFrom: [{ podSelector: {} }] } },
+      'networkPolicy.admissionFrom has no effect',
+    ],
+    [{ vm: { kubeletDirectory: 'kubelet' } }, '/vm/kubeletDirectory'],
     [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
   ])('%j is rejected', async (values, message) => {
     await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);

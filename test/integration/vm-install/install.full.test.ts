@@ -74,15 +74,26 @@ describe('rendering', () => {
   });
 
   test('vm.member equals --vm-member, and has no controller, CRD or Temporal', async () => {
-    const settings = { accelerator: 'tcg', nodeSelector: { vms: 'true' }, imagePullSecrets: [{ name: 'login' }] };
-    const flags = ['--vm-accelerator=tcg', '--vm-node-selector=vms=true', '--vm-pull-secrets=login'];
-    const ignored = { image: {}, deleteProtection: true, networkPolicy: { enabled: true } };
+    const settings = {
+      accelerator: 'tcg',
+      nodeSelector: { vms: 'true' },
+      imagePullSecrets: [{ name: 'login' }],
+      kubeletDirectory: '/data/kubelet/',
+    };
+    const flags = [
+      '--vm-accelerator=tcg',
+      '--vm-node-selector=vms=true',
+      '--vm-pull-secrets=login',
+      '--vm-kubelet-directory=/data/kubelet/',
+    ];
+    const ignored = { image: {}, deleteProtection: true };
     const objects = await renderChart(cluster, { ...ignored, vm: { member: true, ...IMAGE_VALUES, ...settings } });
     const wanted = await renderInstall('--vm-member', ...IMAGE_FLAGS, ...flags);
     expect(objects).toMatchObject(wanted);
     expect(objects[DAEMON_SET]).toEqual(wanted[DAEMON_SET]);
     expect(Object.keys(objects).sort()).toEqual(Object.keys(wanted).sort());
     expect(Object.keys(objects).join()).not.toMatch(/Deployment|CustomResourceDefinition|temporal/);
+    expect(objects[DAEMON_SET].spec.template.spec.volumes[0].hostPath.path).toBe('/data/kubelet/device-plugins');
   });
 
   test('the DaemonSet takes a digest, the default tag and empty tolerations', async () => {
