@@ -1,4 +1,5 @@
 import type { KubernetesObject } from '../crds/kubernetes.ts';
+import type { CallOptions } from './calls.ts';
 import type { KubernetesClient } from './client.ts';
 import { isApiError } from './errors.ts';
 import type { ObjectRef, ResourceType } from './resource-types.ts';
@@ -8,7 +9,7 @@ export async function findObject<T extends KubernetesObject>(
   client: Pick<KubernetesClient, 'get'>,
   type: ResourceType<T>,
   ref: ObjectRef,
-  options: { signal?: AbortSignal } = {},
+  options: Pick<CallOptions, 'signal' | 'onServerTime'> = {},
 ): Promise<T | undefined> {
   try {
     return await client.get(type, ref, options);

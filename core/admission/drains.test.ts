@@ -52,6 +52,8 @@ test.each<[string, State[], boolean, string]>([
   ['admission', ['ready', 'long pending'], false, 'release'],
   ['admission', ['ready', 'unready'], false, 'release'],
   ['admission', ['ready', 'just unready'], false, 'hold'],
+  ['admission', ['ready'], true, 'hold'],
+  ['admission', ['ready'], false, 'release'],
   ['controller', ['ready'], true, 'budget'],
   ['controller', ['unready', 'unready'], true, 'budget'],
   ['controller', ['unready', 'new and unready'], false, 'hold'],
@@ -84,4 +86,21 @@ test.each([
   expect(
     decideLastReplica({ pod, replicas: [pod, other], isDrainWaiting: false, recoveryMs: RECOVERY_MS, nowMs }),
   ).toBe(expected);
+});
+
+test.each([
+  ['only its proxy runs', 'unready', 'proxy', NOW - RECOVERY_MS],
+  ["its kubelet's clock is behind", 'new and unready', 'controller', NOW - RECOVERY_MS],
+] as const)('a controller cannot take over if %s', (_, state, name, startedMs) => {
+  const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', state, 'b')];
+  other.status = { containerStatuses: [{ name, state: { running: { startedAt: iso(startedMs) } } }] } as Pod['status'];
+  const input = { replicas: [pod, other], isDrainWaiting: true, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  expect(decideLastReplica({ ...input, pod })).toBe('hold');
+});
+
+test('a pod in which only a proxy runs is not held as the last controller', () => {
+  const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', 'pending', 'b')];
+  pod.status!.containerStatuses![0]!.name = 'proxy';
+  const input = { pod, replicas: [pod, other], isDrainWaiting: true, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  expect(decideLastReplica(input)).toBe('budget');
 });

@@ -32,9 +32,10 @@ export interface ReplicaInput {
 export function decideLastReplica(input: ReplicaInput): 'budget' | 'hold' | 'release' {
   const { pod, replicas, isDrainWaiting, recoveryMs, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
-  // An only replica gets no replacement until it is evicted.
-  if (!isWorking(pod) || others.length === 0 || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
-  const mayStart = (other: Pod) => nowMs - parseTimestampMs(missingSince(other)) < recoveryMs;
+  // An only replica gets no replacement until it is evicted. But until then, nothing would stand in for an admission server.
+  const isReplaceable = others.length === 0 && !isAdmissionServer(pod);
+  if (!isWorking(pod) || isReplaceable || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
+  const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < recoveryMs;
   return isDrainWaiting || others.some(mayStart) ? 'hold' : 'release';
 }
 
@@ -43,6 +44,10 @@ const missingSince = ({ metadata, status }: Pod): string | undefined =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ??
   metadata.creationTimestamp;
 
+/** A kubelet whose clock is behind reports times from before the API server created the pod. */
+const toPodTimeMs = ({ metadata }: Pod, time: string | undefined): number =>
+  Math.max(parseTimestampMs(time), parseTimestampMs(metadata.creationTimestamp) || 0);
+
 export const isAdmissionServer = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'admission';
 export const isAllocator = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'allocator';
 
@@ -50,15 +55,16 @@ export const isAllocator = (pod: Pod): boolean => pod.metadata.labels?.[COMPONEN
 function isWorking(pod: Pod): boolean {
   if (isTerminating(pod)) return false;
   if (isAdmissionServer(pod) || isAllocator(pod)) return isReady(pod);
-  return (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
+  return runningControllerOf(pod) !== undefined;
 }
+
+/** By name, because a mesh's proxy runs whether or not the controller does. */
+const runningControllerOf = ({ status }: Pod): { startedAt?: string } | undefined =>
+  status?.containerStatuses?.find(({ name }) => name === 'controller')?.state?.running;
 
 /** Without Temporal no probe tells a controller that has started from one that is starting, or about to crash again. */
 function canTakeOver(pod: Pod, nowMs: number): boolean {
-  const hasStarted = (pod.status?.containerStatuses ?? []).some(
-    ({ name, state }) =>
-      name === 'controller' && nowMs - parseTimestampMs(state?.running?.startedAt) >= CONTROLLER_START_MS,
-  );
+  const hasStarted = nowMs - toPodTimeMs(pod, runningControllerOf(pod)?.startedAt) >= CONTROLLER_START_MS;
   return isWorking(pod) && (isReady(pod) || hasStarted);
 }
 

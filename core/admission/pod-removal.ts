@@ -14,6 +14,7 @@ import { hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE } from '../players/wait.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
+import { managedFieldsOf } from '../util/managed-fields.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { POD_UID_LABEL } from '../well-known-keys.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
@@ -33,6 +34,8 @@ export interface RemovalInput {
   cause?: string;
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
+  /** The API server's time, if it differs from `stop.nowMs`. */
+  serverNowMs?: number;
   temporalNamespace?: string;
 }
 
@@ -71,14 +74,19 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
 
 /** The time that an earlier drain has waited must not count against the players of today. */
 function withoutAbandonedRun(input: RemovalInput): RemovalInput {
-  const { stop, removalRun } = input;
+  const { stop, removalRun, serverNowMs = stop.nowMs } = input;
   if (removalRun === undefined || stop.workload.spec.players?.maxWaitSeconds === undefined) return input;
-  const endedMs = parseTimestampMs(removalRun.status?.finishedAt) || stop.nowMs;
-  return hasDrainEnded(stop.pod, endedMs, stop.nowMs) ? { ...input, removalRun: undefined } : input;
+  const endedMs = parseTimestampMs(removalRun.status?.finishedAt) || serverNowMs;
+  return hasDrainEnded(stop.pod, endedMs, serverNowMs) ? { ...input, removalRun: undefined } : input;
 }
 
-const remainingMs = ({ resultValidMs, stop }: RemovalInput, { status }: HookRun): number =>
-  parseTimestampMs(status?.finishedAt) + resultValidMs - stop.nowMs;
+/** The API server dates the write of the status, so a controller whose clock is ahead cannot prolong a result. */
+function remainingMs({ resultValidMs, stop, serverNowMs = stop.nowMs }: RemovalInput, run: HookRun): number {
+  const writes = managedFieldsOf(run).filter(({ subresource }) => subresource === 'status');
+  const writtenMs = Math.max(...writes.map(({ time }) => parseTimestampMs(time)));
+  const finishedMs = parseTimestampMs(run.status?.finishedAt);
+  return (writtenMs > 0 ? Math.min(finishedMs, writtenMs) : finishedMs) + resultValidMs - serverNowMs;
+}
 
 /** A result expires, except that a failure in a scale-in or an update waits for a person. */
 function listRuns(input: RemovalInput): StopRun[] {

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { RECOVERY_MS } from '../../core/admission/drains.ts';
 import { COMPONENT_LABEL } from '../../crds/api.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { createClocks } from './clocks.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 
 const namespace = 'holdfast-system';
@@ -37,7 +38,10 @@ test.each([
       ownNamespace: namespace,
       isEnforcing: true,
       resultValidMs: 60_000,
-      nowMs: () => nowMs,
+      clocks: createClocks(
+        () => nowMs,
+        () => nowMs,
+      ),
     };
     const plugin = createLastReplicaPlugin(ports as never, () => false);
     const evictAfter = async (seconds: number) => {
@@ -71,7 +75,11 @@ test('the last allocator outlasts a waiting drain, and is deleted before the las
   let nowMs = NOW;
   const ports = { client, removalScope: 'drains', ownNamespace: namespace, isEnforcing: true, resultValidMs: 60_000 };
   const lastMatchEndsMs = NOW + 120_000;
-  const plugin = createLastReplicaPlugin({ ...ports, nowMs: () => nowMs } as never, () => nowMs < lastMatchEndsMs);
+  const clocks = createClocks(
+    () => nowMs,
+    () => nowMs,
+  );
+  const plugin = createLastReplicaPlugin({ ...ports, clocks } as never, () => nowMs < lastMatchEndsMs);
   const drainUntil = async (endMs: number) => {
     for (; nowMs < endMs; nowMs += 5_000)
       for (const name of ['admission', 'allocator'].filter((each) => !deleted.includes(each))) {

@@ -20,7 +20,8 @@ import type { PodRemovalPorts } from './pod-removal.ts';
 const COMPONENTS = ['admission', 'controller', 'allocator'];
 
 export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
-  const { client, ownNamespace, isEnforcing, nowMs, resultValidMs, removalScope } = ports;
+  const { client, ownNamespace, isEnforcing, clocks, resultValidMs, removalScope } = ports;
+  const { monotonicMs } = clocks;
   /** For each component, when the current series of requests began, and its latest. */
   const asked = new Map<string, { sinceMs: number; lastMs: number }>();
   return async (request, signal) => {
@@ -36,14 +37,20 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     // A server that protects nothing must not keep a drain waiting either.
     const recoveryMs = isEnforcing ? RECOVERY_MS : Number.NEGATIVE_INFINITY;
     const earlier = asked.get(component);
-    const sinceMs = earlier && nowMs() - earlier.lastMs < resultValidMs ? earlier.sinceMs : nowMs();
-    asked.set(component, { sinceMs, lastMs: nowMs() });
+    const sinceMs = earlier && monotonicMs() - earlier.lastMs < resultValidMs ? earlier.sinceMs : monotonicMs();
+    asked.set(component, { sinceMs, lastMs: monotonicMs() });
     // A drain sends all its evictions at once, so those of its game servers may not have been refused yet.
-    const mayWait = isDrainWaiting() || (isEnforcing && nowMs() - sinceMs < resultValidMs);
+    const mayWait = isDrainWaiting() || (isEnforcing && monotonicMs() - sinceMs < resultValidMs);
     // Only an admission server can let the last allocator go, so it must not leave first.
     const allocatorAskedMs = asked.get('allocator')?.lastMs ?? Number.NEGATIVE_INFINITY;
-    const isNeeded = mayWait || (isAdmissionServer(pod) && nowMs() - allocatorAskedMs < resultValidMs);
-    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: isNeeded, recoveryMs, nowMs: nowMs() });
+    const isNeeded = mayWait || (isAdmissionServer(pod) && monotonicMs() - allocatorAskedMs < resultValidMs);
+    const decision = decideLastReplica({
+      pod,
+      replicas,
+      isDrainWaiting: isNeeded,
+      recoveryMs,
+      nowMs: clocks.earliestMs(),
+    });
     if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
     // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
     if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {

@@ -5,6 +5,7 @@ import { STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { createClocks } from './clocks.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from './pod-removal.ts';
 
 const EVICTION = {
@@ -23,6 +24,7 @@ function pluginWith(
     client: { get, ...writes },
     log: { warn: () => {} },
     nowMs: () => Date.now(),
+    clocks: createClocks(() => Date.now()),
     removalScope: 'all',
     isEnforcing: true,
     ...settings,

@@ -25,7 +25,6 @@ import { withWorksUnseen } from '../../core/players/unseen.ts';
 import { hasFoundEmpty } from '../../core/players/wait.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
@@ -33,6 +32,7 @@ import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { hookRuns, hookTemplates, leases, namespaces, nodes, pods } from '../../kubernetes/resource-types.ts';
+import type { Clocks } from './clocks.ts';
 import type { AdmissionConfig } from './config.ts';
 import { findPodOnDrainingNode, findTargetPod, NodeUnknownError } from './draining-node.ts';
 import {
@@ -51,6 +51,7 @@ export interface PodRemovalPorts
     Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'isEnforcing'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
   ownNamespace: string;
+  clocks: Clocks;
 }
 
 /** Below the time limit of a review, after which the failure policy would decide. */
@@ -71,7 +72,7 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
       return verdict;
     } catch (error) {
       const isTransient = isApiServerOutage(error instanceof NodeUnknownError ? error.cause : error);
-      const nowMs = ports.nowMs();
+      const nowMs = ports.clocks.monotonicMs();
       failing = { sinceMs: failing && nowMs - failing.lastMs < PATIENCE_MS ? failing.sinceMs : nowMs, lastMs: nowMs };
       if (!(isTransient || error instanceof ReviewTimeoutError) || nowMs - failing.sinceMs >= PATIENCE_MS) throw error;
       const problem = formatErrorLine(error);
@@ -163,7 +164,7 @@ async function refuseAfterFailure(
  * count at once, and hook arguments must not come from the request, whose sender is not authenticated.
  */
 async function findEviction(
-  { client, nowMs }: PodRemovalPorts,
+  { client, clocks }: PodRemovalPorts,
   pod: Pod,
   knownNode: Node | undefined,
   signal: AbortSignal,
@@ -175,7 +176,7 @@ async function findEviction(
     findObject(client, workloadTypeOf(owner.kind), owner, { signal }),
     knownNode ?? findObject(client, nodes, { name: nodeName }, { signal }),
   ]);
-  return workload && toEviction(pod, workload, node, nowMs());
+  return workload && toEviction(pod, workload, node, clocks.earliestMs());
 }
 
 async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }: Review): Promise<Verdict> {
@@ -186,15 +187,22 @@ async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }
 }
 
 async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, signal }: Review): Promise<Verdict> {
-  const { nowMs, resultValidMs, temporalNamespace } = ports;
+  const { clocks, resultValidMs, temporalNamespace } = ports;
   const { pod, workload } = stop;
   const { namespace = '', name } = pod.metadata;
   // An override must work even if these reads do not.
   const { isUnattended, ...runs }: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
   // The query comes last, to leave a player the least time to join.
   const { count, isNewlyUnseen } = (workload.spec.players && (await countPlayers(ports, pod, workload))) ?? {};
-  const asked = { ...stop, pod: isNewlyUnseen ? withWorksUnseen(pod) : pod, count, isUnattended, nowMs: nowMs() };
-  const decision = decideRemoval({ stop: asked, ...runs, cause, resultValidMs, temporalNamespace });
+  const asked = {
+    ...stop,
+    pod: isNewlyUnseen ? withWorksUnseen(pod) : pod,
+    count,
+    isUnattended,
+    nowMs: clocks.earliestMs(),
+  };
+  const serverNowMs = clocks.serverMs();
+  const decision = decideRemoval({ stop: asked, ...runs, cause, resultValidMs, serverNowMs, temporalNamespace });
   if (decision.action === 'allow') {
     const skipped = isUnattended ? `No controller is left to run the pre-delete hook of pod ${name}.` : undefined;
     return { allowed: true, warning: decision.warning ?? skipped };
@@ -207,7 +215,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, { isDryRun, cause, 
   const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   else if (isOutdated) await replaceRun(ports, runs.removalRun, undefined, signal);
-  const refusal = buildRefusalPatch(pod, workload, nowMs()) as PatchBody | undefined;
+  const refusal = buildRefusalPatch(pod, workload, serverNowMs) as PatchBody | undefined;
   if (refusal !== undefined) await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal });
   return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
 }
@@ -233,8 +241,8 @@ async function readHooks(ports: PodRemovalPorts, { pod, workload }: Stop, signal
 }
 
 /** Reads the leader's Lease. A server that was set up by hand for the scope `all` may lack the permission. */
-async function findOutage(
-  { client, ownNamespace, nowMs, removalScope }: PodRemovalPorts,
+export async function findOutage(
+  { client, ownNamespace, clocks, removalScope }: PodRemovalPorts,
   signal: AbortSignal,
 ): Promise<'controllers' | 'temporal' | undefined> {
   const ref = { namespace: ownNamespace, name: LEASE_NAME };
@@ -242,8 +250,7 @@ async function findOutage(
     if (removalScope === 'all' && isApiError(error, 'forbidden')) return undefined;
     throw error;
   });
-  const renewTime = lease?.spec?.renewTime;
-  if (renewTime && nowMs() - parseTimestampMs(renewTime) >= RECOVERY_MS) return 'controllers';
+  if (clocks.leaseUnchangedMs(lease?.spec?.renewTime ?? undefined) >= RECOVERY_MS) return 'controllers';
   return lease?.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true' ? 'temporal' : undefined;
 }
 

@@ -11,16 +11,19 @@ import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
+import { pause } from '../../kubernetes/deadline.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
+import { type Clocks, createClocks } from './clocks.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
-import { createPodRemovalPlugin, type PodRemovalPorts } from './pod-removal.ts';
+import { createPodRemovalPlugin, findOutage, type PodRemovalPorts } from './pod-removal.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
 
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
 const REVIEW_TIMEOUT_MS = 8_000;
 const WARM_UP_TIMEOUT_MS = 3_000;
+const LEASE_POLL_MS = 15_000;
 const CERTIFICATE_POLL_MS = 10_000;
 /**
  * A terminating pod gets requests until its endpoint is removed. A drain often evicts a replica together with game
@@ -30,22 +33,23 @@ const SHUTDOWN_DELAY_MS = 5_000;
 
 export async function startAdmission(
   config: AdmissionConfig,
-  ports: Omit<PodRemovalPorts, keyof AdmissionConfig>,
+  ports: Omit<PodRemovalPorts, keyof AdmissionConfig | 'clocks'>,
   registry: Registry,
+  clocks: Clocks = createClocks(ports.nowMs),
 ): Promise<AdmissionServer> {
   if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
   const { resultValidMs, removalScope, isEnforcing } = config;
-  const removalPorts = { ...ports, resultValidMs, removalScope, isEnforcing };
+  const removalPorts = { ...ports, clocks, nowMs: clocks.serverMs, resultValidMs, removalScope, isEnforcing };
   const reviewRemoval = createPodRemovalPlugin(removalPorts);
   let refusedAtMs = Number.NEGATIVE_INFINITY;
   const plugins: Record<PluginName, AdmissionPlugin> = {
     'pod-removal': async (request, signal) => {
       const verdict = await reviewRemoval(request, signal);
-      if (!verdict.allowed) refusedAtMs = ports.nowMs();
+      if (!verdict.allowed) refusedAtMs = clocks.monotonicMs();
       return verdict;
     },
     // The last server sees every refusal, and a drain repeats its request before a hook's result expires.
-    'last-replica': createLastReplicaPlugin(removalPorts, () => ports.nowMs() - refusedAtMs < resultValidMs),
+    'last-replica': createLastReplicaPlugin(removalPorts, () => clocks.monotonicMs() - refusedAtMs < resultValidMs),
     'hook-templates': reviewHookTemplate,
     'canary-annotation': reviewCanaryAnnotation,
   };
@@ -55,7 +59,7 @@ export async function startAdmission(
     registers: [registry],
     labelNames: ['plugin', 'result'],
   });
-  return startAdmissionServer({
+  const server = await startAdmissionServer({
     ...config,
     plugins: new Map(config.plugins.map((name) => [name, plugins[name]])),
     timeoutMs: REVIEW_TIMEOUT_MS,
@@ -64,6 +68,22 @@ export async function startAdmission(
     log: ports.log,
     onResult: (plugin, result) => requests.inc({ plugin, result }),
   });
+  const stopped = new AbortController();
+  if (config.plugins.includes('pod-removal') && removalScope === 'drains')
+    void followLease(removalPorts, stopped.signal);
+  return {
+    ...server,
+    stop() {
+      stopped.abort();
+      return server.stop();
+    },
+  };
+}
+
+/** An outage of the controllers then counts from its start, and not from the first eviction. A review reports a failed read. */
+async function followLease(ports: PodRemovalPorts, signal: AbortSignal): Promise<void> {
+  do await findOutage(ports, signal).catch(() => undefined);
+  while (await pause(LEASE_POLL_MS, signal));
 }
 
 /**

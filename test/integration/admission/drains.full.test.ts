@@ -5,6 +5,7 @@ import { isAdmissionServer, RECOVERY_MS } from '../../../core/admission/drains.t
 import { stateOf } from '../../../core/claims/claim.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
+import { createClocks } from '../../../workers/admission/clocks.ts';
 import { startAdmission } from '../../../workers/admission/start.ts';
 import { readAdmissionProcessConfig } from '../../../workers/config.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -23,14 +24,19 @@ let target: HookTarget;
 let controller: Awaited<ReturnType<Installation['controller']>>;
 let serverEnv: Record<string, string>;
 let stopServer: () => Promise<void>;
+/** Time that has passed on every clock. */
 let clockOffsetMs = 0;
+/** The error of the admission server's own clock. */
+let skewMs = 0;
 
 async function startServer(env: Record<string, string> = {}): Promise<void> {
   const { admission } = readAdmissionProcessConfig({}, { ...serverEnv, ...env });
   const client = createKubernetesClient({ kubeconfigPath: serverEnv.KUBECONFIG, userAgent: 'test' });
   const log = { info: vi.fn(), warn: vi.fn() };
-  const ports = { client, log, nowMs: () => Date.now() + clockOffsetMs, ownNamespace: SYSTEM };
-  const server = await startAdmission(admission, ports, new Registry());
+  const ports = { client, log, nowMs: () => Date.now() + clockOffsetMs + skewMs, ownNamespace: SYSTEM };
+  const clocks = createClocks(ports.nowMs, () => performance.now() + clockOffsetMs);
+  const onServerTime = (ms: number) => clocks.onServerTime(ms + clockOffsetMs);
+  const server = await startAdmission(admission, ports, new Registry(), { ...clocks, onServerTime });
   stopServer = async () => {
     await server.stop();
     await client.close();
@@ -62,6 +68,20 @@ test("an autoscaler's taint makes evictions wait for a claim", async () => {
   expect(await game.evict()).toMatchObject(REFUSED);
   expect(stateOf(await game.read())).toBe('claimed');
   expect(await game.delete()).toMatchObject({ status: 200 });
+});
+
+test.each([
+  ['ahead', 2 * RECOVERY_MS],
+  ['behind', -2 * RECOVERY_MS],
+])('with a clock that is ten minutes %s, a drain waits for the hook, and then ends', async (namespace, ms) => {
+  const game = await newGame(namespace);
+  skewMs = ms;
+  expect(await game.evict()).toMatchObject(REFUSED);
+  await game.untilRun('Running');
+  game.setPlayers(0);
+  await game.untilRun('Successful');
+  expect(await game.evict()).toMatchObject(EVICTED);
+  skewMs = 0;
 });
 
 test('a drain does not hold up the deletion of a namespace', async () => {
@@ -129,9 +149,10 @@ test('a drain ends without Temporal, even in a scale-in, and by default at last 
 
   await controller.kill();
   expect(await abandoned.evict()).toMatchObject(REFUSED);
-  clockOffsetMs = RECOVERY_MS;
-  await useScope('all');
-  expect(await abandoned.evict()).toMatchObject(REFUSED);
-  await useScope('drains');
-  expect(await abandoned.evict()).toMatchObject(EVICTED);
+  for (const [scope, result] of Object.entries({ all: REFUSED, drains: EVICTED })) {
+    await useScope(scope);
+    expect(await abandoned.evict()).toMatchObject(REFUSED);
+    clockOffsetMs += RECOVERY_MS;
+    expect(await abandoned.evict()).toMatchObject(result);
+  }
 });

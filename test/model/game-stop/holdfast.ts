@@ -24,6 +24,7 @@ import { isApiError } from '../../../kubernetes/errors.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
 import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
+import { createClocks } from '../../../workers/admission/clocks.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
@@ -152,7 +153,12 @@ export class Holdfast {
   }
 
   async evict(pod: Pod): Promise<void> {
-    const settings = { isEnforcing: true, removalScope: 'drains', resultValidMs: 60_000 };
+    // The server has watched the Lease since its last renewal.
+    let monotonicMs = this.#world.controllerSeenAtMs;
+    const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
+    clocks.leaseUnchangedMs(iso(monotonicMs));
+    monotonicMs = this.#world.api.nowMs;
+    const settings = { clocks, isEnforcing: true, removalScope: 'drains', resultValidMs: 60_000 };
     const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
     const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;
     this.#begin('eviction');
