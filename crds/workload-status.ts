@@ -208,8 +208,8 @@ export const workloadStatusFields = {
     .optional()
     .describe(
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
-        'if user action is required, and `OutageMode` only while pods are replaced without Temporal. A GameStatefulSet ' +
-        "has `VolumeSizeMismatch` while a claim lacks its template's size.",
+        'if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only ' +
+        "while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size.",
     ),
   ...waitingFields,
   pauseConditions: z

@@ -18,7 +18,14 @@ import { hostPortPolicyObjects } from '../manifests/host-port-policy.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
 import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { playersPolicyObjects } from '../manifests/players-policy.ts';
-import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
+import {
+  EXEC_HOOK_RULES,
+  HOOK_KIND_VERBS,
+  LEADER_ELECTION_RULES,
+  PATH_CHECK_RULES,
+  RULES,
+  rbacObjects,
+} from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { templateFieldsPolicyObjects } from '../manifests/template-fields-policy.ts';
 import { leaseReaderBinding, releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
@@ -86,6 +93,7 @@ const chartRules = {
   leaderElection: LEADER_ELECTION_RULES,
   writePaused: WRITE_PAUSED_RULES,
   execHooks: EXEC_HOOK_RULES,
+  pathCheck: PATH_CHECK_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,
   deployments: DEPLOYMENT_RULES,
   vms: VM_CONTROLLER_RULES,

@@ -1,4 +1,6 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
+import { DOCTOR_PROBE } from '../core/admission/doctor-probe.ts';
+import { FALLBACK_BUDGETS, PATH_CHECK_ROLE } from '../core/paths/fallback-budgets.ts';
 import {
   AGONES_SDK_ACCOUNT,
   API_GROUP,
@@ -137,6 +139,14 @@ export function rbacObjects(): KubernetesObject[] {
     object(`${RBAC_GROUP}/v1`, 'RoleBinding', election, { roleRef, subjects }),
   ];
 }
+
+/** For the check of the eviction webhook, and the budgets that stand in for it. The role that has these rules owns the budgets. */
+export const PATH_CHECK_RULES: PolicyRule[] = [
+  { ...rule('', ['pods/eviction'], ['create']), resourceNames: [DOCTOR_PROBE.podName] },
+  rule('policy', ['poddisruptionbudgets'], ['create']),
+  { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: FALLBACK_BUDGETS },
+  { ...rule(RBAC_GROUP, ['clusterroles'], ['get']), resourceNames: [PATH_CHECK_ROLE] },
+];
 
 /** A WebSocket upgrade is authorized as `get`, and since Kubernetes 1.35 also as `create`. */
 export const EXEC_HOOK_RULES: PolicyRule[] = [rule('', ['pods/exec'], ['get', 'create'])];

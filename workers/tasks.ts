@@ -24,6 +24,12 @@ export const TASKS = {
     file: 'players/poller.ts',
     writes: "a pod's player label, and on a ControllerRevision the query that its game has answered",
   },
+  'path-checks': {
+    runsOn: 'leader',
+    file: 'paths/task.ts',
+    writes:
+      "a workload's condition `PathClosed`, and PodDisruptionBudgets while the eviction webhook cannot be reached",
+  },
   'readiness-gates': {
     runsOn: 'everyReplica',
     file: 'workload/readiness-gates.ts',

@@ -15,6 +15,7 @@ import { checkFlux } from './flux.ts';
 import { checkNodeAgents } from './node-agents.ts';
 import { checkNodeShutdown } from './node-shutdown.ts';
 import { checkNodes } from './nodes.ts';
+import { checkPaths } from './paths.ts';
 import { checkPermissions } from './permissions.ts';
 import { checkPolicies } from './policies.ts';
 import { checkPruning } from './pruning.ts';
@@ -77,6 +78,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     ...vms,
     'temporal-auth': () => checkTemporalAuth(context),
     drains: () => checkDrains(context, configuration),
+    paths: () => checkPaths(context),
     'config-cache': () => checkConfigCache(context),
     'vm-drains': () => checkVmDrains(context),
     backups: () => checkBackups(context),

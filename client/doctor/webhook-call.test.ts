@@ -9,6 +9,7 @@ import {
   linesOf,
   webhookConfiguration,
 } from '../../test/support/fixtures/doctor.ts';
+import type { Configuration } from './webhook.ts';
 import { checkWebhookCall } from './webhook-call.ts';
 
 interface Case {
@@ -52,6 +53,25 @@ test.each<[string, Case, RegExp]>([
   ['another webhook that allows no dry run', { code: 400, webhook: FAIL }, /^skipped: .* was refused/],
 ])('%s', async (_, given, pattern) => {
   expect((await call(given)).lines).toEqual([expect.stringMatching(pattern)]);
+});
+
+test('a failure of the webhook for probes names the proxy that the admission pods have', async () => {
+  const configuration: Configuration = webhookConfiguration('drains');
+  configuration.webhooks!.push({ ...configuration.webhooks![0]!, name: 'path-check.holdfast.dev' });
+  const labels = { 'app.kubernetes.io/name': 'holdfast', 'app.kubernetes.io/component': 'admission' };
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  const pod = anObject(
+    'Pod',
+    'operators/admission',
+    { spec: { containers: [{ name: 'istio-proxy' }] }, status },
+    { labels },
+  );
+  const create = () => Promise.reject(errorFromStatus(undefined, 500));
+  expect(
+    await checkWebhookCall(doctorContext([aNamespace('default'), pod], { create }), configuration, '0.8.0'),
+  ).toMatchObject([
+    { status: 'problem', fix: expect.stringContaining('Add 9443 to the annotation traffic.sidecar.istio.io/') },
+  ]);
 });
 
 test("sends one dry run, to a selected namespace that is neither Holdfast's nor being deleted", async () => {

@@ -1,9 +1,11 @@
 /** Has the API server call the eviction webhook, with a dry run. Only that shows a firewall between the two. */
-import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
+import { DOCTOR_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
-import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
+import { tryEviction } from '../../kubernetes/dry-run-eviction.ts';
+import type { ApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, namespaces, pods } from '../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../kubernetes/self-review.ts';
@@ -33,20 +35,28 @@ export async function checkWebhookCall(
     return [skipped('The eviction webhook is off until safeDefaults is true')];
   const namespace = await chooseNamespace(context, webhook);
   if (namespace === undefined) return [skipped('The eviction webhook selects no namespace in which to call it')];
+  const startMs = performance.now();
   const refusal = await evictProbe(context, namespace);
+  const hasTimedOut = performance.now() - startMs >= PROBE_WEBHOOK.timeoutMs;
+  const fail = async (message: string): Promise<Finding[]> => [
+    problem(message, await describeFix(context, hasTimedOut)),
+  ];
   if (refusal?.status === DOCTOR_PROBE.code) return [REACHED];
   const failsClosed = webhook.failurePolicy !== 'Ignore';
   if (refusal !== undefined && refusal.reason !== 'notFound') {
     const cause = formatErrorLine(refusal);
-    // With Ignore, or with another code, the refusal is that of another webhook.
-    if (!failsClosed || refusal.status !== 500) return [skipped(`The dry run of an eviction was refused: ${cause}`)];
-    return [problem(`The API server refuses evictions: ${cause}`, describeFix(context))];
+    const isReported = failsClosed || configuration?.webhooks?.some(({ name }) => name === PROBE_WEBHOOK.name);
+    // Otherwise the refusal is that of another webhook.
+    if (!isReported || refusal.status !== 500) return [skipped(`The dry run of an eviction was refused: ${cause}`)];
+    return await fail(
+      `The API server ${failsClosed ? 'refuses evictions' : 'does not reach the admission server'}: ${cause}`,
+    );
   }
   if (await isUserExempt(context, webhook)) return [skipped('The eviction webhook is not called for your user')];
   if (failsClosed) return [REACHED];
   if (await mayBeOldServer(context, configuration, leaderVersion))
     return [skipped('The admission server may be from before 0.5, and then its answer to a dry run cannot be seen')];
-  return [problem('The API server does not reach the admission server, so drains do not wait', describeFix(context))];
+  return await fail('The API server does not reach the admission server, so drains do not wait');
 }
 
 /** For a user who may not read the webhook. Only an answer of the admission server means anything then. */
@@ -71,17 +81,9 @@ async function chooseNamespace(context: DoctorContext, webhook: Webhook): Promis
 
 /** Returns the API server's refusal. @throws ApiError if the user may not evict, or if the API server does not answer. */
 async function evictProbe({ client }: DoctorContext, namespace: string): Promise<ApiError | undefined> {
-  const name = DOCTOR_PROBE.podName;
-  // An Eviction is created below its pod's path.
-  const evictions = { ...pods, plural: `pods/${name}/eviction`, kind: 'Eviction', example: undefined };
-  const eviction = { apiVersion: 'policy/v1', kind: evictions.kind, metadata: { name, namespace } };
-  try {
-    await client.create(evictions, eviction, { dryRun: true, timeoutMs: TIMEOUT_MS });
-    return undefined;
-  } catch (error) {
-    if (!isApiError(error) || error.status === undefined || error.reason === 'forbidden') throw error;
-    return error;
-  }
+  const refusal = await tryEviction(client, { namespace, name: DOCTOR_PROBE.podName }, { timeoutMs: TIMEOUT_MS });
+  if (refusal?.reason === 'forbidden') throw refusal;
+  return refusal;
 }
 
 /** The chart lists the exempt users as JSON in a match condition, and exempts all nodes. */
@@ -101,6 +103,8 @@ async function mayBeOldServer(
   return isRollingOut(await findObject(client, deployments, { namespace, name: ADMISSION_SERVICE }));
 }
 
-const describeFix = ({ installation: { namespace } }: DoctorContext): string =>
-  `Let the control plane reach port 9443 of the pods of deployment/${ADMISSION_SERVICE}: see docs/guides/admission.md#network-access. ` +
-  `If it can, read \`kubectl logs --namespace ${namespace} --selector app.kubernetes.io/component=admission\`.`;
+async function describeFix({ client, installation }: DoctorContext, hasTimedOut: boolean): Promise<string> {
+  const options = { namespace: installation.namespace, labelSelector: ADMISSION_PODS };
+  const listed = await client.list(pods, options).catch(ignoreForbidden);
+  return `${explainWebhookFailure({ pods: listed?.items, hasTimedOut })} See docs/clusters.md.`;
+}

@@ -5,6 +5,8 @@ import { listImages } from '../../core/pods/images.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { printable } from '../../core/util/printable.ts';
 import { OUTAGE_CONDITION } from '../../core/workload/outage/status.ts';
+import { findPathCondition } from '../../core/workload/status/leader-conditions.ts';
+import type { Condition } from '../../crds/kubernetes.ts';
 import { describeClaims } from '../claims/describe.ts';
 import { findMembership } from '../release/membership.ts';
 import type { Rollout } from './rollout.ts';
@@ -41,6 +43,12 @@ function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout)
 
 const SCALED_DOWN: Badge = { tone: 'idle', label: 'Scaled to zero' };
 
+const toWaitingStatus = (label: string, { reason, message, lastTransitionTime }: Condition): Status => ({
+  ...{ tone: 'waiting', label, reason },
+  message: printable(message),
+  since: lastTransitionTime ?? undefined,
+});
+
 function toStatus(rollout: Rollout): Status {
   const { workload, outcome, open } = rollout;
   const { conditions } = workload.status ?? {};
@@ -49,14 +57,11 @@ function toStatus(rollout: Rollout): Status {
     return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
   // The leader writes this condition alone, because the workflow that would write a verdict cannot run.
   const outage = findCondition(conditions, OUTAGE_CONDITION);
-  if (outage !== undefined)
-    return {
-      ...{ tone: 'waiting', label: 'Outage mode', reason: outage.reason },
-      message: printable(outage.message),
-      since: outage.lastTransitionTime ?? undefined,
-    };
+  if (outage !== undefined) return toWaitingStatus('Outage mode', outage);
   const verdict = readVerdict(conditions, outcome);
   if (verdict !== undefined) return verdict;
+  const closed = outcome.state === 'completed' ? findPathCondition(workload) : undefined;
+  if (closed !== undefined) return toWaitingStatus('Path closed', closed);
   if (outcome.state === 'completed')
     return { ...(workload.spec.replicas === 0 ? SCALED_DOWN : { tone: 'healthy', label: 'Healthy' }), message };
   const waitSince = findSince(conditions, 'Paused', 'True') ?? findSince(conditions, 'Ready', 'False');

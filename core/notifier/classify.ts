@@ -55,6 +55,9 @@ const ROLLOUT_RULES: Rules = {
   ...Object.fromEntries(Object.entries(REASONS).flatMap(toRule)),
   InPlaceNotPossible: { event: 'Failed', needsStall: true },
   ScaledToZero: HELD,
+  // The other closed paths show as a game that does not answer or start.
+  WebhookUnreachable: RECURRING,
+  AdmissionCannotReachGame: RECURRING,
   RolloutAborted: { event: 'Aborted' },
   RolloutCompleted: COMPLETED,
 };

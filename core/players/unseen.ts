@@ -10,6 +10,9 @@ import { truncateList } from '../util/truncate.ts';
 
 const MAX_NAMES = 10;
 
+export const isGameReady = (pod: Pod, workload: GameWorkload): boolean =>
+  classifyContainers(pod, workload).likely.every((name) => containerStatusOf(pod, name)?.ready === true);
+
 /** Without a probe, `ready` only says that a process exists. */
 export function passesReadinessProbe(pod: Pod, workload: GameWorkload): boolean {
   const { likely } = classifyContainers(pod, workload);

@@ -1203,7 +1203,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, and `OutageMode` only while pods are replaced without Temporal. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

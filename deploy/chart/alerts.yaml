@@ -32,6 +32,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A controller's cache of {{ $labels.store }} is stale. See holdfast_watch_failures_total.
+      - alert: HoldfastPathClosed
+        expr: max by (kind, namespace, name, reason) (holdfast_workload_path_closed) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} depends on a closed network path: {{ $labels.reason }}."
+          description: Its condition PathClosed and holdfast doctor name the likely cause and the remedy.
       # The waiting time includes that for a Release, so this rule and HoldfastPauseForgotten count from the end of that wait.
       - alert: HoldfastNeedsPerson
         expr: >-

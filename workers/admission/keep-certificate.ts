@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../crds/api.ts';
 import type { Secret } from '../../crds/kubernetes.ts';
@@ -38,7 +39,8 @@ export async function keepCertificate(
     throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
   const isOff =
     metadata.annotations[REMOVAL_SCOPE_ANNOTATION] === 'stored' && !(await hasSafeDefaults(client, ref.namespace));
-  const selectorOf = (name: string) => (isOff && name === EVICTION_WEBHOOK ? NO_OBJECT : null);
+  const selectorOf = (name: string) =>
+    isOff && [EVICTION_WEBHOOK, PROBE_WEBHOOK.name].includes(name) ? NO_OBJECT : null;
   const body = {
     webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle }, objectSelector: selectorOf(name) })),
   };

@@ -11,7 +11,7 @@ import { createSecureContext, type Server } from 'node:tls';
 import { z } from 'zod';
 import { HOOK_REFUSAL, isHookRequest } from '../../activities/hooks/http/hook-header.ts';
 import type { Logger } from '../../activities/ports.ts';
-import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
+import { DOCTOR_PROBE, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { AdmissionConfig } from './config.ts';
 import {
@@ -105,6 +105,7 @@ async function* limitSize(request: IncomingMessage): AsyncGenerator<Buffer> {
 interface ReviewOptions extends Pick<AdmissionConfig, 'failurePolicy'> {
   timeoutMs: number;
   log: Logger;
+  isProbedGameSilent?(request: AdmissionRequest): Promise<boolean>;
   onResult(plugin: string, result: 'allowed' | 'refused' | 'error'): void;
 }
 
@@ -113,10 +114,10 @@ async function review(
   name: string,
   plugin: AdmissionPlugin,
   request: AdmissionRequest,
-  { timeoutMs, failurePolicy, log, onResult }: ReviewOptions,
+  { timeoutMs, failurePolicy, log, onResult, isProbedGameSilent }: ReviewOptions,
 ): Promise<object> {
   if (isDoctorProbe(request)) {
-    const { code, reason } = DOCTOR_PROBE;
+    const { code, reason } = (await isProbedGameSilent?.(request)) ? GAME_PROBE : DOCTOR_PROBE;
     return buildResponse(request, { allowed: false, message: 'The admission server has answered.' }, { code, reason });
   }
   try {

@@ -18,6 +18,7 @@ import type { AdmissionConfig, PluginName } from './config.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
 import { createPodRemovalPlugin, findOutage, type PodRemovalPorts } from './pod-removal.ts';
+import { isProbedGameSilent } from './probe.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
 
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
@@ -66,6 +67,7 @@ export async function startAdmission(
     certificatePollMs: CERTIFICATE_POLL_MS,
     shutdownDelayMs: SHUTDOWN_DELAY_MS,
     log: ports.log,
+    isProbedGameSilent: (request) => isProbedGameSilent(ports, request),
     onResult: (plugin, result) => requests.inc({ plugin, result }),
   });
   const stopped = new AbortController();

@@ -11,6 +11,8 @@ import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/k
 import { isClaimed } from '../../core/claims/claim.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
+import { explainQueryFailure } from '../../core/paths/findings.ts';
+import { findUnreachedServer, type QueryFailure, type UnreachedServer } from '../../core/paths/unreached-server.ts';
 import {
   buildPlayerStatePatch,
   type Findings,
@@ -18,7 +20,8 @@ import {
   nextPlayerState,
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
-import { passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts';
+import { findQueryProxy } from '../../core/players/query-proxy.ts';
+import { isGameReady, passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
@@ -56,6 +59,8 @@ interface Server {
   /** From the last answer. */
   players?: number;
   unansweredSinceMs?: number;
+  /** Of the last query that has failed. */
+  failure?: QueryFailure;
   /** Since when it has neither answered nor shown that it works. */
   hangsSinceMs?: number;
   /** It has taken the place of another run, and the label does not show that yet. */
@@ -82,6 +87,8 @@ export class PlayerPoller {
   readonly #servers = new Map<string | undefined, Server>();
   /** By the UIDs of workloads. */
   readonly #warnedAtMs = new Map<string | undefined, number>();
+  /** By the UIDs of workloads: whether a mesh's proxy has passed an answer on. Absent until any server has answered. */
+  readonly #answersViaProxy = new Map<string | undefined, boolean>();
   #isLeading = false;
 
   constructor(ports: PollerPorts) {
@@ -106,7 +113,7 @@ export class PlayerPoller {
         }),
         ...[stores.gameDeployments, stores.gameStatefulSets].map((workloads) =>
           workloads.onChange((change: StoreChange<GameWorkload>) => {
-            if (change.kind === 'deleted') this.#warnedAtMs.delete(change.object.metadata.uid);
+            if (change.kind === 'deleted') this.#forget(change.object);
             else if (hasChanged(change, ({ spec }) => JSON.stringify(spec?.players)))
               keysOf(this.#podsOf(change.object)).forEach(add);
           }),
@@ -119,7 +126,13 @@ export class PlayerPoller {
       this.#isLeading = false;
       this.#servers.clear();
       this.#warnedAtMs.clear();
+      this.#answersViaProxy.clear();
     };
+  }
+
+  #forget({ metadata }: GameWorkload): void {
+    this.#warnedAtMs.delete(metadata.uid);
+    this.#answersViaProxy.delete(metadata.uid);
   }
 
   /** Empty on a replica that does not lead. */
@@ -145,6 +158,30 @@ export class PlayerPoller {
   /** From the server's last answer. */
   playersOf({ metadata }: Pod): number | undefined {
     return this.#servers.get(metadata.uid)?.players;
+  }
+
+  /** One of the pods whose game has answered the last query. */
+  findAnswering(workload: GameWorkload): Pod | undefined {
+    const answering = this.#podsOf(workload).filter((pod) => isActive(pod) && this.#isAnswering(pod));
+    return answering[Math.floor(Math.random() * answering.length)];
+  }
+
+  /** A server whose silence is probably not its own fault. */
+  findUnreached(workload: GameWorkload): UnreachedServer | undefined {
+    if (workload.spec.players === undefined) return undefined;
+    const servers = this.#podsOf(workload)
+      .filter(isActive)
+      .map((pod) => {
+        const { unansweredSinceMs, failure } = this.#servers.get(pod.metadata.uid) ?? {};
+        const unansweredMs = unansweredSinceMs === undefined ? 0 : this.#ports.nowMs() - unansweredSinceMs;
+        return { pod, failure, unansweredMs, isAnswering: this.#isAnswering(pod) };
+      });
+    return findUnreachedServer(servers, workload);
+  }
+
+  #isAnswering({ metadata }: Pod): boolean {
+    const server = this.#servers.get(metadata.uid);
+    return server?.players !== undefined && server.unansweredSinceMs === undefined;
   }
 
   #podsOf({ metadata }: GameWorkload): readonly Pod[] {
@@ -190,12 +227,13 @@ export class PlayerPoller {
     const answer = await askServer(this.#ports, pod, workload);
     if ('players' in answer) {
       server.provenRevision = findStableRevision(pod, workload) ?? server.provenRevision;
+      if (this.#answersViaProxy.get(workload.metadata.uid) !== true)
+        this.#answersViaProxy.set(workload.metadata.uid, findQueryProxy(pod, workload) !== undefined);
       if (!answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
     }
     const isWatched = isOnProbation(pod, workload, nowMs());
     const unansweredMs = recordAnswer(server, answer, nowMs());
-    const seemsReady =
-      'problem' in answer && (passesReadinessProbe(pod, workload) || (!server.isRestarted && this.#isDraining(pod)));
+    const seemsReady = 'problem' in answer && this.#seemsReady(pod, workload, server);
     const isWorking = judgeSilence(server, answer, seemsReady, nowMs());
     const state = nextPlayerState(current, {
       ...answer,
@@ -212,7 +250,7 @@ export class PlayerPoller {
     await this.#label(pod, state, signal, { isProven, isWorking, hasAnswered: server.players !== undefined });
     server.isRestarted = false;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
-    if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
+    if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer);
     if ('players' in answer && answer.warning && !signal.aborted) this.#warnOutdated(pod, workload, answer.warning);
     // The jitter spreads the queries that a new leader starts together.
     const isAwaited = state === 'starting' || (state === 'silent' && isWatched);
@@ -221,6 +259,13 @@ export class PlayerPoller {
     const intervalMs = isAwaited && !isOverdue ? awaitedMs : INTERVAL_MS;
     const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
     return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };
+  }
+
+  #seemsReady(pod: Pod, workload: GameWorkload, { isRestarted }: Server): boolean {
+    if (passesReadinessProbe(pod, workload)) return true;
+    // Only servers without a proxy have answered, so the proxy explains this silence better than the version does.
+    const isProxyNew = this.#answersViaProxy.get(workload.metadata.uid) === false && findQueryProxy(pod, workload);
+    return !isRestarted && ((isProxyNew && isGameReady(pod, workload)) || this.#isDraining(pod));
   }
 
   /** A hook that has reached the game may fail its probe on purpose, to keep new players out. */
@@ -254,9 +299,9 @@ export class PlayerPoller {
       await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { findings, signal }));
   }
 
-  #warn(pod: Pod, workload: GameWorkload, problem: string): void {
-    const advice = "If its game runs, check spec.players, and that no NetworkPolicy keeps out Holdfast's namespace";
-    this.#record(workload, 'PlayerQueryFailed', `Pod ${pod.metadata.name} does not answer: ${problem}. ${advice}.`);
+  #warn(pod: Pod, workload: GameWorkload, failure: QueryFailure): void {
+    const message = `Pod ${pod.metadata.name} does not answer: ${explainQueryFailure(pod, workload, failure)}`;
+    this.#record(workload, 'PlayerQueryFailed', message);
   }
 
   #warnOutdated(pod: Pod, workload: GameWorkload, warning: string): void {
@@ -300,6 +345,7 @@ function recordAnswer(server: Server, answer: PlayerAnswer, nowMs: number): numb
     Object.assign(server, { players: answer.players, unansweredSinceMs: undefined, isRestarted: false });
     return 0;
   }
+  server.failure = answer;
   server.unansweredSinceMs ??= nowMs;
   return nowMs - server.unansweredSinceMs;
 }

@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { requestedSizeOf } from '../../core/pods/volume-sizes.ts';
 import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
-import { findVolumeCondition } from '../../core/workload/status/volume-condition.ts';
+import { findVolumeCondition } from '../../core/workload/status/leader-conditions.ts';
 import type { GameStatefulSet, GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
 import type { ObjectMeta, PersistentVolumeClaim } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';

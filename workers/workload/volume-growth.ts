@@ -15,7 +15,11 @@ import {
 } from '../../core/pods/volume-sizes.ts';
 import { isSuspended } from '../../core/suspension.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
-import { findVolumeCondition, updateVolumeCondition } from '../../core/workload/status/volume-condition.ts';
+import {
+  findVolumeCondition,
+  updateLeaderCondition,
+  VOLUME_CONDITION,
+} from '../../core/workload/status/leader-conditions.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
@@ -114,7 +118,7 @@ async function report(
   signal: AbortSignal,
 ): Promise<void> {
   const finding = summarizeMismatches(mismatches);
-  const conditions = updateVolumeCondition(set, finding, nowMs());
+  const conditions = updateLeaderCondition(set, VOLUME_CONDITION, finding, nowMs());
   if (conditions === undefined) return;
   await client.replaceStatus(gameStatefulSets, { ...set, status: { ...set.status, conditions } }, { signal });
   if (finding !== undefined && finding.reason !== findVolumeCondition(set)?.reason)

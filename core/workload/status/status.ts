@@ -15,7 +15,6 @@ import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
-import { findOutageCondition } from '../outage/status.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
@@ -23,7 +22,7 @@ import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
 import { withConfigChanging } from './config-changing.ts';
 import { hookConditions } from './hook-conditions.ts';
-import { findVolumeCondition } from './volume-condition.ts';
+import { listLeaderConditions } from './leader-conditions.ts';
 import { withWaiting } from './waiting.ts';
 
 const MAX_CONSUMED_RESUMES = 20;
@@ -42,9 +41,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const computed = computeConditions(assessment, previous.conditions ?? [], generation, nowMs);
   const conditions = isConfigChanging(workload) ? withConfigChanging(computed, workload, nowMs) : computed;
   // Only the leader removes these conditions.
-  conditions.push(
-    ...[findVolumeCondition(workload), findOutageCondition(workload)].filter((each) => each !== undefined),
-  );
+  conditions.push(...listLeaderConditions(workload));
   const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),

@@ -373,6 +373,39 @@ execHooks:
     verbs:
       - get
       - create
+pathCheck:
+  - apiGroups:
+      - ""
+    resources:
+      - pods/eviction
+    verbs:
+      - create
+    resourceNames:
+      - holdfast-doctor-probe
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - create
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - patch
+      - delete
+    resourceNames:
+      - holdfast-fallback-claims
+      - holdfast-fallback-players
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - clusterroles
+    verbs:
+      - get
+    resourceNames:
+      - holdfast-path-check
 hookKindVerbs:
   - get
   - patch

@@ -39,13 +39,13 @@ Empty if none does.
 {{- join "," $names }}
 {{- end }}
 
-{{/* Fields common to all webhooks. Takes root, plugin and caBundle, and optionally failurePolicy and namespaceSelector. */}}
+{{/* Fields common to all webhooks. Takes root, plugin and caBundle, and optionally failurePolicy, timeoutSeconds and namespaceSelector. */}}
 {{- define "holdfast.webhook" -}}
 {{- $admission := .root.Values.admission | default dict -}}
 admissionReviewVersions: [v1]
 failurePolicy: {{ .failurePolicy | default (include "holdfast.admissionFailurePolicy" .root) | default "Ignore" }}
 {{- /* With Ignore, a timeout on a busy node would end a match. */}}
-timeoutSeconds: {{ eq .plugin "pod-removal" | ternary 25 10 }}
+timeoutSeconds: {{ .timeoutSeconds | default (eq .plugin "pod-removal" | ternary 25 10) }}
 namespaceSelector:
   {{- with .namespaceSelector | default $admission.namespaceSelector }}
   {{- toYaml . | nindent 2 }}

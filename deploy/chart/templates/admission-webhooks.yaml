@@ -83,6 +83,15 @@ webhooks:
       {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
       - name: pod-is-not-holdfast
         expression: request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  # It gets only the dry runs of the controller and the doctor. With Fail, they learn of a call that did not arrive.
+  - name: path-check.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "plugin" "pod-removal" "caBundle" $caBundle "failurePolicy" "Fail" "timeoutSeconds" 10) | nindent 4 }}
+    sideEffects: None
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      - name: is-probe
+        expression: request.name == 'holdfast-doctor-probe' && request.dryRun
   {{- end }}
   {{- if contains "last-replica" $plugins }}
   {{- $own := dict "matchLabels" (dict "kubernetes.io/metadata.name" .Release.Namespace) }}

@@ -128,6 +128,10 @@ spec:
             - name: HOLDFAST_EVICTION_WEBHOOK
               {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
             {{- end }}
+            {{- if include "holdfast.removalScope" . }}
+            - name: HOLDFAST_WEBHOOK_FAILURE_POLICY
+              value: {{ include "holdfast.admissionFailurePolicy" . | default "Ignore" }}
+            {{- end }}
             {{- with include "holdfast.generatedCertificate" . }}
             - name: HOLDFAST_ADMISSION_SECRET
               value: {{ . }}

@@ -16,6 +16,9 @@
 {{- with get $generated.deployments (include "holdfast.deploymentMode" .) }}
   {{- $_ := set $roles "holdfast-deployments" . }}
 {{- end }}
+{{- if include "holdfast.removalScope" . }}
+  {{- $_ := set $roles "holdfast-path-check" $generated.pathCheck }}
+{{- end }}
 {{- if (.Values.vm).enabled }}
   {{- $_ := set $roles "holdfast-vms" $generated.vms }}
 {{- end }}

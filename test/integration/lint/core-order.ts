@@ -23,6 +23,7 @@ const ORDER = [
   'deployment',
   'compute-node',
   'admission',
+  'paths',
   'commands',
   'installation',
   'release',

@@ -1,4 +1,4 @@
-/** The condition that the leader writes while claims lack their template's size. No other condition depends on it. */
+/** The conditions that the leader's tasks write, and the workflow only keeps. No other condition depends on them. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { NEEDS_ATTENTION } from '../../outcome/attention.ts';
@@ -7,28 +7,39 @@ import { formatStatusMessage } from '../../util/status-message.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { OUTAGE_CONDITION } from '../outage/status.ts';
 
-const TYPE = 'VolumeSizeMismatch';
+export const VOLUME_CONDITION = 'VolumeSizeMismatch';
+export const PATH_CONDITION = 'PathClosed';
+/** In their order in a status. */
+const TYPES = [VOLUME_CONDITION, PATH_CONDITION, OUTAGE_CONDITION];
 
 export const findVolumeCondition = ({ status }: GameWorkload): Condition | undefined =>
-  findCondition(status?.conditions, TYPE);
+  findCondition(status?.conditions, VOLUME_CONDITION);
+
+export const findPathCondition = ({ status }: { status?: { conditions?: Condition[] } }): Condition | undefined =>
+  findCondition(status?.conditions, PATH_CONDITION);
+
+export const listLeaderConditions = ({ status }: GameWorkload): Condition[] =>
+  TYPES.flatMap((type) => findCondition(status?.conditions, type) ?? []);
 
 /** Returns all conditions, or undefined if they are up to date. */
-export function updateVolumeCondition(
-  workload: GameWorkload,
+export function updateLeaderCondition(
+  { status }: GameWorkload,
+  type: typeof VOLUME_CONDITION | typeof PATH_CONDITION,
   finding: { reason: string; message: string } | undefined,
   nowMs: number,
 ): Condition[] | undefined {
-  const stored = findVolumeCondition(workload);
-  const others = (workload.status?.conditions ?? []).filter((each) => each !== stored);
+  const stored = findCondition(status?.conditions, type);
+  const others = (status?.conditions ?? []).filter((each) => each !== stored);
   if (finding === undefined) return stored && others;
   const { reason } = finding;
   const message = formatStatusMessage(finding.message);
   if (stored?.reason === reason && stored.message === message) return undefined;
   const lastTransitionTime = stored?.reason === reason ? stored.lastTransitionTime : formatRfc3339(nowMs);
   // In any other place than `computeStatus` gives it, the workflow would write the status again.
-  const index = others.findIndex(({ type }) => type === OUTAGE_CONDITION || type === NEEDS_ATTENTION);
+  const later = [...TYPES.slice(TYPES.indexOf(type)), NEEDS_ATTENTION];
+  const index = others.findIndex((each) => later.includes(each.type));
   return others.toSpliced(index < 0 ? others.length : index, 0, {
-    type: TYPE,
+    type,
     status: 'True',
     reason,
     message,

@@ -1,0 +1,113 @@
+/** The leader checks the network paths that game workloads depend on, and writes the condition `PathClosed`. It needs no Temporal. */
+import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts';
+import { listCachedWorkloads, workloadTypeOf } from '../../activities/workload/kinds.ts';
+import { fleetOf } from '../../core/claims/claim.ts';
+import {
+  type ClosedPath,
+  describeAdmissionPath,
+  describeGamePath,
+  describeSidecarPath,
+  describeWebhookPath,
+  joinPaths,
+} from '../../core/paths/findings.ts';
+import { findCutOffSidecar } from '../../core/pods/cut-off-sidecar.ts';
+import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import {
+  findPathCondition,
+  PATH_CONDITION,
+  updateLeaderCondition,
+} from '../../core/workload/status/leader-conditions.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { PlayerPoller } from '../players/poller.ts';
+import { startLoop } from '../reconcile-loop.ts';
+import { syncFallbackBudgets } from './fallback-budgets.ts';
+import { WebhookCheck } from './webhook-check.ts';
+
+const RESYNC_MS = 5_000;
+const CONCURRENT_WRITES = 8;
+/** A new leader needs this long to find again what its predecessor knew. */
+const RELEARN_MS = 45_000;
+const BUDGETS = { name: 'holdfast-fallback' };
+
+export type PathPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs'> & {
+  players: Pick<PlayerPoller, 'findAnswering' | 'findUnreached'>;
+  ownNamespace: string;
+  /** Absent if the webhook is not to be checked. */
+  webhookFailurePolicy?: string;
+  isStandby(): boolean;
+};
+
+/** Returns the function that ends the leader's term. */
+export function checkPaths(ports: PathPorts): () => void {
+  const check = new WebhookCheck({ ...ports, findAnswering: (workload) => ports.players.findAnswering(workload) });
+  const stops = [
+    reportPaths(ports, check),
+    ...(ports.webhookFailurePolicy ? [protectWithoutWebhook(ports, check)] : []),
+  ];
+  return () => {
+    for (const stop of stops) stop();
+  };
+}
+
+function protectWithoutWebhook(ports: PathPorts, check: WebhookCheck): () => void {
+  // With Fail, the API server refuses evictions by itself.
+  const covers = ports.webhookFailurePolicy === 'Fail' ? (): boolean => false : check.covers;
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to write the fallback PodDisruptionBudgets; retrying',
+    isUrgent: true,
+    watch: ({ interrupt }) => [check.start(() => interrupt(BUDGETS))],
+    reconcile: (_, signal) => syncFallbackBudgets(ports, { failures: check.failures, covers }, signal),
+  });
+}
+
+function reportPaths(ports: PathPorts, check: WebhookCheck): () => void {
+  const { client, stores, recorder, nowMs } = ports;
+  const relearnedAtMs = nowMs() + RELEARN_MS;
+  const plan = (workload: GameWorkload) => {
+    const finding = joinPaths(findClosedPaths(ports, check, workload));
+    const mayWrite = !isTerminating(workload) && (finding !== undefined || nowMs() >= relearnedAtMs);
+    return {
+      finding,
+      conditions: mayWrite ? updateLeaderCondition(workload, PATH_CONDITION, finding, nowMs()) : undefined,
+    };
+  };
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to report a closed network path; retrying',
+    concurrency: CONCURRENT_WRITES,
+    resyncMs: RESYNC_MS,
+    isEnabled: () => !ports.isStandby(),
+    list: () => listCachedWorkloads(stores).flatMap((workload) => (plan(workload).conditions ? workload.metadata : [])),
+    async reconcile({ uid = '' }, signal) {
+      const workload = stores.gameDeployments.getByUid(uid) ?? stores.gameStatefulSets.getByUid(uid);
+      const { finding, conditions } = workload === undefined ? {} : plan(workload);
+      if (workload === undefined || conditions === undefined) return;
+      const next = { ...workload, status: { ...workload.status, conditions } } as GameWorkload;
+      await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });
+      if (finding !== undefined && finding.reason !== findPathCondition(workload)?.reason)
+        recordWarning(recorder, workload, 'Connect', finding);
+    },
+  });
+}
+
+function findClosedPaths(ports: PathPorts, check: WebhookCheck, workload: GameWorkload): ClosedPath[] {
+  const explanation = check.explainFailure(workload);
+  const cutOff = findFirstCutOff(ports, workload);
+  const unreached = ports.players.findUnreached(workload);
+  return [
+    explanation !== undefined && describeWebhookPath(workload, ports.webhookFailurePolicy, explanation),
+    cutOff !== undefined && describeSidecarPath(cutOff),
+    unreached !== undefined && describeGamePath(unreached, workload),
+    check.cannotReachGame(workload) && describeAdmissionPath(ports.ownNamespace),
+  ].filter((path) => path !== false);
+}
+
+const findFirstCutOff = ({ stores, nowMs }: PathPorts, workload: GameWorkload): Pod | undefined =>
+  fleetOf(workload)?.agonesSdk
+    ? stores.pods
+        .byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')
+        .find((pod) => isActive(pod) && findCutOffSidecar(pod, nowMs()))
+    : undefined;

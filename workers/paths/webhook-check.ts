@@ -1,0 +1,156 @@
+/**
+ * The leader has the API server call the admission server, and that in turn a game, with dry runs of evictions. It takes
+ * turns among the workloads, because the webhook may not cover each namespace, and a NetworkPolicy selects pods.
+ */
+import type { RecorderPorts } from '../../activities/ports.ts';
+import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
+import { isDraining } from '../../core/admission/drains.ts';
+import { holdsUpDrains } from '../../core/admission/protection.ts';
+import { formatErrorLine } from '../../core/errors.ts';
+import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { tryEviction } from '../../kubernetes/dry-run-eviction.ts';
+import type { ApiError } from '../../kubernetes/errors.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
+import { type Requeue, startLoop } from '../reconcile-loop.ts';
+
+const INTERVAL_MS = 10_000;
+/** During a drain, which repeats its eviction every 5 s, and while a result awaits its confirmation. */
+const SHORT_INTERVAL_MS = 2_000;
+const WORKLOADS_PER_ROUND = 16;
+/** One of two admission servers may be the only one that cannot be reached. */
+const SUCCESSES_TO_REOPEN = 10;
+/** By then the leader has noticed a game that answers nobody, and no longer names its pod. */
+const LEADER_NOTICES_MS = 15_000;
+const KEY = { name: PROBE_WEBHOOK.name };
+
+export type CheckPorts = Pick<RecorderPorts, 'client' | 'stores' | 'log' | 'nowMs'> & {
+  ownNamespace: string;
+  /** A pod whose game answers the leader. */
+  findAnswering(workload: GameWorkload): Pod | undefined;
+};
+
+interface Turn {
+  atMs: number;
+  /** Since when the game has not answered the admission server. */
+  silentSinceMs?: number;
+}
+
+const isConfirmedSilent = ({ atMs, silentSinceMs = atMs }: Turn): boolean => atMs - silentSinceMs >= LEADER_NOTICES_MS;
+
+/** Lives for one term of the leader. */
+export class WebhookCheck {
+  /** The rounds that have failed since the path was last open. Undefined before the first result. */
+  failures: number | undefined;
+  #successes = 0;
+  #explanation = '';
+  readonly #ports: CheckPorts;
+  /** By the UIDs of workloads. */
+  #turns = new Map<string | undefined, Turn>();
+  /** The namespaces in which the webhook is not called. */
+  #uncovered = new Set<string | undefined>();
+
+  constructor(ports: CheckPorts) {
+    this.#ports = ports;
+  }
+
+  /** Calls `onChange` when `failures` changes. Returns the function that stops it. */
+  start(onChange: () => void): () => void {
+    const { log, stores } = this.#ports;
+    return startLoop({
+      log,
+      failureMessage: 'failed to check the eviction webhook; retrying',
+      isUrgent: true,
+      list: () => [KEY],
+      watch: ({ add }) => [
+        stores.nodes.onChange((change) => {
+          if (isDraining(change.object) && hasChanged(change, isDraining)) add(KEY);
+        }),
+      ],
+      reconcile: (_, signal) => this.#runRound(onChange, signal),
+    });
+  }
+
+  /** Whether a drain would call the webhook for the workload's pods. */
+  covers = (workload: GameWorkload): boolean =>
+    holdsUpDrains(workload) && !this.#uncovered.has(workload.metadata.namespace);
+
+  /** The cause and the remedy. One failure starts the protection, but only a second one is worth a write to every status. */
+  explainFailure(workload: GameWorkload): string | undefined {
+    return (this.failures ?? 0) > 1 && this.covers(workload) ? this.#explanation : undefined;
+  }
+
+  cannotReachGame({ metadata }: GameWorkload): boolean {
+    const turn = this.#turns.get(metadata.uid);
+    return turn !== undefined && isConfirmedSilent(turn);
+  }
+
+  async #runRound(onChange: () => void, signal: AbortSignal): Promise<Requeue> {
+    const { stores, nowMs } = this.#ports;
+    const before = this.failures;
+    const startMs = nowMs();
+    const answers = await Promise.all(this.#chooseWorkloads().map((workload) => this.#probe(workload, signal)));
+    const failure = answers.find((answer) => answer?.status === 500);
+    // Other answers, such as those of an overloaded API server, say nothing about the path.
+    const isOpen =
+      answers.some((answer) => answer?.status === DOCTOR_PROBE.code || answer?.status === GAME_PROBE.code) ||
+      !listCachedWorkloads(stores).some(this.covers);
+    if (failure !== undefined) {
+      this.failures = (before ?? 0) + 1;
+      this.#successes = 0;
+    } else if (isOpen && (!before || ++this.#successes >= SUCCESSES_TO_REOPEN)) this.failures = 0;
+    if (this.failures !== before) onChange();
+    if (failure !== undefined) await this.#explain(failure, nowMs() - startMs, signal);
+    const isConfirming = failure === undefined ? Boolean(this.failures) : this.failures === 1;
+    return { afterMs: isConfirming || stores.nodes.list().some(isDraining) ? SHORT_INTERVAL_MS : INTERVAL_MS };
+  }
+
+  /** Those whose turn it is, and at least one that the webhook covers. */
+  #chooseWorkloads(): GameWorkload[] {
+    const { stores, nowMs } = this.#ports;
+    const all = listCachedWorkloads(stores).filter(holdsUpDrains);
+    const turnOf = ({ metadata }: GameWorkload): Turn =>
+      this.#turns.get(metadata.uid) ?? { atMs: Number.MIN_SAFE_INTEGER };
+    this.#turns = new Map(all.map((workload) => [workload.metadata.uid, turnOf(workload)]));
+    this.#uncovered = new Set(
+      all.map(({ metadata }) => metadata.namespace).filter((name) => this.#uncovered.has(name)),
+    );
+    // A query that went unanswered is repeated first.
+    const rank = (workload: GameWorkload): number => {
+      const turn = turnOf(workload);
+      return turn.silentSinceMs === undefined || isConfirmedSilent(turn) ? turn.atMs : Number.MIN_SAFE_INTEGER;
+    };
+    all.sort((a, b) => rank(a) - rank(b));
+    const due = all.filter((workload) => rank(workload) + INTERVAL_MS <= nowMs()).slice(0, WORKLOADS_PER_ROUND);
+    return due.some(this.covers) ? due : [...due, ...all.filter(this.covers).slice(0, 1)];
+  }
+
+  async #probe(workload: GameWorkload, signal: AbortSignal): Promise<ApiError | undefined> {
+    const { client, nowMs, findAnswering } = this.#ports;
+    const { namespace, uid } = workload.metadata;
+    const atMs = nowMs();
+    const pod = findAnswering(workload)?.metadata.name;
+    const annotations = pod === undefined ? undefined : { [GAME_PROBE.annotation]: pod };
+    const metadata = { namespace, name: DOCTOR_PROBE.podName, annotations };
+    const answer = await tryEviction(client, metadata, { timeoutMs: 2 * PROBE_WEBHOOK.timeoutMs, signal });
+    // Nobody has objected before the API server looked for the pod, or the namespace is being deleted.
+    if (answer?.reason === 'notFound' || answer?.reason === 'forbidden') this.#uncovered.add(namespace);
+    else this.#uncovered.delete(namespace);
+    const isSilent = answer?.status === GAME_PROBE.code;
+    this.#turns.set(uid, { atMs, ...(isSilent && { silentSinceMs: this.#turns.get(uid)?.silentSinceMs ?? atMs }) });
+    return answer;
+  }
+
+  async #explain(failure: ApiError, elapsedMs: number, signal: AbortSignal): Promise<void> {
+    const { client, log, ownNamespace: namespace } = this.#ports;
+    const listed = await client.list(pods, { namespace, labelSelector: ADMISSION_PODS, signal }).catch(() => undefined);
+    const hasTimedOut = elapsedMs >= PROBE_WEBHOOK.timeoutMs;
+    const explanation = explainWebhookFailure({ pods: listed?.items, hasTimedOut });
+    if (this.failures === 1 || explanation !== this.#explanation)
+      log.warn({ problem: formatErrorLine(failure), explanation }, 'the API server cannot reach the admission server');
+    this.#explanation = explanation;
+  }
+}
