@@ -3,6 +3,7 @@ import { describe, test } from 'vitest';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { SYSTEM, useChart } from './chart.ts';
+import { testAddedContainers } from './strict/added-containers.suite.ts';
 
 describeWith(VM_PREREQUISITES, 'Holdfast in a strict cluster', () => {
   const hooks = { providers: ['web', 'prometheus', 'kubernetes', 'rcon', 'job'] };
@@ -11,4 +12,5 @@ describeWith(VM_PREREQUISITES, 'Holdfast in a strict cluster', () => {
   describe('the chart', () => {
     test('is ready', () => cluster.kubectl('rollout', 'status', 'deployment/holdfast', SYSTEM));
   });
+  describe('the containers that Holdfast adds', () => testAddedContainers(cluster));
 });
