@@ -112,6 +112,7 @@ const SERVERS: readonly CommandModule[] = [
     load: async () => (await import('./admission.ts')).addAdmissionCertificateCommand,
   },
   { summaries: { setup: undefined }, load: async () => (await import('./setup.ts')).addSetupCommand },
+  { summaries: { 'end-job': undefined }, load: async () => (await import('./setup.ts')).addEndJobCommand },
 ];
 
 export const HELP_GROUP = 'Setup:';

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { formatErrorLine } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption } from './options.ts';
 
@@ -32,6 +33,21 @@ export function addSetupCommand(program: Command): void {
       // Last, because it reads the choice of defaults.
       const { KEPT_SECRET, keepCertificate } = await import('../workers/admission/keep-certificate.ts');
       await keepCertificate(client, { namespace, name: KEPT_SECRET }, flags.admissionCertificate);
+    }),
+  );
+}
+
+/** `holdfast end-job`: the second container of the chart's Jobs. It never fails, because that would fail the Job. */
+export function addEndJobCommand(program: Command): void {
+  const command = program
+    .command('end-job <pod> <container>', { hidden: true })
+    .description("Ends the pod's Job as this container ends, even beside an injected one. The chart runs this.");
+  addNamespaceOption(addClusterOptions(command)).action((name: string, container: string, flags: NamespaceFlags) =>
+    withCluster(flags, async (client, namespace) => {
+      const { endJob } = await import('../workers/end-job.ts');
+      await endJob(client, { namespace, name }, container);
+    }).catch((error: unknown) => {
+      process.stderr.write(`Could not check the pod for injected containers: ${formatErrorLine(error)}\n`);
     }),
   );
 }

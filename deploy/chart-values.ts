@@ -18,6 +18,7 @@ const labels = z.record(text, text).optional();
 const object = z.looseObject({}).optional();
 const objects = z.array(z.looseObject({})).optional();
 const quantity = z.union([z.number().positive(), text.regex(/^\d+(\.\d+)?(m|k|[KMGTPE]i|[MGTPE]|e\d+)?$/)]);
+const quantities = z.record(text, quantity).optional();
 
 const image = z.strictObject({
   repository: text,
@@ -159,7 +160,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   safeDefaults: flag.nullable().optional(),
-  allPods: z.strictObject({ labels, annotations: labels, limits: z.record(text, quantity).optional() }).optional(),
+  allPods: z.strictObject({ labels, annotations: labels, limits: quantities, minRequests: quantities }).optional(),
   metricsMode: z.enum(METRICS_MODES).optional(),
   grafanaDashboard: z.strictObject({ enabled: flag, labels }).partial().optional(),
   vm: vm.partial().optional(),

@@ -59,7 +59,7 @@ export async function checkTemporalPods(
   const cause = refusal ?? (await readLastWarning(context, server)) ?? 'it has not been created yet';
   const fix =
     `See \`kubectl describe ${argsOf(server)}\`. If a quota or a policy refuses the pod, ` +
-    "set the chart's allPods.limits, allPods.labels or allPods.annotations.";
+    "set the chart's allPods.limits, allPods.minRequests, allPods.labels or allPods.annotations.";
   return [...(await Promise.all(findings)), report(`A pod of Temporal is missing: ${cause}`, fix)];
 }
 

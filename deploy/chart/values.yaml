@@ -210,6 +210,8 @@ allPods:
   # For each container that has no limit of its own on that resource, for example {cpu: "2", memory: 2Gi}. A limit must
   # not be below the container's request, which by default is at most 250m and 512Mi.
   limits: {}
+  # The minimum of a LimitRange, for example {cpu: 50m, memory: 64Mi}. Smaller requests and limits are raised to it.
+  minRequests: {}
 
 # For the controller and Temporal.
 nodeSelector:

@@ -85,7 +85,22 @@ securityContext:
 {{- with ((first .).Values.allPods).limits }}
   {{- $_ := set $resources "limits" (merge (dict) ($resources.limits | default dict) .) }}
 {{- end }}
+{{- range $name, $minimum := ((first .).Values.allPods).minRequests }}
+  {{- $_ := set $resources "requests" (merge (dict) ($resources.requests | default dict) (pick ($resources.limits | default dict) $name) (dict $name $minimum)) }}
+  {{- range $amounts := list $resources.requests ($resources.limits | default dict) }}
+    {{- if and (hasKey $amounts $name) (lt (include "holdfast.quantity" (get $amounts $name) | float64) (include "holdfast.quantity" $minimum | float64)) }}
+      {{- $_ := set $amounts $name $minimum }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- toJson $resources }}
+{{- end }}
+
+{{/* A Kubernetes quantity as a number. */}}
+{{- define "holdfast.quantity" -}}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 }}
+{{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix | default 1e15) }}
 {{- end }}
 
 {{/* Takes the root, a request of CPU and of memory, and optionally a limit of memory. */}}

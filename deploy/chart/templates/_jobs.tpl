@@ -18,8 +18,23 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{ list .Values .Chart.Version .Chart.AppVersion | toJson | sha256sum | trunc 8 }}
 {{- end }}
 
-{{/* Takes the root and the component's name. A service mesh's sidecar would keep the Job from completing. */}}
-{{- define "holdfast.jobPodMetadata" -}}
-{{- $noIstio := dict "sidecar.istio.io/inject" "false" -}}
-metadata: {{ include "holdfast.componentMetadata" (append . (dict "labels" $noIstio "annotations" (merge (dict "linkerd.io/inject" "disabled") $noIstio))) }}
+{{/*
+A container that ends the Job if an injected one would keep it running: see workers/end-job.ts. Takes the root and the name
+of the Job's other container. The Job must be Indexed, and leave `completions` and `parallelism` to their defaults.
+*/}}
+{{- define "holdfast.endJobContainer" -}}
+{{- $root := first . -}}
+- name: end-job
+  {{- include "holdfast.container" (merge (dict) $root.Values.image (dict "tag" $root.Chart.AppVersion)) | nindent 2 }}
+  args: [end-job, $(POD_NAME), {{ last . }}, --namespace={{ $root.Release.Namespace }}]
+  env:
+    - name: POD_NAME
+      valueFrom: { fieldRef: { fieldPath: metadata.name } }
+  resources: {{ include "holdfast.fixedResources" (list $root "50m" "128Mi" "512Mi") }}
+{{- end }}
+
+{{/* Takes the Job's name, and the verbs for pods. Failing a pod needs `patch`. */}}
+{{- define "holdfast.endJobRules" -}}
+- { apiGroups: [""], resources: [pods], verbs: {{ rest . | toJson }} }
+- { apiGroups: [batch], resources: [jobs], verbs: [patch], resourceNames: [{{ first . }}] }
 {{- end }}

@@ -24,6 +24,7 @@ rules:
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [configmaps], verbs: [create] }
   - { apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [holdfast-defaults] }
+  {{- include "holdfast.endJobRules" (list $job "get") | nindent 2 }}
   {{- if $hasTemporalTls }}
   {{- include "holdfast.temporalCertificateRules" . | nindent 2 }}
   {{- end }}
@@ -62,11 +63,14 @@ metadata: {{- $hook }}
   name: {{ $job }}
   namespace: {{ $namespace }}
 spec:
+  completionMode: Indexed
   activeDeadlineSeconds: 600
   # For `kubectl apply`, which deletes nothing.
   ttlSecondsAfterFinished: 60
   template:
-    {{- include "holdfast.jobPodMetadata" (list . "setup") | nindent 4 }}
+    {{- /* It calls only the API server, so it needs no service mesh. */}}
+    {{- $noIstio := dict "sidecar.istio.io/inject" "false" }}
+    metadata: {{ include "holdfast.componentMetadata" (list . "setup" (dict "labels" $noIstio "annotations" (merge (dict "linkerd.io/inject" "disabled") $noIstio))) }}
     spec:
       restartPolicy: OnFailure
       serviceAccountName: {{ $name }}
@@ -91,6 +95,7 @@ spec:
             {{- if $kept }}
             - --admission-certificate={{ $job }}
             {{- end }}
+        {{- include "holdfast.endJobContainer" (list . "setup") | nindent 8 }}
 {{- else if include "holdfast.hasController" . }}
 apiVersion: v1
 kind: ConfigMap

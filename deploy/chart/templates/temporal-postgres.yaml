@@ -99,43 +99,4 @@ spec:
     matchLabels:
       {{- include "holdfast.temporalSelector" . | nindent 6 }}
 {{- end }}
-{{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-temporal-schema" "component" "temporal-schema" "egress" (list dict) "annotations" (include "holdfast.schemaHook" -1)) }}
----
-# Before everything else, so that an upgrade with a wrong password fails while the old Temporal still runs.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: holdfast-temporal-schema{{ if include "holdfast.lacksLookup" . }}-{{ include "holdfast.inputsHash" . }}{{ end }}
-  annotations:
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- include "holdfast.schemaHook" 0 | nindent 4 }}
-  {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  # `kubectl apply` does not wait for the Job, so there it must go on trying while someone corrects the Secret.
-  backoffLimit: {{ if include "holdfast.lacksLookup" . }}6{{ else }}2{{ end }}
-  # A missing Secret or image would otherwise hold a sync of Argo CD forever.
-  activeDeadlineSeconds: 600
-  # For `kubectl apply`, which deletes nothing.
-  ttlSecondsAfterFinished: 300
-  template:
-    {{- include "holdfast.jobPodMetadata" (list . "temporal-schema") | nindent 4 }}
-    spec:
-      restartPolicy: Never
-      automountServiceAccountToken: false
-      {{- include "holdfast.pod" . | nindent 6 }}
-      {{- with (.Values.affinity).nodeAffinity }}
-      affinity:
-        nodeAffinity: {{ toJson . }}
-      {{- end }}
-      containers:
-        - name: schema
-          {{- include "holdfast.temporalContainer" (list . "tools") | nindent 10 }}
-          command: {{ include "holdfast.postgresCommand" (list . (.Files.Get "temporal/schema.sh")) }}
-          env:
-            {{- include "holdfast.postgresEnv" . | nindent 12 }}
-          resources: {{ include "holdfast.fixedResources" (list . "50m" "64Mi") }}
-          volumeMounts:
-            - { name: postgres-ca, mountPath: /etc/postgres-ca, readOnly: true }
-      volumes:
-        {{- include "holdfast.postgresCaVolume" . | nindent 8 }}
 {{- end }}

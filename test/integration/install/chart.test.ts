@@ -218,6 +218,16 @@ describe('rendering', () => {
     expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].resources.limits.memory).toBe('4Gi');
   });
 
+  test('allPods.minRequests raises only what is below it', async () => {
+    const values = { ...WITH_EVERY_POD[0], allPods: { minRequests: { cpu: 0.05, memory: '0.125Gi' } } };
+    const objects = await renderChart(cluster, values);
+    const resourcesOf = (key: string, index = 0) => objects[key].spec.template.spec.containers[index].resources;
+    const requests = { cpu: 0.05, memory: '0.125Gi' };
+    expect(resourcesOf('StatefulSet/holdfast-temporal', 1)).toEqual({ requests });
+    expect(resourcesOf('DaemonSet/holdfast-node-agent')).toEqual({ requests, limits: { memory: '0.125Gi' } });
+    expect(resourcesOf('Deployment/holdfast').requests).toEqual({ cpu: '250m', memory: '384Mi' });
+  });
+
   test('escapes strings from values', async () => {
     const text = 'a: "b" #{{ c }}\n- d';
     const values = { extraArgs: [text], podAnnotations: { text }, temporal: { namespace: text } };
@@ -271,6 +281,20 @@ if (IS_FULL)
       );
       expect(notes).toContain('Production needs');
       expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
+    });
+
+    test("on the nodes' network, it needs the Pod Security level privileged, and one node gets one admission pod", async () => {
+      const enforce = (level: string) =>
+        cluster.kubectl('label', '--overwrite', 'ns/holdfast-system', `pod-security.kubernetes.io/enforce=${level}`);
+      const values = { admission: { hostNetwork: true } };
+      await enforce('baseline');
+      await expect(upgrade(CHART, values)).rejects.toThrow('forbidden by the Pod Security level baseline');
+      await enforce('privileged');
+      for (const replicas of [1, 2]) {
+        await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: `node-${replicas}` } });
+        await upgrade(CHART, values);
+        expect((await cluster.get('deployment/holdfast-admission', NAMESPACE)).spec.replicas).toBe(replicas);
+      }
     });
 
     test('upgrades the CRDs', async () => {

@@ -104,6 +104,11 @@ test.each(CASES)('every pod gets its traffic, and its ports leave the mesh (%#)'
       expect(allows(policyOf(controller).spec.egress, 7233, workload)).toBe(true);
       expect(allows(policy.spec.ingress, 7233, controller)).toBe(true);
     }
+    const account = objects.find(
+      ({ kind, metadata }) =>
+        kind === 'ServiceAccount' && metadata.name === workload.spec.template.spec.serviceAccountName,
+    );
+    if (workload.kind === 'Job') expectInTime(account, workload, objects);
     const { labels, annotations = {} } = workload.spec.template.metadata;
     for (const port of listPorts(workload)) {
       expect(allows(policy.spec.ingress, port, isTemporal ? workload : undefined), `${name}:${port}`).toBe(true);

@@ -22,7 +22,7 @@ export async function runSetupPod(stack: Devstack, namespace: string, spec: JobP
   writeFileSync(kubeconfig, readFileSync(stack.kubeconfig));
   const token = (await kubectl('create', 'token', spec.serviceAccountName, `--namespace=${namespace}`)).trim();
   await kubectl('config', 'set-credentials', 'devstack', `--token=${token}`, `--kubeconfig=${kubeconfig}`);
-  for (const { args, volumeMounts } of [...(spec.initContainers ?? []), ...spec.containers])
+  for (const { args, volumeMounts } of [...(spec.initContainers ?? []), spec.containers[0]!])
     await holdfast(
       ...args.map((arg) => (arg === volumeMounts?.[0].mountPath ? dir : arg)),
       `--kubeconfig=${kubeconfig}`,

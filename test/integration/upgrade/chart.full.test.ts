@@ -43,6 +43,22 @@ test.each(releasesSince('0.5.0'))("an upgrade of $version keeps Temporal's data 
   expect(await readTemporal(cluster)).toEqual(before);
 });
 
+test('the values of 0.7.0 can be reused, also with a new one, and Temporal does not restart', async () => {
+  const cluster = await startCluster();
+  const released = join(await checkOut(releaseOf('0.7.0')), 'deploy/chart');
+  const vm = { enabled: true, agentImage: IMAGE, runtimeImage: IMAGE };
+  await cluster.helm(['install', 'holdfast', released, SYSTEM], { image: IMAGE, vm, networkPolicy: { enabled: true } });
+  for (const [admission, port] of [
+    [{}, 9443],
+    [{ port: 10_250 }, 10_250],
+  ] as const) {
+    await cluster.helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), '--reuse-values', SYSTEM], { admission });
+    const { containers } = (await cluster.get('deployment/holdfast-admission', SYSTEM)).spec.template.spec;
+    expect(containers[0].ports).toMatchObject([{ containerPort: 10_251 }, { containerPort: port }]);
+  }
+  expect((await cluster.get('statefulset/holdfast-temporal', SYSTEM)).metadata.generation).toBe(1);
+});
+
 const APPLY_MODES = [
   { install: true, later: true },
   { install: false, later: false },
