@@ -29,7 +29,7 @@ export const vmInstallFlags = ({ agent, runtime }: { agent: string; runtime: str
 
 /** Calls `use` once the node agents are ready, and always tears everything down. One node is the default. */
 export async function withVmOperator<T>(
-  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes'> & {
+  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes' | 'strict'> & {
     controllerFlags?: string[];
   },
   use: (operator: Operator) => Promise<T>,

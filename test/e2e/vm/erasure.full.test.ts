@@ -1,9 +1,9 @@
-/** The devstack's volumes outlive their claims. The tests depend on their order. */
+/** The devstack's volumes outlive their claims, and each pod gets a container that never exits. The tests depend on their order. */
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
-import { DISK_ROOT } from '../../../core/compute-node/names.ts';
+import { DISK_ROOT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
 import { findContainerProcess } from '../../../devstack/real-nodes/processes.ts';
 import { S3_PREREQUISITES } from '../../../devstack/s3.ts';
@@ -19,12 +19,14 @@ import { createBackup, expectBackupToEnd } from './transfers.ts';
 
 describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], "a guest's data", () => {
   const s3 = useS3();
-  const fixture = useVmFixture(ERASE_AT_ONCE);
+  const fixture = useVmFixture({ ...ERASE_AT_ONCE, strict: true });
   let vm: GuestVm;
   const listFiles = (glob: string) => globSync(join(fixture.stack.dir, 'nodes', NODE, glob));
   const whenClaimsAreGone = () => expect.poll(() => fixture.kubectl('get', 'pvc', '--output=name')).toBe('');
 
   beforeAll(async () => {
+    await fixture.stack.strict().configure('default', { agent: true });
+    await fixture.stack.strict().configure(SYSTEM_NAMESPACE, { agent: true, limitRange: true });
     [vm] = await Promise.all([bootVm(fixture, 'db'), createRepository(fixture, s3())]);
   });
 
@@ -73,6 +75,9 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], "a guest's data", () =>
     expect(listFiles(`${DISK_ROOT}/*/data`)).toHaveLength(1);
     await fixture.kubectl('delete', 'computenode/db');
     expect(listFiles(`${DISK_ROOT}/*/data`)).toEqual([]);
+    await expect
+      .poll(() => fixture.kubectl('get', 'pods', '--all-namespaces', '--output=name'))
+      .not.toMatch(/disk-|erase|backup/);
     expectNoForbiddenWrites(fixture.stack);
   });
 });

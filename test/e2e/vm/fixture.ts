@@ -24,7 +24,7 @@ export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
 export function useVmFixture(
-  options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> & { controllerFlags?: string[] } = {},
+  options: Pick<OperatorOptions, 'kubernetes' | 'realNodes' | 'strict'> & { controllerFlags?: string[] } = {},
 ): VmFixture {
   const fixture = {} as VmFixture;
   aroundAll((runSuite) =>
