@@ -1,7 +1,9 @@
 /** Pull pods fit the rules of their namespace. */
+
 import { expect, it } from 'vitest';
 import { findUser } from '../../core/prewarm/pull-pod.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { admitPod, USER_IDS } from '../../devstack/strict/injector.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { PullPods } from './pull-pods.ts';
 
@@ -25,11 +27,11 @@ async function sync({ user = undefined as number | undefined, limits = [] as obj
   return { containers, result: pods.resultOf(job, PULL) };
 }
 
-const assignUser = (pod: Pod) => ({ ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 1_000_680_000 } } });
+const assignUser = (pod: Pod) => admitPod(pod, { userIds: true, agent: true }, Math.random);
 
 it.each([
-  ["the game's user", { user: 1234, admit: assignUser }, 1234],
-  ['the user that the namespace assigns', { admit: assignUser }, 1_000_680_000],
+  ["the game's user", { user: 1234 }, 1234],
+  ['the user that the namespace assigns', { admit: assignUser }, USER_IDS.min],
   ['nobody if there is neither', {}, 65_534],
 ])('a pull pod runs as %s', async (_title, options, runAsUser) => {
   const expected = { securityContext: { runAsUser, runAsNonRoot: true } };

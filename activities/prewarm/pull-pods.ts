@@ -1,15 +1,14 @@
 /** Keeps one pod for each active pull of a workflow, and no others. */
 
-import { assignedUserOf } from '../../core/pods/added-containers.ts';
-import { BUSYBOX_INSTALLER, RESTRICTED_SECURITY_CONTEXT } from '../../core/pods/busybox.ts';
+import { RESTRICTED_SECURITY_CONTEXT } from '../../core/pods/busybox.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { PullResult } from '../../core/prewarm/progress.ts';
 import {
   buildPullPod,
-  findUser,
   type PullPodOptions,
   pullPodName,
   readPullResult,
+  userOfPullPod,
 } from '../../core/prewarm/pull-pod.ts';
 import type { PullJob } from '../../core/prewarm/types.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
@@ -73,11 +72,13 @@ export class PullPods {
   async #readOptions(job: PullJob, pull: ActivePull): Promise<PullPodOptions> {
     const { client, busyboxImage } = this.#ports;
     const limitRanges = await readLimitRanges(client, this.#request.namespace);
-    const options = { ...this.#request, busyboxImage, limitRanges, user: job.user ?? findUser(this.#list()) };
-    if (options.user !== undefined) return options;
+    // Earlier pull pods may fill the quota, which fails a dry run too.
+    const user = job.user ?? this.#list().map(userOfPullPod).find(Boolean);
+    const options = { ...this.#request, busyboxImage, limitRanges, user };
+    if (user !== undefined) return options;
     // A namespace may assign a user, and refuse any other. No real pull has attempt 0, so the name is free.
     const admitted = await readAdmittedPod(client, buildPullPod(job, { ...pull, attempt: 0 }, options));
-    return { ...options, user: assignedUserOf(admitted, BUSYBOX_INSTALLER) || RESTRICTED_SECURITY_CONTEXT.runAsUser };
+    return { ...options, user: userOfPullPod(admitted) || RESTRICTED_SECURITY_CONTEXT.runAsUser };
   }
 
   async #create(pod: Pod): Promise<void> {

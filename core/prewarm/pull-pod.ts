@@ -63,6 +63,8 @@ export function findUser(pods: readonly (Pick<Pod, 'spec'> & Partial<Pod>)[]): n
   return undefined;
 }
 
+export const userOfPullPod = (pod: Pod): number | undefined => assignedUserOf(pod, `${CONTAINER_PREFIX}0`);
+
 /** The name follows from the stored progress, so a repeated create cannot start a second pull. */
 export function pullPodName({ owner, number }: PullJob, { node, attempt, startTime }: ActivePull): string {
   const prefix = owner.name.slice(0, 39).replace(/[-.]+$/, '');
