@@ -23,7 +23,7 @@ async function poll(pods: object[], status = {}, spec = {}) {
   const patches: object[] = [];
   const client = {
     get: async () => ({ metadata, spec: { ...spec, template }, status }),
-    list: async () => ({ items: pods }),
+    list: async ({ kind }: { kind: string }) => ({ items: kind === 'Pod' ? pods : [{ message: 'exceeded quota' }] }),
     patch: async (_type: unknown, _ref: unknown, { body }: { body: object }, options: object) =>
       patches.push({ ...options, ...body }),
     readLog: async (_pod: unknown, { container }: { container: string }) => `from ${container}`,
@@ -64,4 +64,9 @@ it('passes if only an injected container failed, once the Job has all its comple
   const pods = [podOf({ agent: exited(1), test: exited(0) }, 'Failed')];
   expect((await poll(pods, FAILED)).result).toMatchObject({ phase: 'Successful', message: 'log: from test' });
   expect((await poll(pods, FAILED, { completions: 2 })).result).toMatchObject({ phase: 'Failed' });
+});
+
+it('says why a Job has no pod', async () => {
+  const pending = 'is waiting for Job smoke, whose pod was rejected: exceeded quota';
+  expect((await poll([])).result).toMatchObject({ pending });
 });

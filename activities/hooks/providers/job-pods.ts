@@ -1,17 +1,19 @@
-/** Lets the containers of a hook's template decide its Job, whatever a webhook has added to the pods. */
+/** The pods of a hook's Job. The containers of its template decide, whatever a webhook has added. */
 import { initContainersOf } from '../../../core/pods/containers.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
 import { withoutInjected } from '../../../core/pods/without-injected.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
-import type { Pod, PodSpec } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod, PodSpec } from '../../../crds/kubernetes.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { pods } from '../../../kubernetes/resource-types.ts';
+import { events, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import type { Job, ProviderContext } from './types.ts';
 
 const ENDED_ANNOTATION = 'holdfast.dev/ended';
 const INDEX_ANNOTATION = 'batch.kubernetes.io/job-completion-index';
+
+const EVENTS = events as ResourceType<KubernetesObject & { message?: string }>;
 
 export interface JobPod {
   stored: Pod;
@@ -59,4 +61,16 @@ export function hasHiddenSuccess({ spec }: Job, jobPods: JobPod[]): boolean {
   const done = new Set(succeeded.map(({ own: { metadata } }) => metadata.annotations?.[INDEX_ANNOTATION] ?? metadata));
   const needed = Number(spec.completions ?? spec.parallelism ?? 1);
   return succeeded.some(({ stored }) => stored.status?.phase === 'Failed') && done.size >= needed;
+}
+
+/** Why the API server refuses the Job's pods. Kubernetes reports that only in events. */
+export async function findRefusal({ metadata }: Job, { ports, signal }: ProviderContext): Promise<string | undefined> {
+  const fieldSelector = `involvedObject.uid=${metadata.uid},reason=FailedCreate`;
+  try {
+    const { items } = await ports.client.list(EVENTS, { namespace: metadata.namespace, fieldSelector, signal });
+    return items.at(-1)?.message;
+  } catch (error) {
+    if (isApiError(error, 'forbidden')) return undefined;
+    throw error;
+  }
 }

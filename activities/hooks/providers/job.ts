@@ -14,7 +14,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { jobs, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { describeJobEnd } from './job-log.ts';
-import { endFinishedPods, hasHiddenSuccess, listJobPods } from './job-pods.ts';
+import { endFinishedPods, findRefusal, hasHiddenSuccess, listJobPods } from './job-pods.ts';
 import {
   type Job,
   type MeasuredRun,
@@ -207,7 +207,11 @@ async function evaluateJob(job: Job, provider: JobProvider, context: ProviderCon
   if (outcome === undefined && deletionTimestamp !== undefined) {
     throw new ProviderError(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
   }
-  if (outcome === undefined) return pollAgain(`is waiting for Job ${name}${describeProgress(job)}`, createdAt(job));
+  if (outcome === undefined) {
+    const refusal = jobPods.length === 0 ? await findRefusal(job, context) : undefined;
+    const progress = refusal === undefined ? describeProgress(job) : `, whose pod was rejected: ${refusal}`;
+    return pollAgain(`is waiting for Job ${name}${progress}`, createdAt(job));
+  }
   return {
     phase: outcome.phase,
     message: await describeJobEnd(job, jobPods.at(-1)?.own, outcome.reason, context),

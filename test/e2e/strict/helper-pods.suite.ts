@@ -93,6 +93,15 @@ export function testHelperPods(cluster: ChartFixture): void {
     expect((await team.get('jobs')).items).toMatchObject([{ status: { succeeded: completions } }]);
   });
 
+  test('a hook says why the pod of its Job is refused', async () => {
+    const team = await useNamespace(cluster, 'job-refused', {});
+    await team.kubectl('label', 'namespace/job-refused', 'pod-security.kubernetes.io/enforce=restricted');
+    await team.apply(smokeTest('HookRun', ['true'], {}));
+    await expect
+      .poll(async () => (await team.get('hookrun/smoke')).status?.metricResults?.[0].measurements?.[0].message)
+      .toMatch(/whose pod was rejected: .*violates PodSecurity/);
+  });
+
   test('prewarming works under assigned IDs, LimitRanges, a quota and an injected agent, and leaves no pod', async () => {
     const team = await useNamespace(cluster, 'pulls', { userIds: true, limitRange: true, agent: true, proxy: 'first' });
     const defaults = { default: { memory: '256Mi' }, defaultRequest: { memory: '64Mi' } };

@@ -1,6 +1,6 @@
 /** The chart under a ResourceQuota on limits, without a LimitRange. No pod runs here. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { renderErasePod } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { renderErasePod, withCleanupResources } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -55,7 +55,8 @@ test.each(WITH_EVERY_POD)('admits every pod with allPods.limits (%#)', async (va
 
 test("admits the controller's pods for VM disks", async () => {
   const disk = { diskId: crypto.randomUUID(), node: 'node-1', expiresAt: '2030-01-01T00:00:00Z' };
-  expect(await tryCreate([renderErasePod(disk, { vmImage: 'vm:1', imagePullSecrets: [] })])).toContain('created');
+  const pod = renderErasePod(disk, { vmImage: 'vm:1', imagePullSecrets: [] });
+  expect(await tryCreate([withCleanupResources(pod, [])])).toContain('created');
 });
 
 test('the doctor names the refusal and the value, and that value cures it', async () => {
