@@ -98,6 +98,8 @@ export class World {
   staleInPlan: string[] = [];
   /** A Service or a PodDisruptionBudget selects the pods. */
   hasReader: boolean;
+  /** Whether a game that has crashed keeps crashing, although the fault is over. */
+  isBadVersion = (_pod: Pod): boolean => false;
   exitCode = 137;
   controllerSeenAtMs = this.api.nowMs;
   /** An outage of the controller begins with this age, because a run is shorter than five minutes. */
@@ -283,6 +285,7 @@ export class World {
 
   #crashes(pod: Pod, name: string): boolean {
     if (name === PROXY.name) return this.isOpen && this.random.chance(isUp(pod, name) ? 0.01 : 0.5);
+    if (name === 'game' && actualStatusOf(pod, name)?.state?.waiting && this.isBadVersion(pod)) return true;
     return this.has(name === 'side' ? 'sidecarCrash' : 'gameCrash', pod);
   }
 
