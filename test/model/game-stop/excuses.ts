@@ -72,7 +72,6 @@ export const excuses = new Excuses({
   // The budget and the readiness gate
   budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
   budgetOfHungVersion: stopping('It needs no slot of `maxUnavailable`.'),
-  silentCountsAsServing: players('Holdfast treats such a server like an occupied one'),
   gateDisabled: updates('`disableReadinessGate: true`, which patches pods while they stay in their Services.'),
   gateOfHotPatch: updates('It does not close the readiness gate.'),
   // Waits that need a person

@@ -59,21 +59,12 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
   }
   const isTakenOut =
     isFirst && isHealthy(world, before) && !isPatchPending(before, api.nowMs) && (isRestart || isClosed(after));
-  const isEnough = (counts: (pod: Pod) => boolean) =>
-    api.pods.filter(counts).length - 1 >= spec.replicas! - (2 - draw.surge);
-  if (!isTakenOut || isEnough((pod) => !isRecovering(world, pod))) return undefined;
+  const isEnough = (count: number) => count - 1 >= spec.replicas! - (2 - draw.surge);
+  const settled = api.pods.filter((pod) => !isRecovering(world, pod));
+  if (!isTakenOut || isEnough(settled.length)) return undefined;
   const isExcused = excuses.apply({
     budgetOfFleet: draw.kind === 'fleet',
-    silentCountsAsServing: isEnough(
-      (pod) => !isRecovering(world, pod) || (playerStateOf(pod) === 'silent' && !isPatchPending(pod, api.nowMs)),
-    ),
-    changeNotInCache:
-      countWithStale(
-        world,
-        api.pods.filter((pod) => !isRecovering(world, pod)),
-      ) -
-        1 >=
-      spec.replicas! - (2 - draw.surge),
+    changeNotInCache: isEnough(countWithStale(world, settled)),
   });
   return isExcused ? undefined : 'the budget counted a restarting pod';
 }
