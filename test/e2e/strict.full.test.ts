@@ -5,6 +5,7 @@ import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { SYSTEM, useChart } from './chart.ts';
 import { testAddedContainers } from './strict/added-containers.suite.ts';
+import { testStoredGamePods } from './strict/games.suite.ts';
 import { testHelperPods } from './strict/helper-pods.suite.ts';
 
 describeWith(VM_PREREQUISITES, 'Holdfast in a strict cluster', () => {
@@ -16,4 +17,5 @@ describeWith(VM_PREREQUISITES, 'Holdfast in a strict cluster', () => {
   });
   describe('the containers that Holdfast adds', () => testAddedContainers(cluster));
   describe('Jobs and pull pods', () => testHelperPods(cluster));
+  describe('game pods that the cluster has changed', () => testStoredGamePods(cluster));
 });
