@@ -1,6 +1,6 @@
 /** The sidecar of the Agones SDK and a hot patch's containers, under a namespace's rules, in meshes and behind a policy. */
 import { expect, onTestFinished, test } from 'vitest';
-import { findCutOffSidecar } from '../../../core/pods/cut-off-sidecar.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Player } from '../../../devstack/arena/client.ts';
 import { gameWorkload } from '../../../devstack/arena/workload.ts';
@@ -47,7 +47,11 @@ async function useNamespace(cluster: ChartFixture, namespace: string, rules: Nam
     waitForOffer: () => waitForPod('a pod is free', (pod) => pod.metadata.labels?.['holdfast.dev/state'] === 'free'),
     apply: (object: object) => cluster.apply({ ...object, metadata: { ...(object as Pod).metadata, namespace } }),
     restrict: () => kubectl('label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted'),
-    readConditions: async () => (await cluster.get('gamedeployment', 'duel', '-n', namespace)).status?.conditions,
+    async readClosedPath() {
+      const { status } = await cluster.get('gamedeployment', 'duel', '-n', namespace);
+      const condition = findCondition(status?.conditions, 'PathClosed');
+      return condition?.status === 'True' ? condition.reason : undefined;
+    },
   };
 }
 
@@ -123,7 +127,8 @@ export function testAddedContainers(cluster: ChartFixture): void {
     const game = await useNamespace(cluster, 'added-egress', {});
     await game.apply(policy('only-dns', [{ ports: [{ port: 53, protocol: 'UDP' }] }]));
     await game.apply(sdkFleet());
-    const { metadata, status } = await game.waitForPod('it is cut off', (pod) => findCutOffSidecar(pod, Date.now()));
+    await expect.poll(game.readClosedPath).toBe('SidecarCannotReachApiServer');
+    const { metadata, status } = (await game.listPods())[0]!;
     expect(await game.kubectl('logs', metadata.name, '--container=agones-sdk')).toMatch(
       /The API server at [\d.]+:443 cannot be reached.*NetworkPolicy/,
     );
@@ -134,6 +139,7 @@ export function testAddedContainers(cluster: ChartFixture): void {
     const to = [{ ipBlock: { cidr: `${endpoints[0].addresses[0]}/32` } }];
     await game.apply(policy('api-server', [{ to, ports: [{ port: ports[0].port }] }]));
     expect((await game.waitForOffer()).metadata.uid).toBe(metadata.uid);
+    await expect.poll(game.readClosedPath).toBeUndefined();
 
     await game.kubectl('delete', 'networkpolicy/api-server');
     // A connection that is open outlives the policy, until the sidecar closes it as idle.
@@ -147,7 +153,7 @@ export function testAddedContainers(cluster: ChartFixture): void {
       },
     );
     await call('allocate');
-    await game.waitForPod('it is cut off again', (pod) => findCutOffSidecar(pod, Date.now()));
+    await expect.poll(game.readClosedPath).toBe('SidecarCannotReachApiServer');
     await game.kubectl('delete', 'networkpolicy/only-dns');
     const claimed = await game.waitForPod(
       'the claim is written',
