@@ -1,7 +1,7 @@
 /** The sidecar of the Agones SDK and a hot patch's containers, under a namespace's rules, in meshes and behind a policy. */
 import { expect, onTestFinished, test } from 'vitest';
 import { findCondition } from '../../../core/util/conditions.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { Player } from '../../../devstack/arena/client.ts';
 import { gameWorkload } from '../../../devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
@@ -49,7 +49,7 @@ async function useNamespace(cluster: ChartFixture, namespace: string, rules: Nam
     restrict: () => kubectl('label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted'),
     async readClosedPath() {
       const { status } = await cluster.get('gamedeployment', 'duel', '-n', namespace);
-      const condition = findCondition(status?.conditions, 'PathClosed');
+      const condition = findCondition<Condition>(status?.conditions, 'PathClosed');
       return condition?.status === 'True' ? condition.reason : undefined;
     },
   };
