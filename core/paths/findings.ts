@@ -62,7 +62,7 @@ export const describeWebhookPath = (
 export const describeSidecarPath = ({ metadata }: Pod): ClosedPath => ({
   reason: 'SidecarCannotReachApiServer',
   message:
-    `The Agones SDK's sidecar in pod ${metadata.name} cannot reach the API server, so the pod takes no match. ` +
+    `The Agones SDK's sidecar in pod ${metadata.name} cannot reach the API server, so its game's calls have no effect. ` +
     `Allow that egress in the namespace's NetworkPolicies. \`kubectl logs ${metadata.name} -c agones-sdk\` has the address and the error.`,
 });
 

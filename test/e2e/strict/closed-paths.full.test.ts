@@ -17,7 +17,7 @@ const EXCLUDED_PORTS = 'traffic.sidecar.istio.io/excludeInboundPorts';
 const SERVER = `
   trap exit TERM
   mkdir /www/cgi-bin; cd /www/cgi-bin
-  printf '%s\\n' '#!/bin/sh' 'echo Content-Type: text/plain; echo' 'netstat -tn | grep -c ":7000 .*ESTABLISHED"' >count
+  printf '%s\\n' '#!/bin/sh' 'printf "Content-Type: text/plain\\r\\n\\r\\n"' 'netstat -tn | grep -c ":7000 .*ESTABLISHED"' >count
   chmod +x count; httpd -p 8080 -h /www
   nc -ll -p 7000 -e cat & wait`;
 
@@ -113,7 +113,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
       (await game.pods()).some((pod) => playerStateOf(pod) === 'occupied'),
     );
     const unblock = await cluster.stack.strict().blockControlPlane(9443);
-    const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=hall');
+    const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=hall', '--delete-emptydir-data');
 
     expect((await game.untilClosed('WebhookUnreachable'))?.message).toMatch(/A firewall .* admission\.hostNetwork/);
     expect(await diagnose('webhook-call')).toMatchObject([
