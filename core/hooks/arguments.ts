@@ -1,8 +1,6 @@
 /** Resolves the arguments of a HookRun from its template, its hook step, and the pod or the rollout. */
 
 import type { HookArgument } from '../../crds/hook-template.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
-import { ownContainersOf } from '../pods/own-containers.ts';
 
 /** An argument with a value. */
 export interface GivenArgument {
@@ -53,25 +51,6 @@ export function resolveArguments(
 export function describeUnresolved(templateName: string, unresolved: readonly string[]): string {
   const names = unresolved.join(', ');
   return `HookTemplate ${templateName}: spec.args ${names} ${unresolved.length === 1 ? 'has' : 'have'} no value.`;
-}
-
-/**
- * Returns the built-in arguments of a lifecycle hook. `PodContainer[i]` and `ModifiedContainer[i]` are container names.
- * An unassigned IP is omitted, so a template that needs it is rejected instead of running with an empty address.
- */
-export function podArguments(pod: Pod, modifiedContainers: readonly string[] = []): GivenArgument[] {
-  const { metadata, spec, status } = pod;
-  // An added container must not shift the indexes of the template's.
-  const containers = [...new Set([...ownContainersOf(pod), ...spec.containers])];
-  const entries: [string, string | undefined][] = [
-    ['PodName', metadata.name],
-    ['PodNamespace', metadata.namespace],
-    ['PodIP', status?.podIP],
-    ['HostIP', status?.hostIP],
-    ...containers.map(({ name }, index): [string, string] => [`PodContainer[${index}]`, name]),
-    ...modifiedContainers.map((name, index): [string, string] => [`ModifiedContainer[${index}]`, name]),
-  ];
-  return entries.flatMap(([name, value]) => (value === undefined || value === '' ? [] : [{ name, value }]));
 }
 
 /** Returns the built-in arguments of a step hook or a background hook. The revisions are values of a pod label. */

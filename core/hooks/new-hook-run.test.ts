@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { HookTemplate, HookTemplateSpec } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { podArguments, resolveArguments } from './arguments.ts';
+import { podArguments } from '../pods/hook-arguments.ts';
+import { resolveArguments } from './arguments.ts';
 import { canaryRunName, lifecycleRunName } from './names.ts';
 import { buildHookRun } from './new-hook-run.ts';
 
