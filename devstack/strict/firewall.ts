@@ -1,5 +1,5 @@
 /** Keeps each real node's nftables table in step with the cluster's pods and NetworkPolicies. */
-import { globSync, readFileSync } from 'node:fs';
+import { appendFileSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { pause } from '../../kubernetes/deadline.ts';
@@ -7,6 +7,7 @@ import { namespaces, pods, type ResourceType } from '../../kubernetes/resource-t
 import type { Namespaces } from '../real-nodes/namespaces.ts';
 import { run } from '../run.ts';
 import type { ServerContext } from '../servers.ts';
+import { logPathIn } from '../stack-files.ts';
 import { waitFor } from '../wait.ts';
 import { watchChanges } from '../watch.ts';
 import type { Network, NetworkPolicy } from './policies.ts';
@@ -68,11 +69,11 @@ export class Firewall {
     await this.#client.close();
   }
 
-  /** Tests stop the API server and nodes, so a failed step is only repeated. */
+  /** Tests stop the API server and nodes, so a failed step is only logged and repeated. */
   async #repeat(step: () => Promise<void>): Promise<void> {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
-      await step().catch(() => {});
+      await step().catch((error: unknown) => appendFileSync(logPathIn(this.#dir, 'firewall'), `${String(error)}\n`));
       await pause(INTERVAL_MS, signal);
     }
   }

@@ -45,8 +45,8 @@ test("mTLS spares the valid ports in the annotation of the pod's own mesh", () =
   };
   const lastRule = (proxy: 'first' | 'last') =>
     meshRules([{ ...admit({ proxy, mtls: true }, { annotations }), ip: '10.201.1.2' }], 'real-1').at(-1);
-  expect(lastRule('last')).toBe('ip daddr 10.201.1.2 tcp dport != 80 meta l4proto tcp reject with tcp reset');
-  expect(lastRule('first')).toBe('ip daddr 10.201.1.2 tcp dport != 90-99 meta l4proto tcp reject with tcp reset');
+  expect(lastRule('last')).toBe('ip daddr 10.201.1.2 tcp dport != { 80 } meta l4proto tcp reject with tcp reset');
+  expect(lastRule('first')).toBe('ip daddr 10.201.1.2 tcp dport != { 90-99 } meta l4proto tcp reject with tcp reset');
 });
 
 test('user IDs come from the range, and others are refused', () => {

@@ -7,7 +7,7 @@ export const USER_IDS = { min: 1_000_680_000, max: 1_000_689_999 };
 export const MINIMUM_REQUESTS = { cpu: '50m', memory: '64Mi' };
 const HOST_PORT_RANGE = 'autopilot.gke.io/host-port-assignment';
 const AGENT = 'telemetry-agent';
-const PROBE_PORT = 15020;
+export const PROBE_PORT = 15020;
 
 /** Answers a rewritten probe, /app-health/<http or tcp>/<port>/<path>, with the result of the original. */
 const ANSWER_PROBE = `IFS=/ read -r _ _ kind port path

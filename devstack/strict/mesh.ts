@@ -36,8 +36,6 @@ function exceptPorts({ metadata }: Endpoint, direction: 'Inbound' | 'Outbound'):
     return Number(first) > 0 && Number(first) <= Number(last) && Number(last) < 65_536;
   };
   const ranges = (metadata.annotations?.[annotation] ?? '').split(',').map((range) => range.trim());
-  return ranges
-    .filter(isValid)
-    .map((range) => `tcp dport != ${range} `)
-    .join('');
+  const valid = ranges.filter(isValid);
+  return valid.length > 0 ? `tcp dport != { ${valid.join(', ')} } ` : '';
 }

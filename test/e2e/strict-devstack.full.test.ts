@@ -64,8 +64,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'the strict devstack', () => {
 
   test('strict mTLS admits only excluded ports, and calls from the mesh to a Service', async () => {
     await stack.strict().configure('mesh', { proxy: 'native', mtls: true, userIds: true, limitRange: true });
+    // More ports than one nftables rule has expressions, and one of them twice.
+    const excluded = [7000, ...Array.from({ length: 200 }, (_, index) => 7000 + index)];
     const [target, ...callers] = await Promise.all([
-      startPod('mesh', 'target', {}, { 'traffic.sidecar.istio.io/excludeInboundPorts': '7000' }),
+      startPod('mesh', 'target', {}, { 'traffic.sidecar.istio.io/excludeInboundPorts': excluded.join() }),
       startPod('mesh', 'near'),
       startPod('mesh', 'far', { nodeName: 'real-2' }),
     ]);
