@@ -1,10 +1,12 @@
 /** Real nodes for one suite, on which the controller and Temporal run as the chart's pods. */
 import { afterAll, beforeAll, beforeEach } from 'vitest';
+import { API_VERSION } from '../../crds/api.ts';
 import { readGameStatus, sendOnce } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { publishVmImages } from '../../devstack/vm/images.ts';
 import { type Commands, commandsFor } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
 import { podsOf } from './fixture.ts';
 import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from './images.ts';
 
@@ -14,15 +16,22 @@ export const ARENA = 'gamedeployment/arena';
 
 export type ChartFixture = Commands & { stack: Devstack };
 
+interface ChartOptions {
+  kvmNodes?: number;
+  strict?: boolean;
+  beforeInstall?: (cluster: ChartFixture) => Promise<unknown>;
+}
+
 /** Call in a `describe` block. Installs the chart with VMs, in a namespace with `restricted` Pod Security. */
-export function useChart(realNodes: number, values: object = {}, { kvmNodes = 0, strict = false } = {}): ChartFixture {
+export function useChart(realNodes: number, values: object = {}, options: ChartOptions = {}): ChartFixture {
+  const { kvmNodes = 0, strict, beforeInstall } = options;
   const cluster = {} as ChartFixture;
   beforeAll(async () => {
     const stack = await startDevstack({ realNodes, kvmNodes, strict, components: [] });
     Object.assign(cluster, { stack }, commandsFor(stack.env));
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     await stack.api('POST', '/api/v1/namespaces', { metadata: { name: 'holdfast-system', labels } });
-    await Promise.all([publishChartImages(stack), publishVmImages(stack)]);
+    await Promise.all([publishChartImages(stack), publishVmImages(stack), beforeInstall?.(cluster)]);
     // An emulated node takes minutes to unpack each image.
     const timeout = kvmNodes > 0 ? ['--timeout=20m'] : [];
     await Promise.all([
@@ -34,6 +43,7 @@ export function useChart(realNodes: number, values: object = {}, { kvmNodes = 0,
       publishGameServer(stack, 1),
       publishGameServer(stack, 2),
     ]);
+    if (strict) await waitForOwnerKinds(cluster);
   });
   afterAll(() => cluster.stack?.stop());
   beforeEach(({ onTestFailed }) =>
@@ -45,12 +55,27 @@ export function useChart(realNodes: number, values: object = {}, { kvmNodes = 0,
   return cluster;
 }
 
+/** OwnerReferencesPermissionEnforcement refuses an owner of a new kind for up to 30 s, until it reads the API's kinds again. */
+async function waitForOwnerKinds({ exec }: ChartFixture) {
+  const owner = {
+    apiVersion: API_VERSION,
+    kind: 'GameDeployment',
+    name: 'probe',
+    uid: 'probe',
+    blockOwnerDeletion: true,
+  };
+  const probe = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'probe', ownerReferences: [owner] } };
+  const args = ['create', '--filename=-', '--dry-run=server', '--as=system:serviceaccount:holdfast-system:holdfast'];
+  await eventually('the API server knows the kinds of owners', () => exec('kubectl', args, probe));
+}
+
 /** Returns the match that each game server keeps in /dev/shm, with the identity of its pod. */
 export async function readMatches(cluster: ChartFixture) {
   const matches = (await podsOf(cluster, 'arena')).map(async ({ metadata, status }) => {
     const ip = status!.podIP!;
     const { version, score, saves } = await readGameStatus(cluster.stack, ip);
-    return { version, score, saves, uid: metadata.uid, ip, restarts: status?.containerStatuses?.[0]?.restartCount };
+    const game = status?.containerStatuses?.find(({ name }) => name === 'game');
+    return { version, score, saves, uid: metadata.uid, ip, restarts: game?.restartCount };
   });
   return Promise.all(matches);
 }

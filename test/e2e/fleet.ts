@@ -46,7 +46,8 @@ async function listPods({ stack }: ChartFixture, query: string): Promise<Pod[]> 
 /** Returns the free pods once they have these images, one for each pod. */
 export function waitForOffers(cluster: ChartFixture, app: string, images: string[]): Promise<Pod[]> {
   const read = () => listPods(cluster, `labelSelector=app=${app},holdfast.dev/state=free`);
-  const imagesOf = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image).sort();
+  const imagesOf = (pods: Pod[]) =>
+    pods.map(({ spec }) => spec.containers.find(({ name }) => name === 'game')?.image).sort();
   return eventually(`${app} offers [${images}]`, read, { until: (pods) => imagesOf(pods).join() === images.join() });
 }
 

@@ -1,6 +1,6 @@
-/** The main path of each feature that needs a kubelet, on two real nodes with one Helm installation. */
+/** The main path of each feature that needs a kubelet, on two strict real nodes with one Helm installation. */
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { API_VERSION } from '../../crds/api.ts';
 import { Player } from '../../devstack/arena/client.ts';
@@ -9,6 +9,8 @@ import { gameWorkload } from '../../devstack/arena/workload.ts';
 import { publishShop } from '../../devstack/gateway/shop.ts';
 import { startTraefik } from '../../devstack/gateway/traefik.ts';
 import { S3_PREREQUISITES } from '../../devstack/s3.ts';
+import { MINIMUM_REQUESTS, USER_IDS } from '../../devstack/strict/injector.ts';
+import { GUEST_PORTS } from '../../devstack/vm/guest.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { createUser, EDITOR } from '../integration/dashboard/browser-fixture.ts';
@@ -30,28 +32,41 @@ import {
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
 import { Shop } from './shop.ts';
+import { MeshedVm, RESTRICTIONS, restrictHoldfast, restrictShop, restrictWorkloads } from './strict/installation.ts';
 import { expectAccessByPortForward, tryTemporalPorts } from './temporal.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from './vm/fixture.ts';
-import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from './vm/repository.ts';
+import { backUp, backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from './vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
 
 describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed with Helm', () => {
   // A second replica would unpack the largest image once more. helm.full.test.ts has two.
-  const cluster = useChart(2, { replicas: 1, execHooks: { enabled: true }, deployments: { mode: 'opt-in' } });
+  const values = {
+    replicas: 1,
+    execHooks: { enabled: true },
+    deployments: { mode: 'opt-in' },
+    networkPolicy: { enabled: true },
+    allPods: { minRequests: MINIMUM_REQUESTS },
+    podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
+  };
+  const cluster = useChart(2, values, { strict: true, beforeInstall: restrictHoldfast });
+  beforeAll(() => Promise.all([restrictWorkloads(cluster), restrictShop(cluster, 'shop')]));
   const s3 = useS3();
   let booting: Promise<GuestVm> | undefined;
   const sharedVm = () => (booting ??= bootVm(cluster, 'shared', NAT));
+  let creating: Promise<void> | undefined;
+  const repository = () => (creating ??= createRepository(cluster, s3()));
 
   test.concurrent('the controller is ready, and runs as non-root on a read-only file system', async () => {
     const { items } = await cluster.get('pods', SYSTEM, '--selector=app.kubernetes.io/component=controller');
     expect(items).toMatchObject([{ status: { containerStatuses: [{ ready: true }] } }]);
     const exec = (...command: string[]) => cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...command);
-    expect(await exec('id', '-u')).toBe('1000\n');
+    expect(await exec('id', '-u')).toBe(`${USER_IDS.min}\n`);
     await expect(exec('touch', '/tmp/file')).rejects.toThrow('Read-only file system');
   });
 
-  test.concurrent('a pod in another namespace is refused on every port of Temporal', async () => {
-    expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
+  test.concurrent('a pod that bypasses the NetworkPolicies and the mesh is refused on every port of Temporal', async () => {
+    const { nodeName } = (await cluster.get('pod/holdfast-temporal-0', SYSTEM)).spec;
+    expect(await tryTemporalPorts(cluster, { nodeName, hostNetwork: true })).toEqual([{ 7233: 'needs a certificate' }]);
   });
 
   test.concurrent('an administrator reaches Temporal and its UI through a port-forward', () =>
@@ -144,7 +159,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     expect(shutdown).toEqual({ wasClean: true });
     expect(await vm.pod()).toMatchObject({
       metadata: { uid: metadata.uid },
-      status: { podIP: status?.podIP, containerStatuses: [{ restartCount: 0 }] },
+      status: { podIP: status?.podIP, containerStatuses: [{ restartCount: 0 }, { restartCount: 0 }] },
     });
     const notes = [
       /^Created by/,
@@ -171,7 +186,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     });
 
   test.concurrent('a backup in a bucket restores both disks of a writing guest to one instant', async () => {
-    const [vm] = await Promise.all([bootWithDataDisk(cluster, 'counter'), createRepository(cluster, s3())]);
+    const [vm] = await Promise.all([bootWithDataDisk(cluster, 'counter'), repository()]);
     await startCounting(vm);
     const expectInstant = await backUpWhileCounting(cluster, vm, 'whole');
     await Promise.all([vm.delete(), cluster.holdfast('vm', 'restore', 'whole', '--name=copy')]);
@@ -201,6 +216,21 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       .poll(readLatest)
       .toEqual(['migrate by an unnamed sender (not verified)', expect.stringMatching(/^Migrated live from node/)]);
   });
+
+  if (IS_FULL)
+    test('a VM in User mode stays in a strict mesh, where it is backed up and migrates live', async () => {
+      await cluster.stack.strict().configure('default', { ...RESTRICTIONS, proxy: 'last', mtls: true, cni: true });
+      await GuestVm.create(cluster.stack, 'meshed', {
+        network: { mode: 'User', ports: Object.values(GUEST_PORTS).map((port) => ({ port })) },
+      });
+      const vm = new MeshedVm(cluster.stack, 'meshed');
+      await vm.waitForBoot();
+      expect((await vm.pod()).spec.containers.map(({ name }) => name)).toEqual(['vm', 'istio-proxy']);
+      await Promise.all([repository(), createBackup(cluster.stack, vm, 'meshed-claim')]);
+      await expectBackupToEnd(cluster.stack, 'meshed-claim', 'Completed');
+      await backUp(cluster, vm, 'meshed-bucket');
+      await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
+    });
 
   test("the chart's roles allowed every write", () => expectNoForbiddenWrites(cluster.stack));
 });

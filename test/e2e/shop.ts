@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { createIfAbsent } from '../../devstack/api.ts';
 import { shopImage } from '../../devstack/gateway/shop.ts';
 import { countVersion, failuresOf, Visitors, visit } from '../../devstack/gateway/visitors.ts';
 import type { Devstack } from '../../devstack/stack.ts';
@@ -86,7 +87,7 @@ export class Shop {
     const read = async () =>
       (await this.developer.get('pods')).items.map(({ spec, status }: Pod) => ({
         image: spec?.containers[0]?.image,
-        ready: status?.containerStatuses?.[0]?.ready,
+        ready: status?.containerStatuses?.every(({ ready }) => ready),
       }));
     const wanted = Array(replicasOf(this.#options)).fill({ image: shopImage(version), ready: true });
     await waitForValue(read, wanted);
@@ -175,7 +176,7 @@ function buildObjects(namespace: string, version: string, options: ShopOptions):
 
 /** Creates the namespace, and a ServiceAccount that has the role `edit` there and may also edit routes. */
 async function createDeveloper({ kubectl, stack }: Cluster, namespace: string): Promise<Commands> {
-  await kubectl('create', 'namespace', namespace);
+  await createIfAbsent(stack.api, '/api/v1/namespaces', { metadata: { name: namespace } });
   const create = (...args: string[]) => kubectl('create', ...args, `--namespace=${namespace}`);
   const subject = `--serviceaccount=${namespace}:developer`;
   await create('serviceaccount', 'developer');

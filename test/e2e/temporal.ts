@@ -7,6 +7,7 @@ import { expect } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
+import { PROBE_PORT } from '../../devstack/strict/injector.ts';
 import { createAuthority, issueCertificate } from '../../workers/temporal/built-in/x509.ts';
 import { eventually } from '../support/eventually.ts';
 import { type ChartFixture, SYSTEM } from './chart.ts';
@@ -39,19 +40,21 @@ export async function listTemporalPods({ get }: ChartFixture): Promise<Pod[]> {
   return items.filter(({ metadata }: Pod) => metadata.deletionTimestamp === undefined);
 }
 
-/** Every TCP port that the pod listens on, loopback included. */
+/** Every TCP port that the pod listens on, loopback included, except that of an injected proxy. */
 function listPorts(pod: Pod) {
   const { pid } = findContainerProcess(pod, 'temporal', /temporal/);
   const rows = ['tcp', 'tcp6'].flatMap((table) => readFileSync(`/proc/${pid}/net/${table}`, 'utf8').split('\n'));
   const listening = rows.map((row) => row.trim().split(/\s+/)).filter((fields) => fields[3] === '0A');
-  return listening.map(([, address]) => Number.parseInt(address!.split(':')[1]!, 16));
+  return listening
+    .map(([, address]) => Number.parseInt(address!.split(':')[1]!, 16))
+    .filter((port) => port !== PROBE_PORT);
 }
 
 /**
- * Connects from a pod in `default`, without a certificate and with one of another authority. Returns, for each of
+ * Connects from a pod in another namespace, without a certificate and with one of another authority. Returns, for each of
  * Temporal's pods, the outcome on the ports that accept a connection.
  */
-export async function tryTemporalPorts(cluster: ChartFixture) {
+export async function tryTemporalPorts(cluster: ChartFixture, podSpec: object = {}) {
   const targets = (await listTemporalPods(cluster)).map((pod) => ({ ip: pod.status!.podIP, ports: listPorts(pod) }));
   const lifetime = { fromMs: Date.now(), untilMs: Date.now() + 3_600_000 };
   const authority = await createAuthority('holdfast-temporal-ca', lifetime);
@@ -60,12 +63,14 @@ export async function tryTemporalPorts(cluster: ChartFixture) {
   const name = `visitor-${randomUUID().slice(0, 8)}`;
   const { repository, tag } = CHART_IMAGE_VALUES.image;
   const command = ['node', '--input-type=module', '--eval', TRY_PORTS, input];
-  await cluster.kubectl('run', name, `--image=${repository}:${tag}`, '--restart=Never', '--command', '--', ...command);
+  const scope = '--namespace=kube-public';
+  const flags = [`--image=${repository}:${tag}`, '--restart=Never', `--overrides=${JSON.stringify({ spec: podSpec })}`];
+  await cluster.kubectl('run', name, scope, ...flags, '--command', '--', ...command);
   await eventually('the pod has ended', async () =>
-    /Succeeded|Failed/.test((await cluster.get('pod', name)).status.phase),
+    /Succeeded|Failed/.test((await cluster.get('pod', name, scope)).status.phase),
   );
-  const output = await cluster.kubectl('logs', name);
-  await cluster.kubectl('delete', 'pod', name);
+  const output = await cluster.kubectl('logs', name, scope);
+  await cluster.kubectl('delete', 'pod', name, scope);
   return JSON.parse(output);
 }
 
