@@ -67,14 +67,18 @@ async function explainPod(context: DoctorContext, pod: Pod): Promise<string> {
   if (isTerminating(pod)) return 'it is terminating';
   const scheduled = findCondition(pod.status?.conditions, 'PodScheduled');
   if (scheduled?.status === 'False') return scheduled.message ?? 'it has no node';
-  const failure = pod.status?.containerStatuses?.map(describeFailure).find((text) => text !== undefined);
+  // Only an injector gives these pods init containers. While one fails, the others merely wait.
+  const initStatuses = (pod.status?.initContainerStatuses ?? []).filter(({ ready }) => !ready);
+  const failure = [...initStatuses, ...(pod.status?.containerStatuses ?? [])]
+    .map(describeFailure)
+    .find((text) => text !== undefined);
   // Only an event tells of a volume that cannot be mounted.
   return failure ?? (await readLastWarning(context, pod)) ?? 'it is starting';
 }
 
 function describeFailure({ name, state, lastState }: ContainerStatus): string | undefined {
   const { reason, message } = state?.waiting ?? state?.terminated ?? {};
-  if (reason === undefined || reason === 'ContainerCreating') return undefined;
+  if (reason === undefined || ['ContainerCreating', 'PodInitializing'].includes(reason)) return undefined;
   const lastLine = (lastState?.terminated?.message ?? message)?.trim().split('\n').at(-1);
   return [`container ${name}`, reason, lastLine].filter(Boolean).join(': ');
 }

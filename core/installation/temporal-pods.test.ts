@@ -9,7 +9,11 @@ const written = (field: string) => ({ managedFields: [{ time: at(60), fieldsV1: 
 function temporalPod(created: number, started?: number, secretName = SERVER_SECRET) {
   const state = started === undefined ? { waiting: {} } : { running: { startedAt: at(started) } };
   const metadata = { name: 'holdfast-temporal-0', creationTimestamp: at(created) };
-  return { metadata, spec: { volumes: [{ secret: { secretName } }] }, status: { containerStatuses: [{ state }] } };
+  const containerStatuses = [
+    { name: 'injected', state: { waiting: {} } },
+    { name: 'proxy', state },
+  ];
+  return { metadata, spec: { volumes: [{ secret: { secretName } }] }, status: { containerStatuses } };
 }
 
 test.each([

@@ -10,6 +10,8 @@ export const AUTHORITY_SECRET = 'holdfast-temporal-ca';
 export const SERVER_SECRET = 'holdfast-temporal-server';
 export const CLIENT_SECRET = 'holdfast-temporal-client';
 export const TEMPORAL_POD_SELECTOR: string = `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL} in (temporal,temporal-server)`;
+/** The containers that mount the server's Secret. An injected one does not. */
+const AUTHORITY_READERS = ['temporal', 'proxy'];
 
 export function mountsServerSecret({ volumes }: Pod['spec']): boolean {
   const mounted = (volumes ?? []) as { secret?: { secretName?: string } }[];
@@ -23,7 +25,8 @@ export function mountsServerSecret({ volumes }: Pod['spec']): boolean {
 export function predatesAuthority(pod: Pod, authority: KubernetesObject): boolean {
   const writtenAtMs = dataWrittenAtMs(authority);
   const isEarlier = (timestamp: string | undefined): boolean => !timestamp || parseTimestampMs(timestamp) < writtenAtMs;
-  const starts = pod.status?.containerStatuses?.map(({ state }) => state?.running?.startedAt) ?? [undefined];
+  const readers = pod.status?.containerStatuses?.filter(({ name }) => AUTHORITY_READERS.includes(name));
+  const starts = readers?.map(({ state }) => state?.running?.startedAt) ?? [undefined];
   return (
     mountsServerSecret(pod.spec) &&
     !isTerminating(pod) &&
