@@ -53,17 +53,17 @@ test('keeps the certificate when applied again, with a new image, and with a new
   };
   expect(findCertificateFault(serving, Date.now())).toBeUndefined();
   await (await render()).apply();
-  await expectTrusted(issued, 4);
+  await expectTrusted(issued, 5);
 
   const image = { ...IMAGE, tag: 'next' };
   await (await render({ image })).apply();
-  await expectTrusted(issued, 4);
+  await expectTrusted(issued, 5);
 
   const next = await render({ image, deployments: { mode: 'opt-in' } });
   await expect(next.runJob()).rejects.toThrow('has not been applied');
   expect(await next.apply()).toContain(`job.batch/${next.job.metadata.name} created`);
   await next.runJob();
-  await expectTrusted(issued, 5);
+  await expectTrusted(issued, 6);
 });
 
 test('the Job of the 0.5.0 chart still works, and an upgrade keeps its certificate', async () => {
@@ -79,7 +79,7 @@ test('the Job of the 0.5.0 chart still works, and an upgrade keeps its certifica
   const chart = await render();
   await chart.apply();
   await chart.runJob();
-  await expectTrusted(data, 4);
+  await expectTrusted(data, 5);
 });
 
 test('takes over the certificate of an earlier installation', async () => {
@@ -90,7 +90,7 @@ test('takes over the certificate of an earlier installation', async () => {
   const chart = await render();
   await chart.apply();
   await chart.runJob();
-  await expectTrusted(data, 4);
+  await expectTrusted(data, 5);
 });
 
 test("the Job's pod gets no sidecar", async () => {
