@@ -1,8 +1,10 @@
-/** From a trial installation to Temporal on PostgreSQL, around a paused canary. The tests depend on their order. */
+/** From a trial installation to Temporal on PostgreSQL, around a paused canary, in the strictest namespace. The tests depend on their order. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { CONTROL_PLANE_IP } from '../../devstack/real-nodes/addresses.ts';
+import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { POSTGRES_PREREQUISITE } from '../../devstack/temporal-postgres.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
@@ -14,6 +16,7 @@ import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import {
   ARENA,
+  type ChartFixture,
   RELEASE,
   readMatches,
   readPipelineEnvironment,
@@ -24,22 +27,57 @@ import {
 } from './chart.ts';
 import { publishProductionTemporal } from './images.ts';
 import { startDatabase } from './postgres.ts';
+import { STRICTEST_RULES, STRICTEST_VALUES } from './strict/strictest.ts';
 import { expectAccessByPortForward, listTemporalPods, tryTemporalPorts } from './temporal.ts';
 
 const ROLLOUT = 'gamedeployment/default/arena/rollout';
 const PORTS = [7233, 7234, 7235, 7239].flatMap((port) => [port, port - 300]);
+/** No NetworkPolicy keeps a pod's own node out. */
+const FROM_NODE = { hostNetwork: true };
 
 function readScripts(page: string, heading: string) {
   const text = readFileSync(join(ROOT, page), 'utf8').split(heading)[1]!;
   return [...text.matchAll(/```sh\n(.*?)```/gs)].map(([, script]) => script!);
 }
 
-describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way to production', () => {
-  // IDs as OpenShift assigns them, which no image has a name for.
-  const cluster = useChart(1, {
-    vm: { enabled: false },
-    podSecurityContext: { runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000 },
+async function restrict(cluster: ChartFixture) {
+  await cluster.stack.strict().configure('holdfast-system', STRICTEST_RULES);
+  // For the pipeline, which the manual asks a user to admit.
+  const ingress = [{ from: [{ ipBlock: { cidr: `${CONTROL_PLANE_IP}/32` } }], ports: [{ port: 7233 }] }];
+  const metadata = { name: 'pipeline', namespace: 'holdfast-system' };
+  await cluster.apply({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata,
+    spec: { podSelector: {}, ingress },
   });
+}
+
+/** Puts the database behind a Service of a strict mesh, which only pods with a proxy can call. Returns the login. */
+async function relayThroughMesh(cluster: ChartFixture, login: Record<string, string>) {
+  const scope = '--namespace=database';
+  await cluster.stack.strict().configure('database', { proxy: 'native', mtls: true });
+  const relay = ['nc', '-ll', '-p', '5432', '-e', 'nc', login.host!, login.port!];
+  await cluster.kubectl(
+    'run',
+    'db',
+    scope,
+    `--image=${BUSYBOX_IMAGE}`,
+    '--port=5432',
+    '--expose',
+    '--command',
+    '--',
+    ...relay,
+  );
+  await cluster.kubectl('wait', 'pod/db', scope, '--for=condition=Ready', '--timeout=10m');
+  return { ...login, host: 'db.database.svc', port: '5432' };
+}
+
+describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way to production', () => {
+  // With their injected containers, the pods would not fit on a node with two cores.
+  const resources = { requests: { cpu: '50m', memory: '384Mi' } };
+  const values = { ...STRICTEST_VALUES, vm: { enabled: false }, resources, temporal: { postgres: { resources } } };
+  const cluster = useChart(1, values, { strict: true, beforeInstall: restrict });
   let database: Awaited<ReturnType<typeof startDatabase>>;
   let original: Awaited<ReturnType<typeof readMatches>>;
 
@@ -112,7 +150,7 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
   afterAll(() => database?.stop());
 
   test('the trial Temporal is closed to pods, and open to a port-forward', async () => {
-    expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
+    expect(await tryTemporalPorts(cluster, FROM_NODE)).toEqual([{ 7233: 'needs a certificate' }]);
     await expectAccessByPortForward(cluster, 'holdfast-temporal-0');
   });
 
@@ -151,7 +189,7 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
 
   test('one upgrade moves to PostgreSQL, with 30 days of history, and the canary stays paused', async () => {
     const before = await readMatches(cluster);
-    await putSecret('temporal-db', database.login);
+    await putSecret('temporal-db', await relayThroughMesh(cluster, database.login));
     await moveTo('temporal-db');
     await expectFirstStart();
     expect((await cluster.get('statefulsets', SYSTEM)).items).toEqual([]);
@@ -166,7 +204,7 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
 
   test('the production Temporal is closed to pods, and open to a port-forward', async () => {
     const closed = Object.fromEntries(PORTS.map((port) => [port, 'needs a certificate']));
-    expect(await tryTemporalPorts(cluster)).toEqual([closed, closed]);
+    expect(await tryTemporalPorts(cluster, FROM_NODE)).toEqual([closed, closed]);
     await expectAccessByPortForward(cluster, 'deployment/holdfast-temporal');
   });
 

@@ -56,7 +56,7 @@ spec:
         - name: temporal
           {{- include "holdfast.temporalContainer" (list . "server") | nindent 10 }}
           # The client certificate is the authorization, so the server needs no authorizer.
-          command: {{ include "holdfast.postgresCommand" (list . "exec temporal-server --config-file=/etc/holdfast/server.yaml --allow-no-auth start") }}
+          command: {{ include "holdfast.postgresCommand" (list . (print (.Files.Get "temporal/wait-for-database.sh") "exec temporal-server --config-file=/etc/holdfast/server.yaml --allow-no-auth start")) }}
           env:
             # Temporal does not start without a user name and a home, and an assigned ID has neither.
             - { name: USER, value: temporal }

@@ -13,6 +13,7 @@ const MAIN_PATHS = [
   'e2e/old-kubelets',
   'e2e/production',
   'e2e/strict',
+  'e2e/strict/chart',
   'e2e/upgrade',
   'e2e/vm/availability',
   'e2e/vm/guest-agent',
