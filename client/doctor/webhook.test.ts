@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { doctorContext } from '../../test/support/fixtures/doctor.ts';
 import type { DoctorContext } from './context.ts';
-import { checkCertificate } from './webhook.ts';
+import { checkCertificate, checkWebhook } from './webhook.ts';
 
 test('one webhook without a caBundle is a problem, and the fix covers the certificate Job', async () => {
   const service = { namespace: 'holdfast-system', name: 'holdfast-admission' };
@@ -10,5 +11,16 @@ test('one webhook without a caBundle is a problem, and the fix covers the certif
   ];
   expect(await checkCertificate({} as DoctorContext, { metadata: { name: 'holdfast' }, webhooks })).toMatchObject([
     { status: 'problem', fix: expect.stringContaining('sync the whole application') },
+  ]);
+});
+
+test('without an endpoint, the webhook that fails closed only for probes does not make evictions look refused', async () => {
+  const clientConfig = { service: { namespace: 'holdfast-system', name: 'holdfast-admission' } };
+  const webhooks = [
+    { name: 'pod-eviction.holdfast.dev', failurePolicy: 'Ignore', clientConfig },
+    { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', clientConfig },
+  ];
+  expect(await checkWebhook(doctorContext([]), webhooks)).toMatchObject([
+    { status: 'problem', message: expect.stringContaining('requests pass without its review') },
   ]);
 });

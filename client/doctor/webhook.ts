@@ -1,4 +1,5 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
+import { PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../crds/api.ts';
 import type { KubernetesObject, LabelSelector } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -73,9 +74,9 @@ export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]):
 }
 
 function describeOutage(webhooks: Webhook[]): string {
-  if (webhooks.some(({ failurePolicy }) => failurePolicy !== 'Ignore'))
+  if (webhooks.some(({ name, failurePolicy }) => failurePolicy !== 'Ignore' && name !== PROBE_WEBHOOK.name))
     return 'the requests that it should review are refused';
-  const drains = webhooks.some(({ name }) => name === EVICTION_WEBHOOK) ? ', and drains do not wait' : '';
+  const drains = webhooks.some(({ name }) => name === EVICTION_WEBHOOK) ? ', and drains run no hook' : '';
   return `requests pass without its review${drains}`;
 }
 

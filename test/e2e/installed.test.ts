@@ -232,5 +232,19 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
     });
 
+  test('without the admission server, the workload says so, and a budget keeps a claimed server', async () => {
+    await cluster.apply(arenaFleet('last'));
+    const { pod, player } = await claimAndJoin(cluster, 'last');
+    await cluster.kubectl('scale', SYSTEM, 'deployment/holdfast-admission', '--replicas=0');
+    await cluster.kubectl('cordon', (await cluster.get(`pod/${pod}`)).spec.nodeName);
+    await cluster.waitFor('gamedeployment/last', 'PathClosed');
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } };
+    expect(await cluster.stack.api('POST', `/api/v1/namespaces/default/pods/${pod}/eviction`, eviction)).toMatchObject({
+      status: 429,
+      body: { details: { causes: [{ reason: 'DisruptionBudget' }] } },
+    });
+    expect(await player.send('version')).toBe('1');
+  });
+
   test("the chart's roles allowed every write", () => expectNoForbiddenWrites(cluster.stack));
 });

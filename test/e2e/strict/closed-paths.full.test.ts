@@ -78,7 +78,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
     await game.apply(server(2, { [EXCLUDED_PORTS]: '7000', version: '2' }));
     const { message } = (await game.untilClosed('GameUnreachable'))!;
     expect(message).toMatch(new RegExp(`container istio-proxy .* Add 8080 to the annotation ${EXCLUDED_PORTS}`));
-    expect(await diagnose('paths')).toContainEqual(expect.objectContaining({ status: 'problem', fix: message }));
+    expect(await diagnose('paths')).toContainEqual(expect.objectContaining({ status: 'warning', fix: message }));
 
     const updated = (await game.pods()).find(({ metadata }) => metadata.annotations?.version === '2')!;
     const player = await game.join(updated);
