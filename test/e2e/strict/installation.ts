@@ -14,6 +14,8 @@ export const RESTRICTIONS = { defaultDeny: true, userIds: true, limitRange: true
 
 /** Besides the API server, this address has the tests' players, gateway, pipeline and bucket. */
 const OUTSIDE = [{ ipBlock: { cidr: `${CONTROL_PLANE_IP}/32` } }];
+/** kube-proxy gives a call from outside to a Service the address of the node that it passes. */
+const NODES = [{ ipBlock: { cidr: CONTROL_PLANE_IP.replace(/\d+$/, '0/24') } }];
 const HOLDFAST = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'holdfast-system' } } }];
 
 const withLabel = (key: string) => ({ matchExpressions: [{ key, operator: 'Exists' }] });
@@ -28,7 +30,7 @@ export async function restrictHoldfast(cluster: ChartFixture) {
   const podSelector = { matchLabels: { 'app.kubernetes.io/component': 'temporal' } };
   await allow(cluster, 'holdfast-system', 'pipeline', {
     podSelector,
-    ingress: [{ from: OUTSIDE, ports: ports(7233) }],
+    ingress: [{ from: NODES, ports: ports(7233) }],
   });
 }
 
