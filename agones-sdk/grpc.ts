@@ -10,9 +10,9 @@ export const describeUnimplemented = (call: string): string =>
   `Holdfast does not implement ${call.slice(0, 100)}. It serves the stable calls, GetList and RemoveListValue`;
 
 const acknowledge =
-  <T>(call: (request: T) => void) =>
-  (request: T): object => {
-    call(request);
+  <T>(call: (request: T) => Promise<void> | void) =>
+  async (request: T): Promise<object> => {
+    await call(request);
     return {};
   };
 

@@ -44,7 +44,8 @@ export function createRestServer(sidecar: Sidecar): Server {
 async function serve(sidecar: Sidecar, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const call = `${request.method} ${pathOf(request)}`;
   if (call === `GET ${WATCH_PATH}`) return await watch(sidecar, response);
-  if (call !== 'POST /health') return send(response, 200, answer(sidecar, request, await readBody(request)) ?? '{}');
+  if (call !== 'POST /health')
+    return send(response, 200, (await answer(sidecar, request, await readBody(request))) ?? '{}');
   // A client may send all its pings in one body.
   sidecar.ping();
   for await (const _ of request) sidecar.ping();
@@ -52,7 +53,7 @@ async function serve(sidecar: Sidecar, request: IncomingMessage, response: Serve
 }
 
 /** Returns the body of the response, unless that is empty. */
-function answer(sidecar: Sidecar, request: IncomingMessage, body: string): string | undefined {
+async function answer(sidecar: Sidecar, request: IncomingMessage, body: string): Promise<string | undefined> {
   const path = pathOf(request);
   const list = (): string => decodeName(LIST_PATH.exec(path)?.[1] ?? '');
   const set = (field: 'labels' | 'annotations'): void => {
@@ -77,7 +78,7 @@ function answer(sidecar: Sidecar, request: IncomingMessage, body: string): strin
   const call = calls[`${request.method} ${path.replace(LIST_PATH, 'LIST')}`];
   if (call === undefined)
     throw new ConnectError(describeUnimplemented(`${request.method} ${path}`), Code.Unimplemented);
-  return call() as string | undefined;
+  return (await call()) as string | undefined;
 }
 
 async function watch(sidecar: Sidecar, response: ServerResponse): Promise<void> {

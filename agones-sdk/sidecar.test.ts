@@ -1,6 +1,6 @@
 /** A sidecar that starts without the API server. test/integration/agones-sdk has its protocols. */
 import { setImmediate as settle } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { SDK_PORTS } from '../core/pods/agones-sdk.ts';
 import { STATE_LABEL } from '../crds/api.ts';
 import type { Pod } from '../crds/kubernetes.ts';
@@ -8,7 +8,7 @@ import { merge } from '../test/support/strategic-merge.ts';
 import { describeClosedPath } from './own-pod.ts';
 import { Sidecar, TICK_MS } from './sidecar.ts';
 
-it('answers from the first call, and writes every call once the API server is in reach', async () => {
+it('answers all but Allocate from the first call, and writes every call once the API server is in reach', async () => {
   const metadata = { name: 'arena-a', uid: 'a', labels: {}, annotations: {} };
   const server = {
     isOpen: false,
@@ -38,9 +38,13 @@ it('answers from the first call, and writes every call once the API server is in
   sidecar.ready();
   await play(60_000);
   expect([sidecar.isServing, sidecar.get().status?.state]).toEqual([false, 'Ready']);
-  sidecar.allocate();
+  const onAllocated = vi.fn();
+  void sidecar.allocate().then(onAllocated);
+  await play(6_000);
+  expect(onAllocated).not.toHaveBeenCalled();
   server.isOpen = true;
   await play(6_000);
+  expect(onAllocated).toHaveBeenCalled();
   expect(server.pod.metadata.labels).toMatchObject({ 'agones.dev/sdk-mode': 'duel', [STATE_LABEL]: 'claimed' });
   expect([sidecar.isServing, sidecar.get().status?.address]).toEqual([true, '10.0.0.7']);
 });

@@ -40,6 +40,8 @@ export class Sidecar {
   readonly #metadata = new PendingMetadata();
   readonly #health: HealthCheck;
   readonly #view: View;
+  /** A game must take no players on a claim that nobody else may ever learn of. */
+  readonly #connected = Promise.withResolvers<void>();
   #needsRead = true;
   #ticks = 0;
   #metadataDueAtTick = 0;
@@ -74,19 +76,21 @@ export class Sidecar {
     this.#change(() => this.#game.ready());
   }
 
-  allocate(): void {
+  async allocate(): Promise<void> {
     this.#change(() => {
       if (this.#game.state !== 'Allocated') this.#view.recordAllocation(this.#ports.nowMs());
       this.#game.claim('allocated');
     });
+    await this.#connected.promise;
   }
 
   /** 0 stands for no limit. */
-  reserve(seconds: bigint): void {
+  async reserve(seconds: bigint): Promise<void> {
     if (seconds < 0n || seconds > MAX_RESERVE_SECONDS)
       throw invalid('seconds', `must be between 0 and ${MAX_RESERVE_SECONDS}`);
     const untilMs = seconds === 0n ? undefined : this.#ports.nowMs() + 1000 * Number(seconds);
     this.#change(() => this.#game.claim('reserved', untilMs));
+    await this.#connected.promise;
   }
 
   shutdown(): void {
@@ -163,6 +167,7 @@ export class Sidecar {
     const before = this.#view.current.status?.state;
     this.#latestClaimMs = Math.max(this.#latestClaimMs, ...listClaims(this.#game.pod).map(({ atMs }) => atMs));
     this.#view.publish(newMatches);
+    if (hasConnected(this.#game.pod)) this.#connected.resolve();
     if (this.#game.state !== before) this.#ports.log('the state has changed', { state: this.#game.state });
   }
 

@@ -6,6 +6,7 @@ import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { lastCountOf } from '../players/wait.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
+import { hasUnwrittenCall } from '../pods/cut-off-sidecar.ts';
 import {
   cannotStart,
   classifyContainers,
@@ -76,7 +77,7 @@ export function listGameRestarts({ pod, workload, restarts }: Stop): string[] | 
 
 /** A match survives the crashes of a proxy, so in its pod any container may be the game. */
 export const hasMatch = ({ pod, workload }: Stop): boolean =>
-  isClaimedForMatch(pod) && isActive(pod) && !hasGameExited(pod, workload);
+  (isClaimedForMatch(pod) || hasUnwrittenCall(pod)) && isActive(pod) && !hasGameExited(pod, workload);
 
 const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listGameRestarts(stop) ?? []);
 

@@ -60,3 +60,18 @@ it("keeps a pod whose game's own claim may be unwritten, unlike another that has
   sidecarOf(restarted).restartCount = 1;
   expect([turnedUnready(), restarted].map((pod) => filterMoves(movesFor(pod), 'delete').length)).toEqual([0, 1]);
 });
+
+it.each([
+  { stableRevision: 'r2', replicas: 0 },
+  { updateRevision: 'r1', replicas: 1 },
+])('keeps that pod also at %j', ({ replicas, ...revisions }) => {
+  const allowance = { revision: revisions.updateRevision ?? 'r2', partition: 0, paused: false };
+  const restarted = turnedUnready(1_000);
+  sidecarOf(restarted).restartCount = 1;
+  const deletes = (pod: Pod) =>
+    filterMoves(
+      plan({ stableRevision: 'r2', ...revisions, allowance, spec: { replicas, fleet: { maxPods: 9 } }, pods: [pod] }),
+      'delete',
+    ).length;
+  expect([turnedUnready(1_000), restarted].map(deletes)).toEqual([0, 1]);
+});
