@@ -13,6 +13,8 @@ const PROXIES: readonly MeshProxy[] = [
   { container: 'linkerd-proxy', annotation: 'config.linkerd.io/skip-inbound-ports' },
 ];
 
+export const MESH_PORT_ANNOTATIONS: readonly string[] = PROXIES.map(({ annotation }) => annotation);
+
 /** Linkerd also accepts ranges. */
 const lists = (ports: string, port: number): boolean =>
   ports.split(',').some((entry) => {

@@ -21,3 +21,12 @@ it.each([
 ])('needs a new pod for an init container with restartPolicy %s, then %s', (before, after) => {
   expect(diffRevisions(template('logs:1', before), template('logs:2', after)).kind).toBe('other');
 });
+
+it('needs a new pod for other ports that bypass a mesh, because its proxy would keep the old ones', () => {
+  const key = 'traffic.sidecar.istio.io/excludeInboundPorts';
+  const excluding = (ports: string) => ({ ...template('logs:1'), metadata: { annotations: { [key]: ports } } });
+  expect(diffRevisions(excluding('7000'), excluding('7000,8080'))).toEqual({
+    kind: 'other',
+    where: `metadata.annotations["${key}"]`,
+  });
+});

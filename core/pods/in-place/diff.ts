@@ -7,6 +7,7 @@ import { parseTimestampMs } from '../../util/timestamps.ts';
 import { findSdkChange } from '../agones-sdk.ts';
 import { findContainer, initContainersOf, isSidecar } from '../containers.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../hot-patch/config.ts';
+import { MESH_PORT_ANNOTATIONS } from '../mesh.ts';
 import { normalizeTemplate } from '../normalize-template.ts';
 import { diffInputs, type InputChanges } from './inputs.ts';
 import { diffResources, type ResourceValue } from './resources.ts';
@@ -150,6 +151,11 @@ function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplate
   // This annotation decides the pod's volumes and sidecars.
   if (!sameJson(hotPatchConfigOf(fromTemplate), hotPatchConfigOf(toTemplate)))
     return { kind: 'other', where: `metadata.annotations["${HOT_PATCH_CONFIG_ANNOTATION}"]` };
+  // A mesh reads these only when it injects its proxy.
+  const ports = MESH_PORT_ANNOTATIONS.find(
+    (key) => from.metadata?.annotations?.[key] !== to.metadata?.annotations?.[key],
+  );
+  if (ports !== undefined) return { kind: 'other', where: `metadata.annotations["${ports}"]` };
   const isRequested = requestsRestart(from, to, RESTARTED_IN_PLACE_AT);
   const inputs = diffInputs(from, to, isRequested ? `the annotation ${RESTARTED_IN_PLACE_AT}` : undefined);
   if (typeof inputs === 'string') return { kind: 'other', where: inputs };
