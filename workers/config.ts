@@ -235,7 +235,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     registerSearchAttributes: read<boolean>(REGISTER),
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),
     admissionSecret: read<string>(ADMISSION_SECRET),
-    webhookFailurePolicy: env.HOLDFAST_WEBHOOK_FAILURE_POLICY || undefined,
+    webhookFailurePolicy: env.HOLDFAST_CHECK_WEBHOOK === 'true' ? env.HOLDFAST_WEBHOOK_FAILURE_POLICY : undefined,
     hasEvictionWebhook: env.HOLDFAST_EVICTION_WEBHOOK === 'true',
     trialVolumeSize: env.HOLDFAST_TRIAL_VOLUME_SIZE ?? '',
     allocatorHosts: (env.HOLDFAST_ALLOCATOR_HOSTS ?? '').split(',').filter(Boolean),

@@ -128,9 +128,11 @@ spec:
             - name: HOLDFAST_EVICTION_WEBHOOK
               {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
             {{- end }}
-            {{- if include "holdfast.removalScope" . }}
+            {{- with include "holdfast.removalScope" . }}
+            - name: HOLDFAST_CHECK_WEBHOOK
+              {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
             - name: HOLDFAST_WEBHOOK_FAILURE_POLICY
-              value: {{ include "holdfast.admissionFailurePolicy" . | default "Ignore" }}
+              value: {{ include "holdfast.admissionFailurePolicy" $ | default "Ignore" }}
             {{- end }}
             {{- with include "holdfast.generatedCertificate" . }}
             - name: HOLDFAST_ADMISSION_SECRET
