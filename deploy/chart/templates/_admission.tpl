@@ -107,7 +107,34 @@ Pending would block every update. Without `lookup`, only `replicas: 1` tells of 
 */}}
 {{- define "holdfast.admissionReplicas" -}}
 {{- if not (.Values.admission).hostNetwork }}2
-{{- else if include "holdfast.lacksLookup" . }}{{ eq (int .Values.replicas) 1 | ternary 1 2 }}
-{{- else }}{{ (lookup "v1" "Node" "" "").items | default list | len | eq 1 | ternary 1 2 }}
+{{- else if eq (int .Values.replicas) 1 }}1
+{{- else if include "holdfast.lacksLookup" . }}2
+{{- else }}{{ include "holdfast.admissionNodeCount" . | min 2 | max 1 }}
 {{- end }}
+{{- end }}
+
+{{/*
+How many nodes match nodeSelector and have only tolerated taints. A cordon or a node's condition usually passes, and
+nothing would bring a replica back afterwards. So such a node still counts if there are two replicas already.
+*/}}
+{{- define "holdfast.admissionNodeCount" -}}
+{{- $current := (lookup "apps/v1" "Deployment" .Release.Namespace "holdfast-admission").spec | default dict }}
+{{- $hasTwo := and (($current.template).spec).hostNetwork (ge (int $current.replicas) 2) }}
+{{- $count := 0 }}
+{{- range $node := (lookup "v1" "Node" "" "").items }}
+  {{- $fits := or $hasTwo (not ($node.spec).unschedulable) }}
+  {{- range $key, $value := $.Values.nodeSelector }}
+    {{- $fits = and $fits (eq (dig "metadata" "labels" $key nil $node) $value) }}
+  {{- end }}
+  {{- range $taint := ($node.spec).taints }}
+    {{- $passes := or (eq .effect "PreferNoSchedule") (and $hasTwo (hasPrefix "node.kubernetes.io/" .key)) }}
+    {{- range $.Values.tolerations }}
+      {{- $hasValue := or (eq .operator "Exists") (eq (.value | default "") ($taint.value | default "")) }}
+      {{- $passes = or $passes (and $hasValue (eq (.key | default $taint.key) $taint.key) (eq (.effect | default $taint.effect) $taint.effect)) }}
+    {{- end }}
+    {{- $fits = and $fits $passes }}
+  {{- end }}
+  {{- if $fits }}{{ $count = add1 $count }}{{ end }}
+{{- end }}
+{{- $count }}
 {{- end }}

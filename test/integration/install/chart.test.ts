@@ -283,18 +283,46 @@ if (IS_FULL)
       expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
     });
 
-    test("on the nodes' network, it needs the Pod Security level privileged, and one node gets one admission pod", async () => {
+    test("on the nodes' network, it needs the Pod Security level privileged", async () => {
       const enforce = (level: string) =>
         cluster.kubectl('label', '--overwrite', 'ns/holdfast-system', `pod-security.kubernetes.io/enforce=${level}`);
       const values = { admission: { hostNetwork: true } };
       await enforce('baseline');
       await expect(upgrade(CHART, values)).rejects.toThrow('forbidden by the Pod Security level baseline');
       await enforce('privileged');
-      for (const replicas of [1, 2]) {
-        await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: `node-${replicas}` } });
-        await upgrade(CHART, values);
-        expect((await cluster.get('deployment/holdfast-admission', NAMESPACE)).spec.replicas).toBe(replicas);
+    });
+
+    const TAINT = { key: 'role', value: 'system', effect: 'NoSchedule' };
+    const CORDONED = {
+      unschedulable: true,
+      taints: [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }],
+    };
+    // Each case upgrades the release of the one before.
+    test.each([
+      ['is cordoned from the start', 1, CORDONED, 'linux', {}],
+      ['is only avoided', 2, { taints: [{ ...TAINT, effect: 'PreferNoSchedule' }] }, 'linux', {}],
+      ['is cordoned later', 2, CORDONED, 'linux', {}],
+      ['is tainted', 1, { taints: [TAINT] }, 'linux', {}],
+      ['is tolerated', 2, { taints: [TAINT] }, 'linux', { tolerations: [{ key: 'role', value: 'system' }] }],
+      ['has another taint', 1, { taints: [TAINT] }, 'linux', { tolerations: [{ key: 'gpu', operator: 'Exists' }] }],
+      ['is not selected', 1, {}, 'windows', {}],
+      ['is not wanted', 1, {}, 'linux', { replicas: 1 }],
+    ])('if the second node %s, the admission server has %i replicas', async (_, replicas, spec, os, values) => {
+      for (const [name, own, label] of [
+        ['first', {}, 'linux'],
+        ['second', spec, os],
+      ] as const) {
+        await cluster.apply({
+          apiVersion: 'v1',
+          kind: 'Node',
+          metadata: { name, labels: { 'kubernetes.io/os': label } },
+        });
+        // The API server taints a new node as not ready.
+        const patch = JSON.stringify({ spec: { taints: null, unschedulable: null, ...own } });
+        await cluster.kubectl('patch', 'node', name, '--type=merge', `--patch=${patch}`);
       }
+      await upgrade(CHART, { admission: { hostNetwork: true }, ...values });
+      expect((await cluster.get('deployment/holdfast-admission', NAMESPACE)).spec.replicas).toBe(replicas);
     });
 
     test('upgrades the CRDs', async () => {
