@@ -5,8 +5,10 @@ import { endJob } from './end-job.ts';
 
 useTestClock('skipping');
 
+type Read = number | 'running' | 'down';
+
 /** Each read shows the next exit code of the container `work`, or fails. Returns the patches. */
-async function run(injected: string[], restartPolicy: string, reads: (number | 'running' | 'down')[]) {
+async function run(injected: string[], reads: Read[]) {
   const patches: unknown[] = [];
   const client = {
     async get() {
@@ -14,7 +16,7 @@ async function run(injected: string[], restartPolicy: string, reads: (number | '
       if (exitCode === 'down') throw apiError('unavailable');
       return {
         metadata: { name: 'pod', ownerReferences: [{ name: 'job' }] },
-        spec: { restartPolicy, containers: [...injected, 'work', 'end-job'].map((name) => ({ name })) },
+        spec: { containers: [...injected, 'work', 'end-job'].map((name) => ({ name })) },
         status: {
           containerStatuses: [{ name: 'work', state: exitCode === 'running' ? {} : { terminated: { exitCode } } }],
         },
@@ -30,18 +32,19 @@ async function run(injected: string[], restartPolicy: string, reads: (number | '
 const COMPLETED = { name: 'job', spec: { completions: 0, parallelism: 0 } };
 
 test('a pod without an injected container is left alone', async () => {
-  expect(await run([], 'Never', ['running'])).toEqual([]);
+  expect(await run([], ['running'])).toEqual([]);
 });
 
 test('beside an injected container, the Job completes once its work has, in spite of outages', async () => {
-  expect(await run(['agent'], 'Never', ['down', 'running', ...Array(60).fill('down'), 0])).toEqual([COMPLETED]);
+  expect(await run(['agent'], ['down', 'running', ...Array(60).fill('down'), 0])).toEqual([COMPLETED]);
 });
 
-test('a failure fails the pod, unless the kubelet tries again', async () => {
-  expect(await run(['agent'], 'Never', [1])).toEqual([{ name: 'pod', spec: { activeDeadlineSeconds: 1 } }]);
-  expect(await run(['agent'], 'OnFailure', [1, 'running', 0])).toEqual([COMPLETED]);
+test('a failure does not complete the Job', async () => {
+  const reads: Read[] = [1, 'running', 1, 0];
+  expect(await run(['agent'], reads)).toEqual([COMPLETED]);
+  expect(reads).toEqual([0]);
 });
 
 test('gives up if the API server never answers', async () => {
-  await expect(run([], 'Never', ['down'])).rejects.toThrow();
+  await expect(run([], ['down'])).rejects.toThrow();
 });

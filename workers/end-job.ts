@@ -13,7 +13,7 @@ const READ_TIMEOUT_MS = 3_000;
 /** A proxy may still be starting. But a pod without one needs no API server, and must end even if it reaches none. */
 const FIRST_ANSWER_MS = 30_000;
 
-/** Returns once the Job will end as `container` does. @throws ApiError if the pod cannot be read at first. */
+/** Returns once no injected container keeps the Job from completing. @throws ApiError if the pod cannot be read at first. */
 export async function endJob(client: Client, ref: ObjectRef, container: string): Promise<void> {
   let giveUpAt = performance.now() + FIRST_ANSWER_MS;
   for (; ; await pause(POLL_MS, undefined)) {
@@ -30,14 +30,10 @@ export async function endJob(client: Client, ref: ObjectRef, container: string):
 async function tryToEnd(client: Client, { metadata, spec, status }: Pod, container: string): Promise<boolean> {
   if (spec.containers.every(({ name }) => name === container || name === OWN_CONTAINER)) return true;
   const exitCode = status?.containerStatuses?.find(({ name }) => name === container)?.state?.terminated?.exitCode;
-  if (exitCode === 0) {
-    const job = { namespace: metadata.namespace, name: metadata.ownerReferences?.[0]?.name ?? '' };
-    // An Indexed Job that is scaled to zero deletes its pod, and is Complete.
-    await client.patch(jobs, job, { kind: 'merge', body: { spec: { completions: 0, parallelism: 0 } } });
-    return true;
-  }
-  if (exitCode === undefined || spec.restartPolicy !== 'Never') return false;
-  // Unlike a deletion, this keeps the log.
-  await client.patch(pods, metadata, { kind: 'merge', body: { spec: { activeDeadlineSeconds: 1 } } });
+  // After a failure the Job waits for its deadline. To fail the pod would need permission to patch the controller's too.
+  if (exitCode !== 0) return false;
+  const job = { namespace: metadata.namespace, name: metadata.ownerReferences?.[0]?.name ?? '' };
+  // An Indexed Job that is scaled to zero deletes its pod, and is Complete.
+  await client.patch(jobs, job, { kind: 'merge', body: { spec: { completions: 0, parallelism: 0 } } });
   return true;
 }

@@ -81,8 +81,10 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
   let database: Awaited<ReturnType<typeof startDatabase>>;
   let original: Awaited<ReturnType<typeof readMatches>>;
 
-  const upgrade = (values: object) => cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values'], values);
-  const moveTo = (secretName: string) => upgrade({ temporal: { postgres: { secretName } } });
+  const upgrade = (values: object, ...flags: string[]) =>
+    cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', ...flags], values);
+  const moveTo = (secretName: string, ...flags: string[]) =>
+    upgrade({ temporal: { postgres: { secretName } } }, ...flags);
   const putSecret = (name: string, stringData: object) =>
     cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'holdfast-system' }, stringData });
   const inPipeline = async (...command: string[]) =>
@@ -183,7 +185,8 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
     await putSecret('wrong', { host: database.login.host });
     await expect(moveTo('wrong')).rejects.toThrow(/temporal.postgres.secretName: .* lacks the key dbname/);
     await putSecret('wrong', { ...database.login, password: 'wrong' });
-    await expect(moveTo('wrong')).rejects.toThrow('password authentication failed');
+    // Beside the injected containers the failed Job stays active, so Helm prints its log only when it gives up.
+    await expect(moveTo('wrong', '--timeout=2m')).rejects.toThrow('password authentication failed');
     expect(await identify()).toEqual(before);
   });
 

@@ -33,8 +33,8 @@ of the Job's other container. The Job must be Indexed, and leave `completions` a
   resources: {{ include "holdfast.fixedResources" (list $root "50m" "128Mi" "512Mi") }}
 {{- end }}
 
-{{/* Takes the Job's name, and the verbs for pods. Failing a pod needs `patch`. */}}
+{{/* Takes the Job's name. */}}
 {{- define "holdfast.endJobRules" -}}
-- { apiGroups: [""], resources: [pods], verbs: {{ rest . | toJson }} }
-- { apiGroups: [batch], resources: [jobs], verbs: [patch], resourceNames: [{{ first . }}] }
+- { apiGroups: [""], resources: [pods], verbs: [get] }
+- { apiGroups: [batch], resources: [jobs], verbs: [patch], resourceNames: [{{ . }}] }
 {{- end }}

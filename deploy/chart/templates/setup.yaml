@@ -24,7 +24,7 @@ rules:
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [configmaps], verbs: [create] }
   - { apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [holdfast-defaults] }
-  {{- include "holdfast.endJobRules" (list $job "get") | nindent 2 }}
+  {{- include "holdfast.endJobRules" $job | nindent 2 }}
   {{- if $hasTemporalTls }}
   {{- include "holdfast.temporalCertificateRules" . | nindent 2 }}
   {{- end }}

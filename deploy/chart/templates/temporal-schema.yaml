@@ -12,7 +12,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{- $metadata }}
 rules:
-  {{- include "holdfast.endJobRules" (list $job "get" "patch") | nindent 2 }}
+  {{- include "holdfast.endJobRules" $job | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

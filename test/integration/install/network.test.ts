@@ -153,3 +153,11 @@ test.each([
     });
   },
 );
+
+test('the Jobs, which watch their own pods for injected containers, may change no pod', async () => {
+  const objects = await renderChart(cluster, { ...POSTGRES, crds: { install: false } });
+  for (const name of ['holdfast-setup', 'holdfast-temporal-schema'])
+    expect(objects[`Role/${name}`].rules.filter(({ resources }: Rendered) => resources.includes('pods'))).toEqual([
+      { apiGroups: [''], resources: ['pods'], verbs: ['get'] },
+    ]);
+});
