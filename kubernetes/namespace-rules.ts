@@ -10,8 +10,9 @@ function ignoreRejection(error: unknown): undefined {
   if (!isApiError(error, 'forbidden', 'notFound', 'invalid', 'badRequest', 'alreadyExists')) throw error;
 }
 
-export async function readLimitRanges(client: KubernetesClient, namespace: string): Promise<LimitRange[]> {
-  return (await client.list(limitRanges, { namespace }).catch(ignoreRejection))?.items ?? [];
+/** Undefined if the API server refuses to list them. */
+export async function readLimitRanges(client: KubernetesClient, namespace: string): Promise<LimitRange[] | undefined> {
+  return (await client.list(limitRanges, { namespace }).catch(ignoreRejection))?.items;
 }
 
 /** `pod` as admission would store it, whichever plugin or webhook changes it. A refused pod is returned as it is. */

@@ -27,7 +27,7 @@ export async function readNamespaceRules(
   const { namespace = '', name } = workload.metadata;
   const target = hotPatchConfigOf(revision.template)?.container;
   if (target === undefined && !hasAgonesSdk(revision.template)) return {};
-  const limitRanges = await readLimitRanges(client, namespace);
+  const limitRanges = (await readLimitRanges(client, namespace)) ?? [];
   if (target === undefined) return { limitRanges, pullSecrets: await readSdkPullSecrets(client, namespace) };
   // A dry run fails too if its name is taken, as that of a GameStatefulSet's pod is.
   const plain = withAnyHostPorts(newPod(workload, revision, `${name}-${DRY_RUN_ID}`), workload);

@@ -71,7 +71,7 @@ export class PullPods {
 
   async #readOptions(job: PullJob, pull: ActivePull): Promise<PullPodOptions> {
     const { client, busyboxImage } = this.#ports;
-    const limitRanges = await readLimitRanges(client, this.#request.namespace);
+    const limitRanges = (await readLimitRanges(client, this.#request.namespace)) ?? [];
     // Earlier pull pods may fill the quota, which fails a dry run too.
     const user = job.user ?? this.#list().map(userOfPullPod).find(Boolean);
     const options = { ...this.#request, busyboxImage, limitRanges, user };

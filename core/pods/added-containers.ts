@@ -6,7 +6,7 @@ import { canonicalQuantity } from '../util/quantity.ts';
 import { RESTRICTED_SECURITY_CONTEXT } from './busybox.ts';
 import { findContainer, runningContainers } from './containers.ts';
 import { quantityOf } from './in-place/resources.ts';
-import { boundsOf, toAmount } from './limit-ranges.ts';
+import { boundsOf, exceedsRatio, toAmount } from './limit-ranges.ts';
 
 /** What a namespace demands of new pods, and gives them. kubernetes/namespace-rules.ts reads it. */
 export interface NamespaceRules {
@@ -86,8 +86,7 @@ function fitAmounts(wanted: Amounts, resource: ResourceName, rules: NamespaceRul
   const byRatio = Number.isFinite(maxRatio) ? Math.floor(request * maxRatio) : wanted.limit;
   const limit = Math.min(Math.max(Math.min(wanted.limit, byRatio), wanted.guaranteed, request), highest);
   const raised = Math.max(request, Math.ceil(limit / maxRatio));
-  // The API server compares thousandths in floating point, where 2007 / 1000 exceeds 2.007.
-  return { limit, request: (limit / raised) * 1000 > Math.round(maxRatio * 1000) ? raised + 1 : raised };
+  return { limit, request: exceedsRatio(raised, limit, maxRatio) ? raised + 1 : raised };
 }
 
 /** The `resources` nearest to `needs` that the LimitRanges allow. `others` are the containers that run beside it. */

@@ -44,6 +44,10 @@ export const perContainer = (limitRanges: readonly LimitRange[], count: number):
     return { metadata, spec: { limits } };
   });
 
+/** The API server compares thousandths in floating point, where 2007 / 1000 exceeds 2.007. */
+export const exceedsRatio = (request: number, limit: number, maxRatio: number): boolean =>
+  (limit / request) * 1000 > Math.round(maxRatio * 1000);
+
 /**
  * Lowers `wanted` to the maximum and the ratio. A maximum below `needed` is ignored, so that the API server refuses the
  * pod and says why.
@@ -53,8 +57,7 @@ export function fitLimit(request: number, limit: { wanted: number; needed: numbe
   const capped = Math.min(limit.wanted, Math.max(maxLimit, limit.needed));
   if (request === 0 || capped / request < maxRatio) return capped;
   const highest = Math.floor(request * maxRatio);
-  // The API server compares thousandths in floating point, where 2007 / 1000 exceeds 2.007.
-  return (highest / request) * 1000 > Math.round(maxRatio * 1000) ? highest - 1 : highest;
+  return exceedsRatio(request, highest, maxRatio) ? highest - 1 : highest;
 }
 
 /** The messages of the LimitRanger admission plugin do not mention LimitRanges. */

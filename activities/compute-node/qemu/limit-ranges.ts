@@ -8,7 +8,8 @@ import type { LimitRange } from '../../../crds/limit-range.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { ensure } from '../../../kubernetes/idempotent-writes.ts';
-import { limitRanges, pods } from '../../../kubernetes/resource-types.ts';
+import { readLimitRanges } from '../../../kubernetes/namespace-rules.ts';
+import { pods } from '../../../kubernetes/resource-types.ts';
 import { StepError } from '../provider.ts';
 
 /** Calls `createPod` with the namespace's LimitRanges, and explains a refusal that one of them caused. */
@@ -18,7 +19,8 @@ export async function withLimitRanges<T>(
   createPod: (limitRanges: readonly LimitRange[]) => Promise<T>,
   subject = 'The pod for spec.resources',
 ): Promise<T> {
-  const ranges = await listIfAllowed(client, namespace);
+  // A member cluster may still have the RBAC permissions of 0.2.
+  const ranges = await readLimitRanges(client, namespace);
   try {
     return await createPod(ranges ?? []);
   } catch (error) {
@@ -37,13 +39,3 @@ export const ensureCleanupPod = (client: KubernetesClient, pod: Pod): Promise<Po
     (ranges) => ensure(client, pods, withCleanupResources(pod, ranges)),
     `Pod ${pod.metadata.name}`,
   );
-
-/** A member cluster may still have the RBAC permissions of 0.2. */
-async function listIfAllowed(client: KubernetesClient, namespace: string): Promise<LimitRange[] | undefined> {
-  try {
-    return (await client.list(limitRanges, { namespace })).items;
-  } catch (error) {
-    if (isApiError(error, 'forbidden')) return undefined;
-    throw error;
-  }
-}
