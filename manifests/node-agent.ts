@@ -11,7 +11,7 @@ import {
 import { AGENT_COMMAND, VM_USER } from '../core/compute-node/pod/layout.ts';
 import { NETWORK_INIT_CAPABILITIES } from '../core/compute-node/pod-network.ts';
 import type { NodeReport } from '../core/compute-node/protocol.ts';
-import { MESH_OPT_OUT } from '../core/pods/mesh-opt-out.ts';
+import { MESH_OPT_OUT } from '../core/pods/mesh.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import {
   CHECK_DEVICES,

@@ -12,6 +12,7 @@ import {
   type NamespaceRules,
   type Needs,
 } from './added-containers.ts';
+import { withPortOutsideIstio } from './mesh.ts';
 
 export const SDK_CONTAINER = 'agones-sdk';
 /** The first two are the SDK's, on localhost. The kubelet's probes come from outside the pod, so they have their own. */
@@ -96,13 +97,9 @@ const PROBES = {
   },
 };
 
-const MESH_EXCLUSIONS = 'traffic.sidecar.istio.io/excludeInboundPorts';
-
 /** The kubelet has no certificate, so Istio with strict mTLS resets a probe that it has not rewritten. Linkerd admits probes. */
-export function withProbesOutsideMesh(annotations: Record<string, string> = {}): Record<string, string> {
-  const listed = annotations[MESH_EXCLUSIONS]?.split(',').filter((port) => port.trim() !== '') ?? [];
-  return { ...annotations, [MESH_EXCLUSIONS]: [...new Set([...listed, String(SDK_PORTS.probes)])].join() };
-}
+export const withProbesOutsideMesh = (annotations: Record<string, string> = {}): Record<string, string> =>
+  withPortOutsideIstio(annotations, SDK_PORTS.probes);
 
 function buildSidecar(spec: PodSpec, options: SdkOptions): Container {
   const { image, fleet, listName, health, claimsPerPod = 1, rules } = options;

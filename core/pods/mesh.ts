@@ -1,6 +1,8 @@
-/** Tells whether the proxy of a service mesh stands between a caller and a pod's TCP port. */
-import type { Pod } from '../../crds/kubernetes.ts';
+/** Keeps a pod, or some of its TCP ports, out of Istio and Linkerd, and tells whether a proxy stands before a port. */
+import type { ObjectMeta, Pod } from '../../crds/kubernetes.ts';
 import { runningContainers } from './containers.ts';
+
+type Annotations = Record<string, string>;
 
 export interface MeshProxy {
   container: string;
@@ -8,8 +10,10 @@ export interface MeshProxy {
   annotation: string;
 }
 
+const ISTIO_INBOUND = 'traffic.sidecar.istio.io/excludeInboundPorts';
+const OUTBOUND = ['traffic.sidecar.istio.io/excludeOutboundPorts', 'config.linkerd.io/skip-outbound-ports'];
 const PROXIES: readonly MeshProxy[] = [
-  { container: 'istio-proxy', annotation: 'traffic.sidecar.istio.io/excludeInboundPorts' },
+  { container: 'istio-proxy', annotation: ISTIO_INBOUND },
   { container: 'linkerd-proxy', annotation: 'config.linkerd.io/skip-inbound-ports' },
 ];
 
@@ -27,4 +31,31 @@ export function findProxyBefore({ metadata, spec }: Pod, port: number): MeshProx
   return PROXIES.find(
     ({ container, annotation }) => names.includes(container) && !lists(metadata.annotations?.[annotation] ?? '', port),
   );
+}
+
+/** Other injectors ignore this. Istio reads the label, or in older versions the annotation. */
+export const MESH_OPT_OUT = {
+  labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
+  annotations: { 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
+};
+
+export const withMeshOptOut = (metadata: ObjectMeta): ObjectMeta => ({
+  ...metadata,
+  labels: { ...MESH_OPT_OUT.labels, ...metadata.labels },
+  annotations: { ...MESH_OPT_OUT.annotations, ...metadata.annotations },
+});
+
+/** The lists of both meshes: what `own` has, followed by these ports. */
+export function excludePorts(own: Annotations, inbound: number[], outbound: number[]): Annotations {
+  const extend = (key: string, ports: number[]) => [key, [own[key], ...ports].filter(Boolean).join()];
+  return Object.fromEntries([
+    ...MESH_PORT_ANNOTATIONS.map((key) => extend(key, inbound)),
+    ...OUTBOUND.map((key) => extend(key, outbound)),
+  ]);
+}
+
+/** Idempotent, so that a pod can be compared with its template. */
+export function withPortOutsideIstio(annotations: Annotations, port: number): Annotations {
+  const listed = annotations[ISTIO_INBOUND]?.split(',').filter((each) => each.trim() !== '') ?? [];
+  return { ...annotations, [ISTIO_INBOUND]: [...new Set([...listed, String(port)])].join() };
 }

@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
 import { perContainer } from '../../pods/limit-ranges.ts';
-import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
+import { withMeshOptOut } from '../../pods/mesh.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { DISCARDED_LABEL } from '../disks/discarded-claim.ts';
 import { AGENT_ACCOUNT, TASK_CONTAINERS } from '../names.ts';
@@ -50,12 +50,11 @@ export function renderClaimErasePod(
     preference: { matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] },
   }));
   return {
-    metadata: {
+    metadata: withMeshOptOut({
       ...claimErasePodRef(claim),
-      labels: { ...MESH_OPT_OUT.labels, [DISCARDED_LABEL]: uid },
-      annotations: MESH_OPT_OUT.annotations,
+      labels: { [DISCARDED_LABEL]: uid },
       ownerReferences: [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, uid }],
-    },
+    }),
     spec: {
       nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
       // A local volume can be on a node with any taint. With a network volume, the preference avoids such nodes.

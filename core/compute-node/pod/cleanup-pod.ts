@@ -5,7 +5,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
 import { perContainer } from '../../pods/limit-ranges.ts';
-import { withMeshOptOut } from '../../pods/mesh-opt-out.ts';
+import { withMeshOptOut } from '../../pods/mesh.ts';
 import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
 import { DISK_ROOT, EXPIRING_DISK_LABEL, KEY_PREFIX, SYSTEM_NAMESPACE, TASK_CONTAINERS } from '../names.ts';
 import type { NodeRuntime } from '../protocol.ts';

@@ -1,5 +1,5 @@
 /** What a VM's pod tells Istio and Linkerd. */
-import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
+import { excludePorts, MESH_OPT_OUT } from '../../pods/mesh.ts';
 import { AGENT_PORT, RESERVED_PORTS, usesTap } from '../pod-network.ts';
 import type { VmDefinition } from '../protocol.ts';
 
@@ -7,8 +7,6 @@ type Strings = Record<string, string>;
 
 /** Istio takes no ranges. */
 const TRANSFER_PORTS = Array.from({ length: AGENT_PORT - RESERVED_PORTS.first }, (_, i) => RESERVED_PORTS.first + i);
-const INBOUND_KEYS = ['traffic.sidecar.istio.io/excludeInboundPorts', 'config.linkerd.io/skip-inbound-ports'];
-const OUTBOUND_KEYS = ['traffic.sidecar.istio.io/excludeOutboundPorts', 'config.linkerd.io/skip-outbound-ports'];
 
 /** `own` has the VM's own annotations, whose lists of ports are extended. */
 export function meshMetadata(
@@ -19,11 +17,5 @@ export function meshMetadata(
   if (usesTap(network)) return MESH_OPT_OUT;
   // A migration or a backup calls the pod's address with its own TLS, which a strict mesh resets. The guest's ports stay in the mesh.
   const inbound = TRANSFER_PORTS.filter((port) => !network.ports?.some((each) => each.port === port));
-  const exclude = (ports: number[]) => (key: string) => [key, [own[key], ...ports].filter(Boolean).join()];
-  return {
-    annotations: Object.fromEntries([
-      ...INBOUND_KEYS.map(exclude(inbound)),
-      ...OUTBOUND_KEYS.map(exclude(TRANSFER_PORTS)),
-    ]),
-  };
+  return { annotations: excludePorts(own, inbound, TRANSFER_PORTS) };
 }

@@ -5,7 +5,7 @@ import type { ComputeBackupRepository } from '../../../crds/compute/compute-back
 import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange, ResourceName } from '../../../crds/limit-range.ts';
 import { type Bounds, boundsOf, fitLimit, perContainer } from '../../pods/limit-ranges.ts';
-import { MESH_OPT_OUT } from '../../pods/mesh-opt-out.ts';
+import { withMeshOptOut } from '../../pods/mesh.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_ACCOUNT, RESTIC_ACCOUNT, TASK_CONTAINERS } from '../names.ts';
@@ -82,18 +82,17 @@ export const taskIdOf = (pod: Pod | undefined): string | undefined => pod?.metad
 export function renderResticPod(input: ResticPodInput, limitRanges: readonly LimitRange[]): Pod {
   const { repository, name, task, runtime, stage, root, dataDisks } = input;
   return {
-    metadata: {
+    metadata: withMeshOptOut({
       namespace: repository.metadata.namespace,
       name,
       // A mesh could refuse the traffic of the VM's pod, and its proxy would keep this pod from ending.
-      labels: { ...MESH_OPT_OUT.labels, ...input.labels, [REPOSITORY_LABEL]: repository.metadata.name },
+      labels: { ...input.labels, [REPOSITORY_LABEL]: repository.metadata.name },
       annotations: {
-        ...MESH_OPT_OUT.annotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
         'karpenter.sh/do-not-disrupt': 'true',
         [TRANSFER_ANNOTATION]: task.id,
       },
-    },
+    }),
     spec: {
       hostname: hostNameOf(repository, task.id),
       // The agent image is built only for this platform.

@@ -69,8 +69,9 @@ spec:
   ttlSecondsAfterFinished: 60
   template:
     {{- /* It calls only the API server, so it needs no service mesh. */}}
-    {{- $noIstio := dict "sidecar.istio.io/inject" "false" }}
-    metadata: {{ include "holdfast.componentMetadata" (list . "setup" (dict "labels" $noIstio "annotations" (merge (dict "linkerd.io/inject" "disabled") $noIstio))) }}
+    {{- $labels := dict "sidecar.istio.io/inject" "false" "istio.io/dataplane-mode" "none" }}
+    {{- $annotations := dict "sidecar.istio.io/inject" "false" "linkerd.io/inject" "disabled" }}
+    metadata: {{ include "holdfast.componentMetadata" (list . "setup" (dict "labels" $labels "annotations" $annotations)) }}
     spec:
       restartPolicy: OnFailure
       serviceAccountName: {{ $name }}

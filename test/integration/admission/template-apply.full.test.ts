@@ -1,8 +1,10 @@
 /** `helm template | kubectl apply`. No controller runs, so each Job stays, as it does within its TTL. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { findCertificateFault } from '../../../client/doctor/certificate.ts';
+import { MESH_OPT_OUT } from '../../../core/pods/mesh.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -97,7 +99,7 @@ test("the Job's pod gets no sidecar", async () => {
   const podLabels = { 'sidecar.istio.io/inject': 'true', team: 'games' };
   const { job } = await render({ podLabels, podAnnotations: { 'linkerd.io/inject': 'enabled', note: 'kept' } });
   expect(job.spec.template.metadata).toMatchObject({
-    labels: { 'sidecar.istio.io/inject': 'false', team: 'games' },
-    annotations: { 'linkerd.io/inject': 'disabled', note: 'kept' },
+    labels: { ...MESH_OPT_OUT.labels, team: 'games' },
+    annotations: { ...MESH_OPT_OUT.annotations, note: 'kept' },
   });
 });

@@ -3,7 +3,7 @@
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../../crds/limit-range.ts';
-import { MESH_OPT_OUT } from '../../../pods/mesh-opt-out.ts';
+import { withMeshOptOut } from '../../../pods/mesh.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { canonicalJson } from '../../../util/canonical-json.ts';
 import { volumeClaimGiBFor } from '../../disks/volume-claim-size.ts';
@@ -75,13 +75,12 @@ export function renderBackupPod({ backup, vm, runtime, limitRanges }: BackupPodI
   // Only nodes with a ready node agent offer the devices, and those have the images.
   const resources = qemuResources(containers.resources, MACHINE.vcpus, true);
   return {
-    metadata: {
+    metadata: withMeshOptOut({
       namespace,
       name: backupPodName(name),
       // A mesh could refuse the traffic of the VM's pod, which is usually outside it.
-      labels: { ...MESH_OPT_OUT.labels, [BACKUP_LABEL]: name },
+      labels: { [BACKUP_LABEL]: name },
       annotations: {
-        ...MESH_OPT_OUT.annotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
         'karpenter.sh/do-not-disrupt': 'true',
         'kubectl.kubernetes.io/default-container': AGENT_CONTAINER,
@@ -91,7 +90,7 @@ export function renderBackupPod({ backup, vm, runtime, limitRanges }: BackupPodI
         [DEFINITION_ANNOTATION]: JSON.stringify(definition),
         [POWER_REQUEST_ANNOTATION]: canonicalJson(STOPPED),
       },
-    },
+    }),
     spec: {
       affinity: isComplete(backup) ? undefined : awayFrom(placement.node),
       tolerations: userTolerations(vm),
