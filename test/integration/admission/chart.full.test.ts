@@ -49,7 +49,8 @@ test('can be enabled on a release that predates the values, and keeps its certif
   await upgrade('logLevel=debug');
   expect((await cluster.get('secret/holdfast-admission')).data).toEqual(data);
   const webhook = { failurePolicy: 'Ignore', clientConfig: { caBundle: data['ca.crt'] } };
-  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject(Array(4).fill(webhook));
+  const forProbes = { ...webhook, name: 'path-check.holdfast.dev', failurePolicy: 'Fail' };
+  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([webhook, webhook, forProbes, webhook, webhook]);
 });
 
 test('the controller replaces a lost Secret or caBundle without a gap, and Helm can still roll back', async () => {
@@ -112,6 +113,7 @@ test.each([
       metadata: { annotations: { 'holdfast.dev/removal-scope': scope } },
       webhooks: [
         { name: 'pod-eviction.holdfast.dev', failurePolicy: policy, rules },
+        { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', rules },
         { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
       ],
     });
@@ -120,6 +122,12 @@ test.each([
     const { admission } = readAdmissionProcessConfig(flags, {});
     expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: policy });
     expect(env[1]).toEqual(variable);
+    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
+      expect.arrayContaining([
+        { name: 'HOLDFAST_CHECK_WEBHOOK', ...(variable ? FROM_CONFIG_MAP : { value: 'true' }) },
+        { name: 'HOLDFAST_WEBHOOK_FAILURE_POLICY', value: policy },
+      ]),
+    );
   },
 );
 
@@ -134,7 +142,7 @@ test.each([
 
 test.each([
   ['podRemoval', ['hook-templates']],
-  ['hookTemplates', ['pod-removal', 'pod-removal', 'last-replica']],
+  ['hookTemplates', ['pod-removal', 'pod-removal', 'pod-removal', 'last-replica']],
 ])('turning %s off leaves %j', async (off, plugins) => {
   const objects = await render({ [off]: { enabled: false } });
   const webhooks = plugins.map((plugin) => ({ clientConfig: { service: { path: `/${plugin}` } } }));

@@ -111,6 +111,7 @@ const rollouts = [
     waiting('PausedByRelease', '86400 stale'),
     waiting('PausedByCanaryPauseStep', '_ 86460+60x59'),
   ),
+  ...flagged('PathClosed', 'workload_path_closed', 0, { ...WORKLOAD, reason: 'WebhookUnreachable' }),
   ...flagged('ReleaseStalled', 'release_stalled', 10, { ...OBJECT, reason: 'MembersFailed' }),
 ];
 

@@ -128,7 +128,9 @@ test('a controller exports every metric of the rules and panels', async () => {
     ...PANELS.flatMap(({ targets }) => targets.map(({ expr }) => expr)),
   ];
   const names = queries.flatMap((query) => query.match(/\b(holdfast|bkbcs|process)_\w+/g) ?? []);
-  expect(Object.keys(exported)).toEqual(expect.arrayContaining(names));
+  // The allocator is a process of its own.
+  const own = names.filter((name) => !name.startsWith('holdfast_allocator_'));
+  expect(Object.keys(exported)).toEqual(expect.arrayContaining(own));
 });
 
 test('the first row names what needs attention', async () => {
