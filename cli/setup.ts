@@ -40,8 +40,10 @@ export function addSetupCommand(program: Command): void {
 /** `holdfast end-job`: the second container of the chart's Jobs. It never fails, because that would fail the Job. */
 export function addEndJobCommand(program: Command): void {
   const command = program
-    .command('end-job <pod> <container>', { hidden: true })
-    .description("Ends the pod's Job as this container ends, even beside an injected one. The chart runs this.");
+    .command('end-job', { hidden: true })
+    .description("Ends the pod's Job as this container ends, even beside an injected one. The chart runs this.")
+    .argument('<pod>', 'the pod in which this command runs')
+    .argument('<container>', "the container that does the Job's work");
   addNamespaceOption(addClusterOptions(command)).action((name: string, container: string, flags: NamespaceFlags) =>
     withCluster(flags, async (client, namespace) => {
       const { endJob } = await import('../workers/end-job.ts');

@@ -41,7 +41,11 @@ async function start(recheckMs?: number): Promise<Fixture> {
   const objects = {
     'namespaces/kube-system': { metadata: { uid: 'uid-hub' } },
     'computenodes/db': vm(),
-    'pods/db': { metadata: { labels: { [INSTANCE_LABEL]: 'instance-db' } }, status: { phase: 'Running' } },
+    'pods/db': {
+      metadata: { labels: { [INSTANCE_LABEL]: 'instance-db' } },
+      spec: { containers: [{ name: 'vm' }] },
+      status: { phase: 'Running' },
+    },
   };
   const api = await startFakeExecServer(objects);
   const clusters = [{ name: 'hub', cluster: { server: api.url, 'insecure-skip-tls-verify': true } }];
@@ -63,7 +67,9 @@ function openPage(origin: string, name: string): Page {
 
 async function connect({ api, open }: Fixture): Promise<{ page: Page; exec: FakeExec }> {
   const page = open();
-  const [log, exec] = await Promise.all([api.nextExec(CONSOLE_LOG_EXEC.command), api.nextExec(CONSOLE_EXEC.command)]);
+  const execs = Promise.all([api.nextExec(CONSOLE_LOG_EXEC.command), api.nextExec(CONSOLE_EXEC.command)]);
+  const refusal = page.lastMessage().then((message) => Promise.reject(new Error(JSON.stringify(message))));
+  const [log, exec] = await Promise.race([execs, refusal]);
   exec.print('live');
   log.print('recent');
   log.exit();

@@ -9,6 +9,7 @@ import { exposeVmMetrics } from '../compute-node/metrics.ts';
 import { createAttemptCounter } from '../notifier/feature.ts';
 import { exposeReleaseMetrics } from '../release/metrics.ts';
 import type { MetricsMode } from './mode.ts';
+import { exposeClosedPaths } from './paths.ts';
 import { createMetrics, exposeOutageMode, exposeTemporal, exposeTemporalDatabase, type Metrics } from './registry.ts';
 import type { TimedWrite } from './write-timer.ts';
 
@@ -40,6 +41,7 @@ class Fixture {
     exposeTemporal(registry, () => true);
     exposeTemporalDatabase(registry, () => false);
     exposeOutageMode(registry, () => false);
+    exposeClosedPaths(registry, () => []);
     exposeVmMetrics(registry, mode, {
       computeNodes,
       backups: none,

@@ -38,6 +38,7 @@ const silent = (alert: string, when: string, ...input: Series[]): AlertCase => (
 const [ZERO, ONE, CLOCK] = ['0+0x60', '1+0x60', '0+60x60'];
 const OBJECT = { namespace: 'games', name: 'lobby' };
 const WORKLOAD = { kind: 'GameDeployment', ...OBJECT };
+const CLOSED = { ...WORKLOAD, reason: 'WebhookUnreachable' };
 const GAMES = { namespace: 'games' };
 const WEST = { cluster: 'west' };
 
@@ -111,7 +112,8 @@ const rollouts = [
     waiting('PausedByRelease', '86400 stale'),
     waiting('PausedByCanaryPauseStep', '_ 86460+60x59'),
   ),
-  ...flagged('PathClosed', 'workload_path_closed', 0, { ...WORKLOAD, reason: 'WebhookUnreachable' }),
+  fires('PathClosed', 'a workload has the condition', 0, CLOSED, series('workload_path_closed', CLOSED, ONE)),
+  silent('PathClosed', 'a workload only waits', waiting('PodsNotReady')),
   ...flagged('ReleaseStalled', 'release_stalled', 10, { ...OBJECT, reason: 'MembersFailed' }),
 ];
 

@@ -11,6 +11,7 @@ import { run } from '../../../devstack/run.ts';
 import { withScratch } from '../../../devstack/scratch.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { exposeVmMetrics } from '../../../workers/compute-node/metrics.ts';
+import { exposeClosedPaths } from '../../../workers/metrics/paths.ts';
 import {
   createMetrics,
   exposeOutageMode,
@@ -112,6 +113,7 @@ test('the series of the cases have exactly the labels of the exported metrics', 
   exposeTemporal(registry, () => true);
   exposeTemporalDatabase(registry, () => false);
   exposeOutageMode(registry, () => false);
+  exposeClosedPaths(registry, () => []);
   exposeVmMetrics(registry, 'full', stores);
   exposeReleaseMetrics(registry, 'full', store);
   const all = Registry.merge([registry, createAllocatorMetrics([]).registry]);
