@@ -23,6 +23,7 @@ let member: FakeExecServer;
 const vm = (name: string, cluster: string) => withPlacement(computeNode(name, {}, { podName: name }), { cluster });
 const pod = (owner: string) => ({
   metadata: { labels: { [INSTANCE_LABEL]: `instance-${owner}` } },
+  spec: { containers: [{ name: 'vm' }] },
   status: { phase: 'Running' },
 });
 

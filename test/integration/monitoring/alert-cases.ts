@@ -112,7 +112,7 @@ const rollouts = [
     waiting('PausedByRelease', '86400 stale'),
     waiting('PausedByCanaryPauseStep', '_ 86460+60x59'),
   ),
-  fires('PathClosed', 'a workload has the condition', 0, CLOSED, series('workload_path_closed', CLOSED, ONE)),
+  fires('PathClosed', 'a workload gets the condition', 1, CLOSED, series('workload_path_closed', CLOSED, '_ 1+0x59')),
   silent('PathClosed', 'a workload only waits', waiting('PodsNotReady')),
   ...flagged('ReleaseStalled', 'release_stalled', 10, { ...OBJECT, reason: 'MembersFailed' }),
 ];
