@@ -232,10 +232,12 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
     });
 
-  test('without the admission server, the workload says so, and a budget keeps a claimed server', async () => {
+  test('when calls to the webhook fail, the workload says so, and a budget keeps a claimed server', async () => {
     await cluster.apply(arenaFleet('last'));
     const { pod, player } = await claimAndJoin(cluster, 'last');
-    await cluster.kubectl('scale', SYSTEM, 'deployment/holdfast-admission', '--replicas=0');
+    // Calls to this port fail at once. Those to a Service without endpoints may wait for their timeout.
+    const patch = { spec: { ports: [{ port: 443, targetPort: 'metrics' }] } };
+    await cluster.kubectl('patch', SYSTEM, 'service/holdfast-admission', '--patch', JSON.stringify(patch));
     await cluster.kubectl('cordon', (await cluster.get(`pod/${pod}`)).spec.nodeName);
     await cluster.waitFor('gamedeployment/last', 'PathClosed');
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } };
