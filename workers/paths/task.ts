@@ -11,7 +11,7 @@ import {
   joinPaths,
 } from '../../core/paths/findings.ts';
 import { findCutOffSidecar } from '../../core/pods/cut-off-sidecar.ts';
-import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
 import {
   findPathCondition,
   PATH_CONDITION,
@@ -41,7 +41,7 @@ export type PathPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | '
 
 /** Returns the function that ends the leader's term. */
 export function checkPaths(ports: PathPorts): () => void {
-  const check = new WebhookCheck({ ...ports, findAnswering: (workload) => ports.players.findAnswering(workload) });
+  const check = new WebhookCheck(ports);
   const stops = [
     reportPaths(ports, check),
     ...(ports.webhookFailurePolicy ? [protectWithoutWebhook(ports, check)] : []),
@@ -107,7 +107,5 @@ function findClosedPaths(ports: PathPorts, check: WebhookCheck, workload: GameWo
 
 const findFirstCutOff = ({ stores, nowMs }: PathPorts, workload: GameWorkload): Pod | undefined =>
   fleetOf(workload)?.agonesSdk
-    ? stores.pods
-        .byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')
-        .find((pod) => isActive(pod) && findCutOffSidecar(pod, nowMs()))
+    ? stores.pods.byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '').find((pod) => findCutOffSidecar(pod, nowMs()))
     : undefined;

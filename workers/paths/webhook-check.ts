@@ -10,11 +10,11 @@ import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
 import { tryEviction } from '../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
+import type { PlayerPoller } from '../players/poller.ts';
 import { type Requeue, startLoop } from '../reconcile-loop.ts';
 
 const INTERVAL_MS = 10_000;
@@ -29,8 +29,7 @@ const KEY = { name: PROBE_WEBHOOK.name };
 
 export type CheckPorts = Pick<RecorderPorts, 'client' | 'stores' | 'log' | 'nowMs'> & {
   ownNamespace: string;
-  /** A pod whose game answers the leader. */
-  findAnswering(workload: GameWorkload): Pod | undefined;
+  players: Pick<PlayerPoller, 'findAnswering'>;
 };
 
 interface Turn {
@@ -129,10 +128,10 @@ export class WebhookCheck {
   }
 
   async #probe(workload: GameWorkload, signal: AbortSignal): Promise<ApiError | undefined> {
-    const { client, nowMs, findAnswering } = this.#ports;
+    const { client, nowMs, players } = this.#ports;
     const { namespace, uid } = workload.metadata;
     const atMs = nowMs();
-    const pod = findAnswering(workload)?.metadata.name;
+    const pod = players.findAnswering(workload)?.metadata.name;
     const annotations = pod === undefined ? undefined : { [GAME_PROBE.annotation]: pod };
     const metadata = { namespace, name: DOCTOR_PROBE.podName, annotations };
     const answer = await tryEviction(client, metadata, { timeoutMs: 2 * PROBE_WEBHOOK.timeoutMs, signal });
