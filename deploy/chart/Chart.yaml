@@ -2,6 +2,6 @@
 apiVersion: v2
 name: holdfast
 description: Kubernetes operator for workloads that lose state when they restart
-version: 0.8.0
-appVersion: 0.8.0
+version: 0.9.0
+appVersion: 0.9.0
 kubeVersion: ">=1.29.0-0"

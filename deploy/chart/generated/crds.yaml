@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamedeployments.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -1692,7 +1692,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamestatefulsets.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3282,7 +3282,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hooktemplates.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3986,7 +3986,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hookruns.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -4875,7 +4875,7 @@ kind: CustomResourceDefinition
 metadata:
   name: imageloaders.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -5260,7 +5260,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodes.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9193,7 +9193,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computeclusters.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9396,7 +9396,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computedisks.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9537,7 +9537,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10177,7 +10177,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackuprepositories.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10571,7 +10571,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackupschedules.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10848,7 +10848,7 @@ kind: CustomResourceDefinition
 metadata:
   name: commands.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -11181,7 +11181,7 @@ kind: CustomResourceDefinition
 metadata:
   name: releases.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -12187,7 +12187,7 @@ kind: CustomResourceDefinition
 metadata:
   name: notifiers.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -12453,7 +12453,7 @@ kind: CustomResourceDefinition
 metadata:
   name: playerguards.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
