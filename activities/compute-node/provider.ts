@@ -1,5 +1,7 @@
 /** How a VM is run in one cluster. Every method is idempotent. */
-import type { Cause, Instance, PlacedVm, StoredVm } from '../../core/compute-node/observation.ts';
+
+import type { Cause } from '../../core/cause.ts';
+import type { Instance, PlacedVm, StoredVm } from '../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../core/compute-node/placement/types.ts';
 
 export interface VmProvider {

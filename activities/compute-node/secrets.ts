@@ -1,4 +1,4 @@
-import type { Cause } from '../../core/compute-node/observation.ts';
+import type { Cause } from '../../core/cause.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { MissingSecretError, readSecretKey, type SecretKeyRef } from '../../kubernetes/secret-key.ts';
 import { StepError } from './provider.ts';

@@ -1,9 +1,10 @@
 /** Writes a ComputeNode's status and its events. */
+
+import type { Cause } from '../../core/cause.ts';
 import { hasOwnEvent } from '../../core/compute-node/attention.ts';
 import { FAIL_ACTION, isCrash, isNewFailure } from '../../core/compute-node/event-actions.ts';
 import { deservesInterruptionEvent } from '../../core/compute-node/interruption.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
-import type { Cause } from '../../core/compute-node/observation.ts';
 import { DELETION_BLOCKED } from '../../core/compute-node/phase.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { readAttention } from '../../core/outcome/attention.ts';

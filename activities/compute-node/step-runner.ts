@@ -1,5 +1,6 @@
 /** Turns the steps of a VM or of a backup into activities, one for each step. */
-import type { Cause } from '../../core/compute-node/observation.ts';
+
+import type { Cause } from '../../core/cause.ts';
 import { MAX_MESSAGE_LENGTH } from '../../core/compute-node/plan.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

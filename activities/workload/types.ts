@@ -3,7 +3,7 @@
  * Workflow histories store them, so field names must not change.
  */
 
-import type { Attention } from '../../core/outcome/attention.ts';
+import type { Cause } from '../../core/cause.ts';
 import type { Reason } from '../../core/reasons.ts';
 import type { Counts } from '../../core/rollout/messages.ts';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
@@ -141,7 +141,7 @@ export interface WorkloadObservation {
   isQuiet: boolean;
   /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
-  trouble?: Attention<Reason>;
+  trouble?: Cause<Reason>;
   /** Names the servers whose players cannot be seen. */
   unseen?: string;
   startFailures?: StartFailures;

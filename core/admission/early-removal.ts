@@ -2,6 +2,7 @@
 
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { fleetOf, isClaimed, isListedForDeletion } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
 import { describeCutOff, describePlayers, describeUncounted } from '../game-stop/last-check.ts';
@@ -16,15 +17,10 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 import { ALLOW_REMOVAL_ANNOTATION, isRemovalAllowed } from './protection.ts';
 import { isRemovalRun } from './removal-run.ts';
 
-export interface RemovalWarning {
-  reason: string;
-  message: string;
-}
-
 const RECENT_MS = 60_000;
 
 /** `stop` has the pod's last state before the removal, and `players` is the last count. */
-export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], players?: number): RemovalWarning[] {
+export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], players?: number): Cause[] {
   // Holdfast's own deletions have had their Warning, and carry no such condition.
   const isUncounted =
     conditionOf(stop.pod, 'DisruptionTarget')?.status === 'True' && hasUnseenPlayers(stop.pod, stop.workload);
@@ -42,7 +38,7 @@ export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], playe
 }
 
 /** For a node whose cap on drains may have passed. An eviction that nothing else explains was allowed by that cap. */
-export function describeCappedEviction(stop: Stop, runs: readonly HookRun[], players?: number): RemovalWarning[] {
+export function describeCappedEviction(stop: Stop, runs: readonly HookRun[], players?: number): Cause[] {
   const { pod, nowMs } = stop;
   const isEvicted = conditionOf(pod, 'DisruptionTarget')?.reason === 'EvictionByEvictionAPI';
   const hasJustPassed = ({ status }: HookRun): boolean =>
@@ -55,8 +51,8 @@ export function describeCappedEviction(stop: Stop, runs: readonly HookRun[], pla
   return [{ reason: DRAIN_CAP_REASON, message }];
 }
 
-function describeUnfinished({ pod, workload }: Stop): RemovalWarning[] {
-  const describe = (reason: string, when: string): RemovalWarning[] => [
+function describeUnfinished({ pod, workload }: Stop): Cause[] {
+  const describe = (reason: string, when: string): Cause[] => [
     { reason, message: `Pod ${pod.metadata.name} was removed ${when}${describeCause(pod)}.` },
   ];
   if (isClaimed(pod) && !isListedForDeletion(pod, workload))

@@ -3,6 +3,7 @@ import { CLAIM_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { isTerminal as hasResult } from '../hooks/phases.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { classifyContainers, findExitedContainers, hasGameExited } from '../pods/game-containers.ts';
@@ -144,7 +145,7 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
   return { reason: 'disrupted', cause: describeDisruption(after, context.node) };
 }
 
-export const describeFailedMatch = (pod: Pod, cause: string): { reason: string; message: string } => ({
+export const describeFailedMatch = (pod: Pod, cause: string): Cause => ({
   reason: 'MatchFailed',
   message: `The match of claim ${formatClaimIds(pod)} on pod ${pod.metadata.name} failed: ${cause}.`,
 });

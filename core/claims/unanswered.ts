@@ -1,5 +1,6 @@
 /** Explains why a pod stays claimed after its claim has expired: its node or its server does not answer. */
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { describeUnanswered } from '../hooks/unanswered.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { isNodeReady } from '../pods/predicates.ts';
@@ -16,7 +17,7 @@ export function findWhyUnanswered(pod: Pod, { workload, node, hookRuns, nowMs }:
   return run && describeUnanswered(run);
 }
 
-export const describeUnansweredClaim = (pod: Pod, why: string): { reason: string; message: string } => ({
+export const describeUnansweredClaim = (pod: Pod, why: string): Cause => ({
   reason: 'ClaimUnanswered',
   message: `Claim ${formatClaimIds(pod)} on pod ${pod.metadata.name} has expired, and its server does not answer, so the pod stays claimed: ${why}.`,
 });

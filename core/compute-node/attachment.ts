@@ -1,9 +1,10 @@
 /** What Attached mode means for a VM's pod and status. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { DEFINITION_ANNOTATION } from './names.ts';
-import { addressOf, type Cause, readAnnotation } from './observation.ts';
+import { addressOf, readAnnotation } from './observation.ts';
 import { ATTACHED_INTERFACE } from './pod-network.ts';
 import type { VmDefinition } from './protocol.ts';
 

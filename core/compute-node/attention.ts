@@ -1,6 +1,7 @@
 /** The verdict on a VM. */
 import type { Condition } from '../../crds/kubernetes.ts';
-import { type Attention, NEEDS_ATTENTION, toAttentionCondition } from '../outcome/attention.ts';
+import type { Cause } from '../cause.ts';
+import { NEEDS_ATTENTION, toAttentionCondition } from '../outcome/attention.ts';
 import { findCondition } from '../util/conditions.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { isCrash, isWarningPhase } from './event-actions.ts';
@@ -50,17 +51,13 @@ export function judgeAttention(
 }
 
 /** The alerts, the failed phases and the faults of a guest have events of their own. */
-export const hasOwnEvent = ({ phase, reason }: Partial<Summary>, attention: Attention): boolean =>
+export const hasOwnEvent = ({ phase, reason }: Partial<Summary>, attention: Cause): boolean =>
   ALERTS.includes(attention.reason) ||
   isWarningPhase(phase) ||
   isGuestFault(reason) ||
   (phase === 'Stopped' && isCrash(reason));
 
-function findFailure(
-  vm: Vm,
-  { phase, reason = phase, message }: Summary,
-  conditions: Condition[],
-): Attention | undefined {
+function findFailure(vm: Vm, { phase, reason = phase, message }: Summary, conditions: Condition[]): Cause | undefined {
   const hasCrashed = phase === 'Stopped' && isCrash(reason) && vm.spec.powerState !== 'Stopped';
   if (isWarningPhase(phase) || hasCrashed || isGuestFault(reason))
     return { reason, message: message ?? `The VM is ${phase}` };
@@ -75,7 +72,7 @@ function findFailure(
 function findObstacle(
   vm: Vm,
   { reason = '', message = reason, isExpected }: Summary,
-): (Attention & { afterMs: number }) | undefined {
+): (Cause & { afterMs: number }) | undefined {
   const { stepError } = vm.status;
   if (stepError !== undefined && stepError.reason !== TOO_MANY_MIGRATIONS.reason)
     return { reason: stepError.reason, message: stepError.message, afterMs: STEP_FAILS_AFTER_MS };

@@ -2,7 +2,8 @@
 import type { Machine } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Cdrom } from '../../crds/compute/image.ts';
-import type { Cause, Instance } from './observation.ts';
+import type { Cause } from '../cause.ts';
+import type { Instance } from './observation.ts';
 
 /** Leaves out how a file is downloaded. That needs no new pod, and the status would repeat the credentials in a URL. */
 export const toMachineCdrom = (cdrom: Cdrom | undefined): Machine['cdrom'] =>

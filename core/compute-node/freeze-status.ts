@@ -1,8 +1,9 @@
 /** The controller's part in remembering a freeze that did not end. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Cause } from '../cause.ts';
 import { explainSuspension, type FreezePolicy, type FreezeRecord, findUnendedFreeze, forbidFreeze } from './freeze.ts';
 import { GUEST_FROZEN } from './guest-faults.ts';
-import type { Cause, Instance, Vm } from './observation.ts';
+import type { Instance, Vm } from './observation.ts';
 import type { PowerStatus } from './protocol.ts';
 
 export const toFreezePolicy = ({ spec, status }: ComputeNode): FreezePolicy | undefined =>

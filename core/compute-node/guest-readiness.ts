@@ -2,10 +2,11 @@
 
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { AGENT_CONTAINER, DEFINITION_ANNOTATION, VM_CONTAINER } from './names.ts';
-import { type Cause, readAnnotation } from './observation.ts';
+import { readAnnotation } from './observation.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { AGENT_PORT, PROBE_SOURCE, usesTap } from './pod-network.ts';
 import type { PowerStatus, VmDefinition } from './protocol.ts';

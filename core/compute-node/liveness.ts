@@ -1,5 +1,7 @@
 /** The controller's part in `spec.livenessProbe`. The agent runs the probe, and restarts the guest. */
-import type { Cause, Instance, Vm } from './observation.ts';
+
+import type { Cause } from '../cause.ts';
+import type { Instance, Vm } from './observation.ts';
 
 /** Only the init container of a new pod can connect the agent to a guest on a TAP device. */
 export const needsPodForProbe = ({ spec }: Vm, { agent }: Instance): boolean =>

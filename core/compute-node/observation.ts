@@ -6,6 +6,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import type { DrainDeadline } from '../pods/drain-cap.ts';
 import { parseJson } from '../util/parse-json.ts';
 import type { VmBackups } from './backup/side.ts';
@@ -14,11 +15,6 @@ import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
 import type { NodeRuntime, PowerRequest, PowerStatus } from './protocol.ts';
 import type { ResticReport } from './restic/protocol.ts';
-
-export interface Cause {
-  reason: string;
-  message: string;
-}
 
 export interface ResticPod {
   pod: Pod;

@@ -2,6 +2,7 @@
 
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
@@ -16,7 +17,7 @@ import { explainEvictedVm } from './migration/cordon.ts';
 import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
-import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
+import { type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';

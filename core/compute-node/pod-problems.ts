@@ -1,10 +1,10 @@
 /** Finds the container or node that keeps a pod from running. */
 
 import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { IMAGE_FAILURE_REASONS } from '../pods/images.ts';
 import { describeKill } from './container-kill.ts';
 import { CDROM_CONTAINER } from './names.ts';
-import type { Cause } from './observation.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { imageOf } from './pod-updates.ts';
 

@@ -2,8 +2,9 @@
 import { MAX_REMOVED_SSH_KEYS } from '../../crds/api.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { SshKeysStatus } from '../../crds/compute/guest-agent.ts';
+import type { Cause } from '../cause.ts';
 import { identifyKey, type SshKeysRequest } from './guest-agent.ts';
-import type { Cause, Instance, Vm } from './observation.ts';
+import type { Instance, Vm } from './observation.ts';
 import type { PowerStatus } from './protocol.ts';
 
 /** The keys travel in an annotation of the pod, and those are limited to 256 KiB in total. */

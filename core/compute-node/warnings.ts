@@ -1,6 +1,7 @@
 /** The conditions that exist only while something needs a user's attention. The VM may well be running. */
 
 import type { Condition } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { explainIsoImage, explainMissingCd, WAITING_FOR_CDROM } from './cdrom.ts';
@@ -13,15 +14,7 @@ import { explainInactiveProbe } from './liveness.ts';
 import { listChangedFields } from './machine-change.ts';
 import { explainBlockedDrain, explainDisksLeftOnNode } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
-import {
-  type Cause,
-  type Instance,
-  isPlaced,
-  type Leftovers,
-  type PlacedVm,
-  type Vm,
-  type VmObservation,
-} from './observation.ts';
+import { type Instance, isPlaced, type Leftovers, type PlacedVm, type Vm, type VmObservation } from './observation.ts';
 import { formatUndoCommand, undoableDisks } from './restore/earlier-disks.ts';
 import { explainReplacedVolumeClaims } from './restore/recover.ts';
 import { explainPartialRestore } from './restore/summary.ts';

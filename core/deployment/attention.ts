@@ -4,8 +4,8 @@
  */
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import {
-  type Attention,
   chooseAttention,
   isFailure,
   NEEDS_ATTENTION,
@@ -48,7 +48,7 @@ export function judgePods(
   sets: ReplicaSet[],
   pods: Pod[],
   nowMs: number,
-): Attention<Reason> | undefined {
+): Cause<Reason> | undefined {
   const suspects = listSuspectSets(deployment, sets);
   const own = pods.filter((pod) => suspects.some((set) => isControlledBy(pod, set.metadata)));
   // A ReplicaSet replaces its Failed pods at once, and leaves them behind.
@@ -60,7 +60,7 @@ export function judgePods(
   return findPodTrouble(own, conditionsOf(deployment), nowMs).trouble;
 }
 
-export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Attention<Reason> | undefined {
+export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Cause<Reason> | undefined {
   const stored = readAttention(conditionsOf(deployment));
   const reason = POD_TROUBLE_REASONS.find((each) => each === stored?.reason);
   if (stored === undefined || reason === undefined) return undefined;
@@ -73,7 +73,7 @@ export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[])
 export function withAttention(
   deployment: Deployment,
   sets: ReplicaSet[],
-  podTrouble: Attention<Reason> | undefined,
+  podTrouble: Cause<Reason> | undefined,
   nowMs: number,
 ): { conditions: DeploymentCondition[]; events: EventNote[] } {
   const conditions = conditionsOf(deployment);
@@ -96,11 +96,7 @@ export function withAttention(
   };
 }
 
-function findAttention(
-  deployment: Deployment,
-  sets: ReplicaSet[],
-  podTrouble?: Attention<Reason>,
-): Attention | undefined {
+function findAttention(deployment: Deployment, sets: ReplicaSet[], podTrouble?: Cause<Reason>): Cause | undefined {
   const outcome = judgeDeployment(deployment, sets);
   if (outcome.reason === 'PausedByRelease' && readRecord(deployment)?.last?.view.release?.deletedAtMs !== undefined)
     return { reason: 'ReleaseDeleted', message: outcome.message };
@@ -110,7 +106,7 @@ function findAttention(
 }
 
 /** With traffic weights, the canary's pods do not stand in for the stable ones, but they hide that those are missing. */
-function findEmptyStable(deployment: Deployment, sets: ReplicaSet[]): Attention<Reason> | undefined {
+function findEmptyStable(deployment: Deployment, sets: ReplicaSet[]): Cause<Reason> | undefined {
   const record = readRecord(deployment);
   const stable = sets.find(({ metadata }) => metadata.name === record?.from);
   if (record?.traffic === undefined || record.from === record.to || isCompleted(record)) return undefined;

@@ -7,14 +7,14 @@ import type { DisruptionBudget, Route, Service } from '../../crds/gateway.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
-import type { Attention } from '../outcome/attention.ts';
+import type { Cause } from '../cause.ts';
 import type { Reason } from '../reasons.ts';
 import type { EventNote } from '../util/events.ts';
 import type { DeploymentMode } from './forms.ts';
 import type { RolloutSignal } from './rollout-spec.ts';
 import type { WeightChange } from './traffic/routes.ts';
 
-export type Problem = Attention<Reason>;
+export type Problem = Cause<Reason>;
 
 export interface DeploymentInput {
   mode: DeploymentMode;

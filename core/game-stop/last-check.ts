@@ -1,5 +1,6 @@
 /** What follows from the last query before a stop. A host port ignores readiness, so a player can join at any time. */
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { isOccupiedOrSilent, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import type { Count, LastCheck } from './types.ts';
 
@@ -35,22 +36,18 @@ export function describePlayers(count: Count | undefined): string {
   return count === 1 ? '1 player' : `${count} players`;
 }
 
-export const describeCutOff = (pod: string, count: Count | undefined): { reason: string; message: string } => ({
+export const describeCutOff = (pod: string, count: Count | undefined): Cause => ({
   reason: 'PlayersCutOff',
   message: `Stopping the game in pod ${pod} cuts off ${describePlayers(count)}.`,
 });
 
-export const describeUncounted = (pod: string): { reason: string; message: string } => ({
+export const describeUncounted = (pod: string): Cause => ({
   reason: 'StoppedWithoutCount',
   message: `The game in pod ${pod} is stopped without a count of its players, because it does not answer the query of spec.players.`,
 });
 
 /** The Warning for a stop that has passed its last check. */
-export function findStopWarning(
-  check: LastCheck,
-  pod: string,
-  count: Count,
-): { reason: string; message: string } | undefined {
+export function findStopWarning(check: LastCheck, pod: string, count: Count): Cause | undefined {
   if (count === 0 || !needsQuery(check)) return undefined;
   return mayCutOffPlayers(check) ? describeCutOff(pod, count) : describeUncounted(pod);
 }

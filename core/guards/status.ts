@@ -5,10 +5,11 @@ import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import type { GuardedServer, GuardWait, PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { overrideCommand } from '../admission/pod-removal.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
+import type { Cause } from '../cause.ts';
 import { describePlayers } from '../game-stop/last-check.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { type Attention, readAttention, toAttentionCondition } from '../outcome/attention.ts';
+import { readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import type { ClosedPath } from '../paths/findings.ts';
 import { waitingSinceOf } from '../players/deadline.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
@@ -35,7 +36,7 @@ export interface GuardSurroundings {
   hasHookTemplate: boolean;
 }
 
-type Finding = Attention & { leavesUnprotected?: boolean };
+type Finding = Cause & { leavesUnprotected?: boolean };
 
 export function buildGuardStatus(state: GuardState, around: GuardSurroundings): PlayerGuardStatus {
   const { guard, nowMs } = state;
@@ -181,7 +182,7 @@ export const CAUSES: Record<GuardWait['cause'], string> = {
 /** Tells these events from the others about a guard, whatever their reason. */
 export const GUARD_ACTION = 'Guard';
 
-interface GuardEvent extends Attention {
+interface GuardEvent extends Cause {
   type: 'Normal' | 'Warning';
 }
 

@@ -3,7 +3,7 @@ import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { findWait, toSummary, type WaitingStatus } from '../outcome/waiting.ts';
 import { judgeRollback } from '../release/rollback.ts';
 import type { Position } from '../rollout/command-text.ts';
-import type { StatusEvent } from '../util/events.ts';
+import type { EventNote } from '../util/events.ts';
 import { SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 
 export interface EventFacts extends Position {
@@ -43,7 +43,7 @@ export function annotateRolloutEvent(
   return wait && toAnnotations({ ...commands, summary: wait.summary });
 }
 
-export const annotateReleaseEvent = (status: ReleaseStatus, { message, summary, stage }: StatusEvent): Annotations =>
+export const annotateReleaseEvent = (status: ReleaseStatus, { message, summary, stage }: EventNote): Annotations =>
   toAnnotations({
     summary: toSummary(summary ?? message),
     revision: status.version,

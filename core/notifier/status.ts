@@ -1,5 +1,6 @@
 /** The part of a Notifier's status that the leader writes. The attempts are written by their activities. */
 import type { Notifier, NotifierStatus } from '../../crds/notifier.ts';
+import type { Cause } from '../cause.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
@@ -9,7 +10,7 @@ import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 const LATE_EVENT_MS = 120_000;
 
 interface Observation {
-  problem: { reason: string; message: string } | undefined;
+  problem: Cause | undefined;
   /** The time of the namespace's newest occurrence, if all of them have been handled. */
   newestHandledAtMs: number | undefined;
   nowMs: number;

@@ -3,6 +3,7 @@
  * CLI, Notifiers and Argo CD only read it. See docs/adr/0042-one-verdict.md.
  */
 import type { Condition } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { factsOf, type Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
@@ -11,15 +12,9 @@ import type { RolloutOutcome } from './outcome.ts';
 
 export const NEEDS_ATTENTION = 'NeedsAttention';
 
-export interface Attention<R extends string = string> {
-  reason: R;
-  /** The cause, without the ways to continue. */
-  message: string;
-}
+export const isFailure = ({ reason }: Pick<Cause, 'reason'>): boolean => factsOf(reason).needs !== 'decision';
 
-export const isFailure = ({ reason }: Pick<Attention, 'reason'>): boolean => factsOf(reason).needs !== 'decision';
-
-export function readAttention(conditions: readonly Condition[] = []): (Attention & { since?: string }) | undefined {
+export function readAttention(conditions: readonly Condition[] = []): (Cause & { since?: string }) | undefined {
   const { reason, message = '', lastTransitionTime } = findCondition(conditions, NEEDS_ATTENTION, 'True') ?? {};
   return reason === undefined ? undefined : { reason, message, since: lastTransitionTime ?? undefined };
 }
@@ -30,15 +25,15 @@ export function readAttention(conditions: readonly Condition[] = []): (Attention
  */
 export function chooseAttention(
   { state, reason, message }: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>,
-  trouble?: Attention<Reason>,
-): Attention | undefined {
+  trouble?: Cause<Reason>,
+): Cause | undefined {
   if (state === 'failed') return { reason, message };
   return trouble ?? (state === 'paused' && !isFailure({ reason }) ? { reason, message } : undefined);
 }
 
-/** A new reason is a new verdict, so it also renews `lastTransitionTime`. */
+/** `message` is without the ways to continue. A new reason is a new verdict, so it also renews `lastTransitionTime`. */
 export function toAttentionCondition(
-  { reason, message }: Attention,
+  { reason, message }: Cause,
   previous: readonly Condition[] | undefined,
   nowMs: number,
 ): Condition {

@@ -1,6 +1,7 @@
 /** Decides when pods that are not ready need attention. Game workloads and Deployments use the same rules. */
 
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { isFinishedHelper } from '../pods/finished-helpers.ts';
 import { isTrustedReady } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
@@ -10,7 +11,7 @@ import type { Reason } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
-import { type Attention, readAttention } from './attention.ts';
+import { readAttention } from './attention.ts';
 import { toSummary } from './waiting.ts';
 
 /** The most urgent first. */
@@ -28,14 +29,14 @@ const NO_PING =
   'its game has sent no health ping. If it needs longer to start, raise spec.fleet.agonesHealth.initialDelaySeconds';
 
 export interface PodTrouble {
-  trouble?: Attention<Reason>;
+  trouble?: Cause<Reason>;
   /** When `trouble` may change without a change of any pod. */
   recheckAtMs?: number;
 }
 
 type ContainerExit = NonNullable<ContainerStatus['state']>['terminated'];
 
-interface Suspect extends Attention<Reason> {
+interface Suspect extends Cause<Reason> {
   name: string;
   dueAtMs: number;
 }
@@ -63,13 +64,13 @@ export function findPodTrouble(
   return first ? { trouble: toTrouble(first) } : { recheckAtMs };
 }
 
-const toTrouble = ({ reason, message }: Attention<Reason>): Attention<Reason> => ({
+const toTrouble = ({ reason, message }: Cause<Reason>): Cause<Reason> => ({
   reason,
   message: toSummary(message),
 });
 
 /** For pods that end before they have served. It names none, because each replacement has another name. */
-export function describeFailedPods(pod: Pod): Attention<Reason> {
+export function describeFailedPods(pod: Pod): Cause<Reason> {
   const { status = {} } = pod;
   const exited =
     status.containerStatuses?.filter((each) => each.state?.terminated !== undefined && !isFinishedHelper(pod, each)) ??

@@ -3,6 +3,7 @@
  * which any SIGKILL causes, so the time of the exit decides.
  */
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { isSdkContainer } from './agones-sdk.ts';
 import { containerStatusOf, runningContainers, terminationGraceSecondsOf } from './containers.ts';
@@ -72,10 +73,7 @@ function hasOutlastedUpdate(pod: Pod, { name, atMs }: Exit): boolean {
 }
 
 /** `others` counts the further kills that the Warning stands for. */
-export function describeKill(
-  { pod, containers, during, graceSeconds }: Kill,
-  others: number,
-): { reason: string; message: string } {
+export function describeKill({ pod, containers, during, graceSeconds }: Kill, others: number): Cause {
   const subject =
     containers.length === 1
       ? `Container ${containers[0]} of pod ${pod} was`

@@ -1,6 +1,7 @@
 /** The verdict on a Release. */
 import type { Condition } from '../../crds/kubernetes.ts';
-import { type Attention, chooseAttention, readAttention, toAttentionCondition } from '../outcome/attention.ts';
+import type { Cause } from '../cause.ts';
+import { chooseAttention, readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import { factsOf, type Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import { announce, type Draft, findCurrentStage, summarizeWait, type Wait } from './draft.ts';
@@ -28,7 +29,7 @@ export function judgeAttention(draft: Draft, wait: Wait, previous: Condition[]):
 }
 
 /** A member that is still queued runs the earlier version, and one that has failed counts against `maxFailed`. */
-function findStuckMember(draft: Draft): Attention<Reason> | undefined {
+function findStuckMember(draft: Draft): Cause<Reason> | undefined {
   const members = findCurrentStage(draft)?.members ?? [];
   const stuck = members.filter(({ state, trouble }) => trouble && (state === 'Updating' || state === 'Updated'));
   const [first] = stuck;

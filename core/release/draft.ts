@@ -12,7 +12,7 @@ import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
 import type { MemberRecord, ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
-import type { StatusEvent } from '../util/events.ts';
+import type { EventNote } from '../util/events.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { formatStatusMessage, truncateToBytes } from '../util/status-message.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
@@ -83,7 +83,7 @@ export interface Draft extends ReleaseInput {
   /** Becomes `status.revisions`. By member ID. A record is the stored object itself until a plan replaces it. */
   records: Map<string, Readonly<MemberRecord>>;
   skipped: ReadonlySet<string>;
-  events: StatusEvent[];
+  events: EventNote[];
   orders: Order[];
   newHookRun?: HookRun;
 }
@@ -253,13 +253,7 @@ export function addLogEntry(draft: Draft, entry: Omit<ReleaseLogEntry, 'time' | 
 }
 
 /** Adds a Kubernetes event and a log entry. Only the event has the hint. */
-export function announce(
-  draft: Draft,
-  type: StatusEvent['type'],
-  reason: string,
-  message: string,
-  hint?: string,
-): void {
+export function announce(draft: Draft, type: EventNote['type'], reason: string, message: string, hint?: string): void {
   const stage = findCurrentStage(draft)?.spec.name;
   draft.events.push({ type, reason, message: withHint(message, hint), summary: message, stage });
   addLogEntry(draft, { reason, message });

@@ -6,7 +6,7 @@
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { isStatusStored } from '../outcome/legacy.ts';
-import type { StatusEvent } from '../util/events.ts';
+import type { EventNote } from '../util/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
 import {
@@ -40,7 +40,7 @@ export interface ReleasePlan {
   /** False if the stored status is up to date, or is a better report than an undecided plan. */
   isChanged: boolean;
   wait: Wait;
-  events: StatusEvent[];
+  events: EventNote[];
   commands: MemberCommand[];
   hookRuns: { create: HookRun[]; terminate: HookRun[]; remove: HookRun[] };
 }

@@ -6,7 +6,7 @@ import { offerReleaseCommands } from '../outcome/commands.ts';
 import { listWaits } from '../outcome/waiting.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition, stampConditions } from '../util/conditions.ts';
-import type { StatusEvent } from '../util/events.ts';
+import type { EventNote } from '../util/events.ts';
 import { listUpdating } from './admission.ts';
 import { judgeAttention } from './attention.ts';
 import {
@@ -34,7 +34,7 @@ const DELAYS_MS: Partial<Record<ReleaseReason, number>> = {
   VersionMismatch: 600_000,
 };
 
-const EVENT_TYPES: Partial<Record<ReleaseReason, StatusEvent['type']>> = {
+const EVENT_TYPES: Partial<Record<ReleaseReason, EventNote['type']>> = {
   PausedByUser: 'Normal',
   PausedByStage: 'Normal',
   PausedByMember: 'Normal',

@@ -5,8 +5,8 @@
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PlayersSpec } from '../../crds/players.ts';
+import type { Cause } from '../cause.ts';
 import { isConfigUnread, revisionTemplateOf } from '../config-maps/template.ts';
-import type { Attention } from '../outcome/attention.ts';
 import { queryAnnotation } from '../players/recorded-query.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate } from '../pods/normalize-template.ts';
@@ -143,7 +143,7 @@ export function getReferencedRevisionNames(
 export function getTerminatingRevisionBlocker(
   update: RecordedRevision | null,
   stableRevision: string,
-): Attention<'RevisionMissing'> | null {
+): Cause<'RevisionMissing'> | null {
   if (update?.terminating === undefined || update.name === stableRevision) return null;
   const { finalizers } = update.terminating;
   const held = finalizers.length === 0 ? '' : ` and held by ${finalizers.join(', ')}`;

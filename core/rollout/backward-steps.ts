@@ -1,24 +1,20 @@
 /** Finds a step that asks for fewer updated pods than an earlier one, as when `partition` and `canaryReplicas` are confused. */
 import type { CanaryStep } from '../../crds/canary-step.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
 import { isPercent, resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { ROLLOUT_TARGETS, type RolloutKind } from './target.ts';
-
-interface Warning {
-  reason: string;
-  message: string;
-}
 
 /** With `traffic`, a step may ask for fewer canary pods on purpose. */
 export const findBackwardStep = (
   kind: RolloutKind,
   { steps = [], traffic }: { steps?: readonly CanaryStep[]; traffic?: unknown },
   replicas: number,
-): Warning | undefined =>
+): Cause | undefined =>
   traffic === undefined ? (findRisingPartition(kind, steps, replicas) ?? findFallingCanary(kind, steps)) : undefined;
 
 /** Compares only values of the same unit, because 1 and then 10% is right at any `replicas`. */
-function findFallingCanary(kind: RolloutKind, steps: readonly CanaryStep[]): Warning | undefined {
+function findFallingCanary(kind: RolloutKind, steps: readonly CanaryStep[]): Cause | undefined {
   for (const [index, { canaryReplicas: value }] of steps.entries()) {
     if (value === undefined) continue;
     const isLarger = ({ canaryReplicas: other }: CanaryStep): boolean =>
@@ -34,7 +30,7 @@ function findFallingCanary(kind: RolloutKind, steps: readonly CanaryStep[]): War
 }
 
 /** Describes the first partition that is above an earlier one. */
-function findRisingPartition(kind: RolloutKind, steps: readonly CanaryStep[], replicas: number): Warning | undefined {
+function findRisingPartition(kind: RolloutKind, steps: readonly CanaryStep[], replicas: number): Cause | undefined {
   const partitions = steps.flatMap(({ partition: value }, index) => (value === undefined ? [] : [{ value, index }]));
   for (const [position, { value, index }] of partitions.entries()) {
     const earlier = partitions.slice(0, position).findLast((other) => isAbove(value, other.value, replicas));

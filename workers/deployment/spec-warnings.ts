@@ -1,7 +1,7 @@
 /** Warns about Deployments whose canary annotation does not have the effect that it suggests. */
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
+import type { Cause } from '../../core/cause.ts';
 import { type DeploymentMode, hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
-import type { Attention } from '../../core/outcome/attention.ts';
 import { findBackwardStep } from '../../core/rollout/backward-steps.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -9,11 +9,11 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 
-const NOT_OPTED_IN: Attention = {
+const NOT_OPTED_IN: Cause = {
   reason: 'NotOptedIn',
   message: `spec.strategy.type is Recreate, so a template change deletes all pods at once, without the steps of ${CANARY_ANNOTATION}. Use the strategy RollingUpdate.`,
 };
-const MISPLACED: Attention = {
+const MISPLACED: Cause = {
   reason: 'MisplacedCanaryAnnotation',
   message: `${CANARY_ANNOTATION} has no effect in spec.template.metadata.annotations. Move it to the Deployment's own metadata.annotations.`,
 };
@@ -38,7 +38,7 @@ export function warnAboutSpecs({
   });
 }
 
-function findWarnings(mode: DeploymentMode, deployment: Deployment): Attention[] {
+function findWarnings(mode: DeploymentMode, deployment: Deployment): Cause[] {
   const { paused, replicas, template } = deployment.spec;
   const settings = readCanarySettings(deployment);
   const hasNoCanary = mode === 'opt-in' && hasCanaryAnnotation(deployment) && isRecreate(deployment) && !paused;

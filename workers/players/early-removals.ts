@@ -1,12 +1,9 @@
 /** Gives a workload a Warning for each pod that is removed in spite of its claim, its hook or its players. */
 
 import type { RecorderPorts } from '../../activities/ports.ts';
-import {
-  describeCappedEviction,
-  describeEarlyRemoval,
-  type RemovalWarning,
-} from '../../core/admission/early-removal.ts';
+import { describeCappedEviction, describeEarlyRemoval } from '../../core/admission/early-removal.ts';
 import { toEviction } from '../../core/admission/protection.ts';
+import type { Cause } from '../../core/cause.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -48,7 +45,7 @@ export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => numbe
   };
 }
 
-function findWarnings(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, players?: number): RemovalWarning[] {
+function findWarnings(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, players?: number): Cause[] {
   const { stores, nowMs, maxDrainMs } = ports;
   const workload = findWorkload(ports, pod);
   const node = stores.nodes.get({ name: pod.spec.nodeName ?? '' });
@@ -64,7 +61,7 @@ function findWarnings(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod,
   return [...capped, ...describeEarlyRemoval(stop, runs, players)];
 }
 
-function report(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, warning: RemovalWarning): void {
+function report(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, warning: Cause): void {
   const workload = findWorkload(ports, pod);
   const stillHolds = findWarnings(ports, deletedRuns, pod).some(({ reason }) => reason === warning.reason);
   if (workload !== undefined && stillHolds) recordWarning(ports.recorder, workload, 'Delete', warning);

@@ -1,6 +1,7 @@
 /** Records an event on the object that a workflow belongs to. */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
+import type { Cause } from '../../core/cause.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { isShortenedName, objectWorkflowId } from '../../core/util/workflow-id.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
@@ -28,7 +29,7 @@ export async function warnOnWorkflowObject(
   { client, recorder }: Pick<RecorderPorts, 'client' | 'recorder'>,
   workflowId: string,
   action: string,
-  { reason, message }: { reason: string; message: string },
+  { reason, message }: Cause,
 ): Promise<void> {
   const [kind = '', namespace = '', idName = ''] = workflowId.split('/');
   const type = TYPES.find((each) => each.kind.toLowerCase() === kind);

@@ -1,7 +1,8 @@
 /** Keeps one connection per ComputeCluster, and one to the controller's own cluster. */
 
+import type { Cause } from '../../../core/cause.ts';
 import { RESTORE_ANNOTATION } from '../../../core/compute-node/names.ts';
-import type { Cause, VmObservation } from '../../../core/compute-node/observation.ts';
+import type { VmObservation } from '../../../core/compute-node/observation.ts';
 import type { ClusterInventory } from '../../../core/compute-node/placement/types.ts';
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeCluster } from '../../../crds/compute/compute-cluster.ts';

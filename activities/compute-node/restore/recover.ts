@@ -1,11 +1,12 @@
 /** Carries out the steps of a recovery from a dead node. */
 import { randomUUID } from 'node:crypto';
+import type { Cause } from '../../../core/cause.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames, replacementMarks } from '../../../core/compute-node/disks/protection.ts';
 import { replacementAccessModes } from '../../../core/compute-node/disks/sharing.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import { instanceName, USED_BY_LABEL, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
-import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
+import type { PlacedVm } from '../../../core/compute-node/observation.ts';
 import { withoutChange } from '../../../core/compute-node/placement/change.ts';
 import { place } from '../../../core/compute-node/placement/place.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';

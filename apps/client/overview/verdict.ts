@@ -1,5 +1,7 @@
 /** Turns the controller's verdict into the status of a row. Otherwise only an outage or a stale status makes a row need attention. */
-import { type Attention, chooseAttention, isFailure, readAttention } from '../../../core/outcome/attention.ts';
+
+import type { Cause } from '../../../core/cause.ts';
+import { chooseAttention, isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../../core/outcome/outcome.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
 import { factsOf } from '../../../core/reasons.ts';
@@ -23,7 +25,7 @@ export function readVerdict(
 ): Status | undefined {
   // The verdict is then about an earlier spec.
   if (outcome.reason === NOT_OBSERVED.reason) return undefined;
-  const attention: (Attention & { since?: string }) | undefined = readAttention(conditions) ?? chooseAttention(outcome);
+  const attention: (Cause & { since?: string }) | undefined = readAttention(conditions) ?? chooseAttention(outcome);
   if (attention === undefined) return undefined;
   const reason = printable(attention.reason);
   return {
@@ -36,7 +38,7 @@ export function readVerdict(
 }
 
 /** The verdict, if it is a failure that has not stalled the object. No other condition then reports it. */
-export function readTrouble(conditions: readonly Condition[] | undefined): Attention | undefined {
+export function readTrouble(conditions: readonly Condition[] | undefined): Cause | undefined {
   const attention = readAttention(conditions);
   return attention && isFailure(attention) && !findCondition(conditions, 'Stalled', 'True') ? attention : undefined;
 }

@@ -5,12 +5,13 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { wouldFreezeUnasked } from '../freeze-status.ts';
 import { activeMigration, hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
-import { type Cause, deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
+import { deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
 import type { PowerRequest } from '../protocol.ts';
 import { precedesDeletion } from './last-backup.ts';
 import { isComplete } from './observation.ts';

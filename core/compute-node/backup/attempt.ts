@@ -1,9 +1,9 @@
 /** The stages and waits of one copy between a backup's pod and a VM's pod, for both kinds of backup. */
 
 import type { BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../cause.ts';
 import { explainMissingClass } from '../disks/disk.ts';
 import { isAlive } from '../migration/peer.ts';
-import type { Cause } from '../observation.ts';
 import { backupPodName } from './names.ts';
 import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
 import type { OwnSide } from './side.ts';

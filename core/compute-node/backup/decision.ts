@@ -1,7 +1,7 @@
 /** What the planners of both kinds of backup return. */
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { ABANDON_ANNOTATION } from '../names.ts';
-import type { Cause } from '../observation.ts';
 import type { Backup, BackupObservation, BackupSummary } from './observation.ts';
 import type { BackupStep } from './steps.ts';
 

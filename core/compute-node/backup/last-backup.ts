@@ -4,9 +4,10 @@
  */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
-import type { Cause, Instance } from '../observation.ts';
+import type { Instance } from '../observation.ts';
 import { compareAge, isComplete, isOpen } from './observation.ts';
 import { hasLostVm } from './source-vm.ts';
 

@@ -9,8 +9,9 @@ import type {
   ComputeNodeBackup,
 } from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import type { Cause, Instance } from '../observation.ts';
+import type { Instance } from '../observation.ts';
 import type { ResticReport } from '../restic/protocol.ts';
 import { TRANSFER_ANNOTATION } from './names.ts';
 import type { OwnSide } from './side.ts';

@@ -1,9 +1,10 @@
 /** What about its VM keeps a backup from beginning. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Cause } from '../../cause.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import { isPodOfPlacement } from '../machine-change.ts';
 import { isAlive } from '../migration/peer.ts';
-import { type Cause, type Instance, isPlaced } from '../observation.ts';
+import { type Instance, isPlaced } from '../observation.ts';
 import { findCopyObstacle } from './active-copy.ts';
 import { precedesDeletion } from './last-backup.ts';
 import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';

@@ -1,6 +1,6 @@
 /** The backups of one repository take turns with each other, and with its maintenance. */
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Cause } from '../observation.ts';
+import type { Cause } from '../../cause.ts';
 import { compareAge, isOpen, type ObservedRepository } from './observation.ts';
 
 export const MAX_RUNNING_BACKUPS = 4;

@@ -3,11 +3,11 @@
  * pod would hold up a drain for hours, and would not help against preemption, a deleted node or the cap on drains.
  */
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { isAlive } from '../migration/peer.ts';
 import { activeMigration } from '../migration/record.ts';
-import type { Cause } from '../observation.ts';
 import { explainDeadNode } from '../pod-problems.ts';
 import { type BackupAttempt, findDeadVmNode, type Unfinished } from './attempt.ts';
 import { backupPodName } from './names.ts';

@@ -6,8 +6,9 @@
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import type { Cause, Instance, Vm, VmObservation } from '../observation.ts';
+import type { Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { isGoodBackup } from '../restic/listed.ts';
 import { pendingRootCopy } from '../restore/earlier-disks.ts';

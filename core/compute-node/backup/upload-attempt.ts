@@ -2,7 +2,8 @@
  * Follows the restic pod of a backup, and the VM that it reads. Until the stage `Copying` the pod has read nothing, so the
  * attempt can be withdrawn and made again. From `Sent` on, the pod has all disks and the VM does not matter.
  */
-import type { Cause } from '../observation.ts';
+
+import type { Cause } from '../../cause.ts';
 import { outcomeOf, type TaskOutcome } from '../restic/outcome.ts';
 import type { ListedSnapshot, ResticReport } from '../restic/protocol.ts';
 import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../restic/record.ts';

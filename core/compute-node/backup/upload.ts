@@ -3,10 +3,10 @@
  * ended and that pod is gone, it has no finalizer, and depends only on its repository.
  */
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { activeMigration } from '../migration/record.ts';
 import { ABANDON_ANNOTATION } from '../names.ts';
-import type { Cause } from '../observation.ts';
 import { toCompletedStatus } from '../restic/listed.ts';
 import { isQueuedUnderCap } from './active-copy.ts';
 import { newTransfer } from './attempt.ts';

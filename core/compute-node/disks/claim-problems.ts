@@ -2,8 +2,9 @@
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { conditionOf } from '../../pods/predicates.ts';
-import type { Cause, Instance } from '../observation.ts';
+import type { Instance } from '../observation.ts';
 import { explainMissingClass, rootDiskOf } from './disk.ts';
 
 /** Attaching a cloud disk often takes half a minute. */

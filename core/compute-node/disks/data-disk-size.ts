@@ -1,7 +1,8 @@
 /** The size of a data disk follows its claim, which only the user expands. */
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
+import type { Cause } from '../../cause.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
-import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import type { DataDisk } from '../protocol.ts';
 import type { VolumeClaim } from './disk.ts';
 import { diskSizeFor } from './volume-claim-size.ts';

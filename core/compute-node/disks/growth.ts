@@ -1,8 +1,9 @@
 /** Brings the root disk to `spec.root.sizeGiB`: first its claim, and then the disk itself, which the agent grows. */
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
 import { DEFINITION_ANNOTATION } from '../names.ts';
-import { type Cause, type Instance, type PlacedVm, readAnnotation, type Vm } from '../observation.ts';
+import { type Instance, type PlacedVm, readAnnotation, type Vm } from '../observation.ts';
 import type { VmDefinition } from '../protocol.ts';
 import { isNodeLocal, rootDiskOf, usesExistingDisk, type VolumeClaim } from './disk.ts';
 import { CLAIMS_UNKNOWN } from './resolve.ts';

@@ -1,7 +1,8 @@
 /** What is said about a disk that no VM holds when its node is about to go, or has gone. */
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
+import type { Cause } from '../../cause.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
-import type { Cause, Instance } from '../observation.ts';
+import type { Instance } from '../observation.ts';
 import { REMNANTS } from '../protocol.ts';
 import type { NodeState, UnheldDisk } from './compute-disks.ts';
 import { GRACE_PERIOD_MS } from './expiry.ts';

@@ -1,8 +1,9 @@
 /** Why a migration that has a target is given up. */
 import type { Migration } from '../../../crds/compute/migration.ts';
+import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findMountProblem } from '../disks/claim-problems.ts';
-import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { TARGET_DISK_LOST } from '../transfer.ts';
 import { mustLeave } from './cordon.ts';

@@ -3,6 +3,7 @@
  * controller only learns that, so no timeout here ever lets a guest run.
  */
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { findUnsavedBackup } from '../backup/last-backup.ts';
@@ -10,7 +11,7 @@ import { explainAwaitedCd } from '../cdrom.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { getsGracePeriod } from '../disks/expiry.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
-import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import type { TransferState } from '../transfer.ts';
 import {
   AGENT_GAVE_UP,

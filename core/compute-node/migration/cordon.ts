@@ -1,11 +1,12 @@
 /** Migrates a VM off a cordoned node. Its budget holds up `kubectl drain` meanwhile, so no webhook is needed. */
 
 import type { Migration } from '../../../crds/compute/migration.ts';
+import type { Cause } from '../../cause.ts';
 import { describeDrainDeadline } from '../../pods/drain-cap.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
-import type { Cause, Instance, PlacedVm, Vm } from '../observation.ts';
+import type { Instance, PlacedVm, Vm } from '../observation.ts';
 import { heldEarlierDisks, onEarlierDisks } from '../restore/earlier-disks.ts';
 import { restoreStateOf, staysOnNode } from '../restore/state.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';

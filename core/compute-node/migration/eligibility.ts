@@ -2,10 +2,11 @@
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import type { CordonPolicy } from '../../../crds/compute/migration.ts';
+import type { Cause } from '../../cause.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { AGENT_CANNOT_MOVE_CD, hasCdInDrive, isEjecting } from '../cdrom.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
-import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
+import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
 import { adviseUndo } from '../restore/earlier-disks.ts';
 import { restoreStateOf } from '../restore/state.ts';

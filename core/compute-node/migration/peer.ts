@@ -2,11 +2,12 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { isActive } from '../../pods/predicates.ts';
 import { ownerOf } from '../disks/disk.ts';
 import { listSharedDisks } from '../disks/sharing.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
-import type { Cause, Instance, StoredVm } from '../observation.ts';
+import type { Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
 import { activeMigration, type Reports } from './record.ts';
 

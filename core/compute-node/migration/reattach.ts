@@ -3,10 +3,11 @@
  * `migration.standby` reserves the target, and then the way back. It is not a `peer`, whose cleanup deletes the claim.
  */
 import type { Migration } from '../../../crds/compute/migration.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findTerminatingVolumeClaim } from '../disks/protection.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
-import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
+import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { restoreStateOf } from '../restore/state.ts';
 import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';

@@ -2,7 +2,8 @@
 import type { VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
-import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import type { Cause } from '../../cause.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import { findLiveBlocker, findMigrationBlocker, findObstacle } from './eligibility.ts';
 import { isReceiver, isReplacingReceiver, reportOf } from './peer.ts';
 import { activeMigration, isUndecided, MIGRATION_IN_DOUBT } from './record.ts';

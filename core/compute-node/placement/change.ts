@@ -2,9 +2,9 @@
 
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Cause } from '../../cause.ts';
 import { withDevicesOf } from '../emulated-devices.ts';
 import { matchesSpec } from '../machine-change.ts';
-import type { Cause } from '../observation.ts';
 import { place, stillFits } from './place.ts';
 import type { PlacementInput } from './types.ts';
 

@@ -1,7 +1,7 @@
 /** Follows `status.task` to its end, and stores its result. */
 import { MAX_SHORT_IDS, MAX_UNREADABLE } from '../../../crds/api.ts';
 import type { RepositoryStatus, RepositoryTask } from '../../../crds/compute/compute-backup-repository.ts';
-import type { Cause } from '../observation.ts';
+import type { Cause } from '../../cause.ts';
 import { outcomeOf } from '../restic/outcome.ts';
 import type { Listing } from '../restic/protocol.ts';
 import { listBackupWrites, listDamaged } from './backup-writes.ts';

@@ -1,8 +1,8 @@
 /** Each kind of task has its own record of failures and its own backoff. */
 import type { RepositoryStatus, TaskFailure } from '../../../crds/compute/compute-backup-repository.ts';
+import type { Cause } from '../../cause.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { truncateText } from '../../util/truncate.ts';
-import type { Cause } from '../observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { ageMs, HOUR_MS, MINUTE_MS, type Repository } from './observation.ts';
 

@@ -1,6 +1,6 @@
 /** Chooses where the pod of a task runs. Only a node with a node agent is known to have the image. */
 import type { Taint } from '../../../crds/kubernetes.ts';
-import type { Cause } from '../observation.ts';
+import type { Cause } from '../../cause.ts';
 import type { ResticPodInput } from '../restic/pod.ts';
 import type { RepositoryObservation, ResticNode } from './observation.ts';
 

@@ -1,9 +1,9 @@
 /** What a repository shows to its users: phase, conditions and events. */
 import type { RepositoryStatus, TaskFailure } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { truncateList, truncateText } from '../../util/truncate.ts';
 import { FAIL_ACTION } from '../event-actions.ts';
-import type { Cause } from '../observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { outcomeOf } from '../restic/outcome.ts';
 import { DAMAGED } from '../restic/protocol.ts';

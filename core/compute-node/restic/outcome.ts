@@ -1,7 +1,8 @@
 /** What has become of a restic pod's task. */
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminal, isTerminating } from '../../pods/predicates.ts';
-import type { Cause, ResticPod } from '../observation.ts';
+import type { ResticPod } from '../observation.ts';
 import { explainDeadNode, findContainerProblem } from '../pod-problems.ts';
 import type { ResticReport } from './protocol.ts';
 

@@ -1,6 +1,7 @@
 /** Restores a VM from a repository: pins the snapshot, records the result of each restic pod, and chooses the steps. */
 
 import type { Restore } from '../../../crds/compute/restore.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { truncateText } from '../../util/truncate.ts';
@@ -8,7 +9,7 @@ import { backupToRestore, findBackupProblem } from '../backup/restored-vm.ts';
 import { isPodOutdated } from '../machine-change.ts';
 import type { Clock } from '../migration/abort.ts';
 import { isAlive } from '../migration/peer.ts';
-import { type Cause, type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from '../observation.ts';
+import { type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from '../observation.ts';
 import { targetNodeOf } from '../pod/node-affinity.ts';
 import { ownVmPod } from '../pod/own-pod.ts';
 import { outcomeOf } from '../restic/outcome.ts';

@@ -3,9 +3,10 @@ import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
-import type { Cause, Instance, StoredVm } from '../observation.ts';
+import type { Instance, StoredVm } from '../observation.ts';
 import { findNewestGoodBackup, isGoodBackup } from '../restic/listed.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';

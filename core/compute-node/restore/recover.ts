@@ -9,21 +9,14 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
 import type { Recovery } from '../../../crds/compute/recovery.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { RecoverCommand } from '../commands.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
-import {
-  type Cause,
-  type Instance,
-  isPlaced,
-  type PlacedVm,
-  type StoredVm,
-  type Vm,
-  type VmObservation,
-} from '../observation.ts';
+import { type Instance, isPlaced, type PlacedVm, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
 import { findReasonToWait, requestRecovery } from './fence.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';

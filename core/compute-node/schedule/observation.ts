@@ -4,10 +4,10 @@ import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { isKnownTimeZone } from '../../util/time-zone.ts';
-import type { Cause } from '../observation.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import { foreignClusterOf } from '../restic/owner.ts';
 import { type Cron, parseCron } from './cron.ts';

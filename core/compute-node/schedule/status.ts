@@ -1,10 +1,10 @@
 /** The status of a ComputeBackupSchedule, apart from the fields that a run writes. */
 import type { ScheduleStatus } from '../../../crds/compute/compute-backup-schedule.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { stampConditions } from '../../util/conditions.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { truncateText } from '../../util/truncate.ts';
-import type { Cause } from '../observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { foreignClusterOf, listTakenOver, TAKE_OVER_ANNOTATION } from '../restic/owner.ts';
 import { nextDueMs } from './cron.ts';

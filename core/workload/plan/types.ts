@@ -5,9 +5,9 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { ControllerRevision, Pod, Taint } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
-import type { Attention } from '../../outcome/attention.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
 import type { ReadyReader } from '../../pods/in-place/gate-need.ts';
 import type { Mark } from '../../pods/marks.ts';
@@ -281,7 +281,7 @@ export interface Plan {
   reached: boolean;
   blockers: Blocker[];
   /** A wait for pods that is unlikely to end without a person. */
-  trouble?: Attention<Reason>;
+  trouble?: Cause<Reason>;
   /** The names of the pods that have yet to leave their revision, and whose players cannot be seen. */
   unseenServers?: string[];
   /** Pods are starting, restarting or terminating, or hooks are running. */

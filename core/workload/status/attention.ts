@@ -1,6 +1,7 @@
 /** Adds the verdict to a game workload's status. */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
-import { type Attention, chooseAttention, toAttentionCondition, withoutAttention } from '../../outcome/attention.ts';
+import type { Cause } from '../../cause.ts';
+import { chooseAttention, toAttentionCondition, withoutAttention } from '../../outcome/attention.ts';
 import type { Reason } from '../../reasons.ts';
 import { judgeGameWorkload } from './outcome.ts';
 
@@ -9,7 +10,7 @@ export function withAttention(
   workload: GameWorkload,
   next: GameWorkloadStatus,
   nowMs: number,
-  trouble?: Attention<Reason>,
+  trouble?: Cause<Reason>,
 ): GameWorkloadStatus {
   const outcome = judgeGameWorkload({ ...workload, status: next } as GameWorkload);
   const isLeftWaiting = outcome.reason === 'PausedByRelease' && next.release?.deletionTime !== undefined;

@@ -3,7 +3,7 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
 import { factsOf, isAborted } from '../../reasons.ts';
-import type { StatusEvent } from '../../util/events.ts';
+import type { EventNote } from '../../util/events.ts';
 
 const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', 'InvalidTemplate', 'PodCreateFailed']);
 
@@ -15,7 +15,7 @@ export function computeStatusEvents(
   previous: GameWorkloadStatus,
   next: GameWorkloadStatus,
   lastRolloutTarget?: string,
-): StatusEvent[] {
+): EventNote[] {
   const hadRollout = hasTargetChanged(previous, next) && next.updateRevision === lastRolloutTarget;
   const before = byType(previous.conditions);
   const after = byType(next.conditions);
@@ -50,7 +50,7 @@ const CLOSING_REASONS = new Set([...FAILED_PROGRESS, 'RolloutCompleted', 'Partit
  * Events about pods are recorded with the next status write. They follow the transitions that let pods move, and precede
  * the first one that reports a pause or an outcome.
  */
-export function mergeEvents(statusEvents: StatusEvent[], podEvents: StatusEvent[]): StatusEvent[] {
+export function mergeEvents(statusEvents: EventNote[], podEvents: EventNote[]): EventNote[] {
   const index = statusEvents.findIndex(({ reason }) => reason.startsWith('Paused') || CLOSING_REASONS.has(reason));
   return statusEvents.toSpliced(index === -1 ? statusEvents.length : index, 0, ...podEvents);
 }
@@ -61,13 +61,13 @@ const byType = (conditions: Condition[] = []): Record<string, Condition | undefi
 const hasChanged = (before: Condition | undefined, after: Condition): boolean =>
   before?.status !== after.status || before.reason !== after.reason;
 
-const event = (type: StatusEvent['type'], reason: string, message = ''): StatusEvent[] => [{ type, reason, message }];
+const event = (type: EventNote['type'], reason: string, message = ''): EventNote[] => [{ type, reason, message }];
 
 const hasTargetChanged = (previous: GameWorkloadStatus, next: GameWorkloadStatus): boolean =>
   previous.updateRevision !== undefined && previous.updateRevision !== next.updateRevision;
 
 /** A fast rollout can finish before any status write reports its start (docs/adr/0018). */
-function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, hadRollout: boolean): StatusEvent[] {
+function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, hadRollout: boolean): EventNote[] {
   const { updateRevision, currentRevision } = next;
   const isFinished = hadRollout && updateRevision === currentRevision;
   const from = isFinished ? previous.currentRevision : currentRevision;
@@ -76,7 +76,7 @@ function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, 
 }
 
 /** Uses the same event reason as the BCS operators. */
-function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): StatusEvent[] {
+function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): EventNote[] {
   const { currentStepIndex } = next;
   if (currentStepIndex === undefined || currentStepIndex === previous.currentStepIndex) return [];
   const from = previous.currentStepIndex === undefined ? '' : ` from ${previous.currentStepIndex}`;
@@ -84,7 +84,7 @@ function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): St
 }
 
 /** A member that is still updating reports it once it waits. */
-function releaseDeleted(previous: GameWorkloadStatus, next: GameWorkloadStatus, paused?: Condition): StatusEvent[] {
+function releaseDeleted(previous: GameWorkloadStatus, next: GameWorkloadStatus, paused?: Condition): EventNote[] {
   const isNew =
     previous.release?.deletionTime !== next.release?.deletionTime || previous.release?.gate !== next.release?.gate;
   const isLeftWaiting = next.release?.deletionTime !== undefined && paused?.reason === 'PausedByRelease';
@@ -104,7 +104,7 @@ const isAtNextPause = (previous: GameWorkloadStatus, next: GameWorkloadStatus, p
     previous.pauseConditions?.[0]?.startTime !== next.pauseConditions?.[0]?.startTime);
 
 /** An abort also ends a pause, but must not emit RolloutResumed. */
-function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): StatusEvent[] {
+function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): EventNote[] {
   if (after === undefined || !hasChanged(before, after)) return [];
   if (after.status === 'True') {
     const isUnplanned = UNPLANNED_PAUSE_REASONS.has(after.reason ?? '');
@@ -118,7 +118,7 @@ function progressChanged(
   before: Condition | undefined,
   after: Condition | undefined,
   hadRollout: boolean,
-): StatusEvent[] {
+): EventNote[] {
   if (after === undefined) return [];
   const { reason = '', message } = after;
   const isEnd = reason === 'PartitionReached' || (reason === 'RolloutCompleted' && before !== undefined);
@@ -127,11 +127,11 @@ function progressChanged(
   return isEnd ? event('Normal', reason, message) : [];
 }
 
-const becameTrue = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
+const becameTrue = (before: Condition | undefined, after: Condition | undefined): EventNote[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
 /** Notifiers see only events, so a verdict gets one unless `Paused` or `Progressing` reports it. `Degraded` can be a notice. */
-function attentionChanged(before: Condition | undefined, after: ReturnType<typeof byType>): StatusEvent[] {
+function attentionChanged(before: Condition | undefined, after: ReturnType<typeof byType>): EventNote[] {
   const { reason, message } = after[NEEDS_ATTENTION] ?? {};
   if (reason === undefined || reason === before?.reason || factsOf(reason).hasOwnEvent) return [];
   if (after.Paused?.reason === reason || after.Progressing?.reason === reason) return [];

@@ -1,6 +1,7 @@
 /** The conditions that the leader's tasks write, and the workflow only keeps. No other condition depends on them. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { NEEDS_ATTENTION } from '../../outcome/attention.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { formatStatusMessage } from '../../util/status-message.ts';
@@ -25,7 +26,7 @@ export const listLeaderConditions = ({ status }: GameWorkload): Condition[] =>
 export function updateLeaderCondition(
   { status }: GameWorkload,
   type: typeof VOLUME_CONDITION | typeof PATH_CONDITION,
-  finding: { reason: string; message: string } | undefined,
+  finding: Cause | undefined,
   nowMs: number,
 ): Condition[] | undefined {
   const stored = findCondition(status?.conditions, type);

@@ -6,12 +6,12 @@ import { isGameStatefulSet } from '../../kinds.ts';
 import { findBackwardStep } from '../../rollout/backward-steps.ts';
 import { stepsOf } from '../../rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
-import type { StatusEvent } from '../../util/events.ts';
+import type { EventNote } from '../../util/events.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { HELM_RELEASE_ANNOTATION } from '../../well-known-keys.ts';
 import { isOrdered } from '../plan/game-stateful-set/limits.ts';
 
-export const getSpecWarnings = (workload: GameWorkload): StatusEvent[] => [
+export const getSpecWarnings = (workload: GameWorkload): EventNote[] => [
   ...warnOfZeroBudget(workload),
   ...warnOfTooManyReplicas(workload),
   ...warnOfBackwardStep(workload),
@@ -19,7 +19,7 @@ export const getSpecWarnings = (workload: GameWorkload): StatusEvent[] => [
 ];
 
 /** The CRD rejects only two explicit zeros, because manifests that omit `maxSurge` are in use. */
-function warnOfZeroBudget(workload: GameWorkload): StatusEvent[] {
+function warnOfZeroBudget(workload: GameWorkload): EventNote[] {
   const isSet = isGameStatefulSet(workload);
   const limits = isSet ? workload.spec.updateStrategy?.rollingUpdate : workload.spec.updateStrategy;
   const isSurgeIgnored = isSet && isOrdered(workload.spec);
@@ -32,19 +32,19 @@ function warnOfZeroBudget(workload: GameWorkload): StatusEvent[] {
   return [{ type: 'Warning', reason: 'MaxUnavailableIgnored', message }];
 }
 
-function warnOfTooManyReplicas({ spec: { replicas = 1 } }: GameWorkload): StatusEvent[] {
+function warnOfTooManyReplicas({ spec: { replicas = 1 } }: GameWorkload): EventNote[] {
   if (replicas <= MAX_REPLICAS) return [];
   const message = `spec.replicas is ${replicas}, which is above the limit and is treated as ${MAX_REPLICAS}`;
   return [{ type: 'Warning', reason: 'ReplicasLimited', message }];
 }
 
-function warnOfBackwardStep({ kind, spec }: GameWorkload): StatusEvent[] {
+function warnOfBackwardStep({ kind, spec }: GameWorkload): EventNote[] {
   const warning = findBackwardStep(kind, { steps: stepsOf(spec) }, spec.replicas ?? 1);
   return warning === undefined ? [] : [{ type: 'Warning', ...warning }];
 }
 
 /** Without server-side apply, Helm upgrades with a merge patch. That removes nulls and leaves no record of them. */
-function warnOfBarePause({ kind, metadata, spec }: GameWorkload): StatusEvent[] {
+function warnOfBarePause({ kind, metadata, spec }: GameWorkload): EventNote[] {
   const index = stepsOf(spec).findIndex(
     ({ pause, canaryReplicas, partition, hook }) =>
       pause === null && (canaryReplicas ?? partition ?? hook) !== undefined,

@@ -4,8 +4,8 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Cause } from '../../cause.ts';
 import { formatErrorLine } from '../../errors.ts';
-import type { Attention } from '../../outcome/attention.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { formatStatusMessage } from '../../util/status-message.ts';
@@ -16,7 +16,7 @@ import { withWaiting } from './waiting.ts';
 /** The reason for `Stalled` and `Ready=False` while the API server rejects the template's ControllerRevision. */
 export const REVISION_REFUSED = 'RevisionRefused';
 
-export type Finding = Attention<ReadyReason>;
+export type Finding = Cause<ReadyReason>;
 
 /** For an activity that Temporal retries, and whose error has no reason of its own. */
 export const describeFailure = (error: unknown): Finding => ({

@@ -6,8 +6,8 @@ import type { Client } from '@temporalio/client';
 import type { VmPorts } from '../../../activities/compute-node/ports.ts';
 import { observeCachedSchedules } from '../../../activities/compute-node/schedule/observe.ts';
 import type { ScheduleKey } from '../../../activities/compute-node/schedule/types.ts';
+import type { Cause } from '../../../core/cause.ts';
 import { FAIL_ACTION } from '../../../core/compute-node/event-actions.ts';
-import type { Cause } from '../../../core/compute-node/observation.ts';
 import {
   checkSchedule,
   invalidTimeZone,

@@ -1,8 +1,8 @@
 /** Follows one copy between a backup's claim and a VM's pod, in either direction. */
 import type { BackupTransfer } from '../../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../../cause.ts';
 import { conditionOf, isTerminating } from '../../../pods/predicates.ts';
 import { isAlive } from '../../migration/peer.ts';
-import type { Cause } from '../../observation.ts';
 import { explainDeadNode, findContainerProblem } from '../../pod-problems.ts';
 import type { TransferReport } from '../../transfer.ts';
 import { findCopyObstacle, READING_BACK } from '../active-copy.ts';

@@ -1,10 +1,10 @@
 /** Sends a completed backup to the VMs that wait for it. They take turns, because one pod at a time can mount the claim. */
 
 import type { BackupStatus, FailedRestore } from '../../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../../cause.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { backoffMs } from '../../../util/backoff.ts';
 import { truncateText } from '../../../util/truncate.ts';
-import type { Cause } from '../../observation.ts';
 import { DISK_MISSING } from '../../protocol.ts';
 import { DISK_DAMAGED } from '../../transfer.ts';
 import { findCopyObstacle } from '../active-copy.ts';

@@ -1,8 +1,8 @@
 /** Takes a backup into a claim. */
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
+import type { Cause } from '../../../cause.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
-import type { Cause } from '../../observation.ts';
 import { explainDeadNode } from '../../pod-problems.ts';
 import { READING_BACK } from '../active-copy.ts';
 import { newTransfer } from '../attempt.ts';

@@ -1,8 +1,8 @@
-import type { Attention } from '../../../outcome/attention.ts';
+import type { Cause } from '../../../cause.ts';
 import type { Reason } from '../../../reasons.ts';
 
 export interface Failure {
-  trouble: Attention<Reason>;
+  trouble: Cause<Reason>;
   /** When the failed pod would need attention. */
   troubleAtMs: number;
 }
