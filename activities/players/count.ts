@@ -17,7 +17,7 @@ import { askServer, type RevisionPorts } from './ask-server.ts';
 
 interface Counted {
   count: Count;
-  /** The server works without answering, although its pod still says that it is unplayed. */
+  /** The server is ready without a count, although its pod still says that it was never occupied. */
   isNewlyUnseen?: boolean;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
-import { isUnplayedAfterPatch, labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
+import { isNeverOccupiedAfterPatch, labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
-import { withPlayerLabel, withUnplayed } from '../../core/pods/player-state.ts';
+import { withNeverOccupied, withPlayerLabel } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasLeftServices, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import {
@@ -126,7 +126,7 @@ function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BaseP
       if (workload.spec.players === undefined) return patch;
       const label = labelAfterPatch(permit, pod, 'spec' in patch);
       const labeled = withPlayerLabel(patch as Partial<Pod>, workload, label);
-      return withUnplayed(labeled, revision !== context.stableRevision && isUnplayedAfterPatch(pod, label));
+      return withNeverOccupied(labeled, revision !== context.stableRevision && isNeverOccupiedAfterPatch(pod, label));
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.
@@ -140,7 +140,7 @@ function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions, stab
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
       const patch = buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
-      return withUnplayed(patch, revision !== stableRevision && isUnplayedAfterPatch(pod, undefined));
+      return withNeverOccupied(patch, revision !== stableRevision && isNeverOccupiedAfterPatch(pod, undefined));
     },
     isDone: (pod) => revisionOf(pod) === revision,
     isDisruptive: false,

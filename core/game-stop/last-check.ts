@@ -28,7 +28,7 @@ export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean)
 }
 
 /** Whether a patch that writes `label` leaves a game with no known player. Only a restart ends the protection of a silent one. */
-export const isUnplayedAfterPatch = (pod: Pod, label: PlayerState | undefined): boolean =>
+export const isNeverOccupiedAfterPatch = (pod: Pod, label: PlayerState | undefined): boolean =>
   label !== undefined || playerStateOf(pod) === 'empty';
 
 export function describePlayers(count: Count | undefined): string {

@@ -79,7 +79,7 @@ type Changes = Record<string, string | null>;
 /** The merge patch for a pod of the guard. Undefined if the pod has it all. */
 export function planPodPatch(state: GuardState, server: GuardedPod): object | undefined {
   const { pod } = server;
-  const isUnplayed = isFirstSight(pod) && isAfterAnswer(state.guard, pod);
+  const isNeverOccupied = isFirstSight(pod) && isAfterAnswer(state.guard, pod);
   const wake = planWake(state, server);
   return toPatch(
     pod,
@@ -87,9 +87,9 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
       [GUARD_LABEL]: state.guard.metadata.name,
       [HELD_LABEL]: isHeld(state, server) ? 'true' : null,
       [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
-      ...(isUnplayed && { [PLAYERS_LABEL]: 'starting' }),
+      ...(isNeverOccupied && { [PLAYERS_LABEL]: 'starting' }),
     },
-    { ...(isUnplayed && { [UNPLAYED_ANNOTATION]: 'true' }), ...(wake && { [WAKE_ANNOTATION]: wake }) },
+    { ...(isNeverOccupied && { [UNPLAYED_ANNOTATION]: 'true' }), ...(wake && { [WAKE_ANNOTATION]: wake }) },
   );
 }
 

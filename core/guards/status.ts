@@ -13,7 +13,7 @@ import { readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import type { ClosedPath } from '../paths/findings.ts';
 import { waitingSinceOf } from '../players/deadline.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
-import { isOccupiedOrSilent, isUnplayed, playerStateOf } from '../pods/player-state.ts';
+import { isNeverOccupied, isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
@@ -166,7 +166,7 @@ function findSilent(servers: readonly GuardedPod[], listed: GuardedServer[], now
   const found = listed.find(({ pod: name, state, waiting }) => {
     const pod = pods.get(name);
     if (pod === undefined || isRemovalAllowed(pod)) return false;
-    if (state !== 'starting' || waiting === undefined || isUnplayed(pod)) return state === 'silent';
+    if (state !== 'starting' || waiting === undefined || isNeverOccupied(pod)) return state === 'silent';
     return Math.max(playersSinceMs(pod), parseTimestampMs(waiting.since)) + SILENT_AFTER_MS <= nowMs;
   });
   return found && pods.get(found.pod);

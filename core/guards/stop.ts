@@ -6,7 +6,7 @@ import { toEviction } from '../admission/protection.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { classifyContainers } from '../pods/game-containers.ts';
-import { playerStateOf, withUnplayed } from '../pods/player-state.ts';
+import { playerStateOf, withNeverOccupied } from '../pods/player-state.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { asWorkload } from './select.ts';
@@ -22,7 +22,11 @@ export function toGuardedStop(
 ): Stop | undefined {
   const stop = toEviction(pod, asWorkload(guard), node, nowMs);
   if (stop === undefined) return undefined;
-  return { ...stop, cause: isByOwner ? 'recreate' : 'eviction', pod: hasNeverWorked(stop) ? asUnplayed(pod) : pod };
+  return {
+    ...stop,
+    cause: isByOwner ? 'recreate' : 'eviction',
+    pod: hasNeverWorked(stop) ? asNeverOccupied(pod) : pod,
+  };
 }
 
 /** Neither the query nor the game's own probe has ever passed. That needs no proof of the query, which a first version lacks. */
@@ -35,7 +39,7 @@ function hasNeverWorked({ pod, workload }: Stop): boolean {
   return classifyContainers(pod, workload).likely.every((name) => containerStatusOf(pod, name)?.ready !== true);
 }
 
-function asUnplayed(pod: Pod): Pod {
+function asNeverOccupied(pod: Pod): Pod {
   const labels = { ...pod.metadata.labels, [PLAYERS_LABEL]: 'starting' };
-  return withUnplayed({ ...pod, metadata: { ...pod.metadata, labels } }, true);
+  return withNeverOccupied({ ...pod, metadata: { ...pod.metadata, labels } }, true);
 }

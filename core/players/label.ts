@@ -4,7 +4,13 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import { isOccupiedOrSilent, isUnanswered, isUnplayed, type PlayerState, playerStateOf } from '../pods/player-state.ts';
+import {
+  isNeverOccupied,
+  isOccupiedOrSilent,
+  isUnanswered,
+  type PlayerState,
+  playerStateOf,
+} from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { worksUnseen } from './unseen.ts';
@@ -65,8 +71,8 @@ export interface Findings {
 }
 
 /** Null removes the annotation. */
-function nextUnplayed(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
-  if (!isUnplayed(pod) && !worksUnseen(pod)) return undefined;
+function nextNeverOccupied(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
+  if (!isNeverOccupied(pod) && !worksUnseen(pod)) return undefined;
   // A guard knows of no rollout that a server could outlast, so one answer proves it.
   if (state === 'empty') return pod.metadata.labels?.[GUARD_LABEL] === undefined ? 'true' : null;
   if (!isUnanswered(state) || (findings.isProven && (state !== playerStateOf(pod) || findings.hasAnswered)))
@@ -82,15 +88,15 @@ export function buildPlayerStatePatch(
   findings: Findings = {},
 ): object | undefined {
   const current = playerStateOf(pod);
-  const unplayed = nextUnplayed(pod, state, findings);
-  const isChanged = unplayed !== undefined && unplayed !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
+  const neverOccupied = nextNeverOccupied(pod, state, findings);
+  const isChanged = neverOccupied !== undefined && neverOccupied !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
   if (state === current && !isChanged) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
   const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current);
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
-    ...(isChanged && { [UNPLAYED_ANNOTATION]: unplayed }),
+    ...(isChanged && { [UNPLAYED_ANNOTATION]: neverOccupied }),
   };
   const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };

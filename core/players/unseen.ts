@@ -22,7 +22,7 @@ export function passesReadinessProbe(pod: Pod, workload: WorkloadOrGuard): boole
   return probed.length > 0 && probed.every(({ name }) => containerStatusOf(pod, name)?.ready === true);
 }
 
-/** The server has worked without answering, so nobody knows whether it is still unplayed. */
+/** The server has been ready without answering a query, so nobody knows whether it has had a player. */
 export const worksUnseen = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'unknown';
 
 export const withWorksUnseen = (pod: Pod): Pod => ({

@@ -20,10 +20,11 @@ export const isUnanswered = (state: PlayerState | undefined): state is 'starting
 export const isOccupiedOrSilent = (state: PlayerState | undefined): boolean =>
   state === 'occupied' || state === 'silent';
 
-export const isUnplayed = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'true';
+/** No player has been counted since the update, and the server has yet to outlast its rollout. */
+export const isNeverOccupied = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'true';
 
 /** The pod's new version is the likely cause of this silence, and nobody is known to have played on it. */
-export const isMuteSinceUpdate = (pod: Pod): boolean => isUnanswered(playerStateOf(pod)) && isUnplayed(pod);
+export const isMuteSinceUpdate = (pod: Pod): boolean => isUnanswered(playerStateOf(pod)) && isNeverOccupied(pod);
 
 /** Judges by the label alone, for budgets, the order of moves and messages. Only `decideStop` lets a server go. */
 export const mayHavePlayers = (pod: Pod): boolean => isOccupiedOrSilent(playerStateOf(pod)) && !isMuteSinceUpdate(pod);
@@ -31,8 +32,8 @@ export const mayHavePlayers = (pod: Pod): boolean => isOccupiedOrSilent(playerSt
 type Body = { metadata?: { labels?: object; annotations?: object } };
 
 /** Records on a new pod, or in a patch, that its rollout has yet to prove the server. Only the leader's label removes that. */
-export function withUnplayed<T extends Body>(body: T, isUnplayed: boolean): T {
-  if (!isUnplayed) return body;
+export function withNeverOccupied<T extends Body>(body: T, isNeverOccupied: boolean): T {
+  if (!isNeverOccupied) return body;
   const annotations = { ...body.metadata?.annotations, [UNPLAYED_ANNOTATION]: 'true' };
   return { ...body, metadata: { ...body.metadata, annotations } };
 }

@@ -128,7 +128,7 @@ test('a server that answers only to a remembered password stays available, with 
 test.each([
   ['only servers without a proxy have answered', false, 'unknown'],
   ['a server has answered through its proxy', true, 'true'],
-])('a new server without a probe resets the query behind a proxy, and %s', async (_, isOldProxied, unplayed) => {
+])('a new server without a probe resets the query behind a proxy, and %s', async (_, isOldProxied, annotation) => {
   vi.setSystemTime(NOW);
   const cluster = new FakeCluster();
   const workload = cluster.put('gamedeployments', aWorkload({ players: { ...PLAYERS, protocol: 'Minecraft' } }));
@@ -149,5 +149,5 @@ test.each([
     new PlayerPoller({ client: cluster, stores: cluster.stores, recorder, log, nowMs: Date.now, queryPlayers }).lead(),
   );
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(cluster.pod('lobby-1')?.metadata.annotations?.[UNPLAYED_ANNOTATION]).toBe(unplayed);
+  expect(cluster.pod('lobby-1')?.metadata.annotations?.[UNPLAYED_ANNOTATION]).toBe(annotation);
 });

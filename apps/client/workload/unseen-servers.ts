@@ -1,6 +1,6 @@
 /** What `holdfast abort` says about the servers that do not answer the query of `spec.players`. */
 import { describeUnseen, HOW_TO_RELEASE, hasUnseenPlayers } from '../../../core/players/unseen.ts';
-import { isUnplayed } from '../../../core/pods/player-state.ts';
+import { isNeverOccupied } from '../../../core/pods/player-state.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -17,11 +17,11 @@ function describeUnseenAtAbort(workload: GameWorkload, pods: readonly Pod[]): st
     group.length === 0 ? [] : [`${describeUnseen(group.map(({ metadata }) => metadata.name))}. ${outcome}`];
   return [
     ...describe(
-      unseen.filter((pod) => !isUnplayed(pod)),
+      unseen.filter((pod) => !isNeverOccupied(pod)),
       `Such a server may have players, so it is kept. To let it go, ${HOW_TO_RELEASE}.`,
     ),
     ...describe(
-      unseen.filter(isUnplayed),
+      unseen.filter(isNeverOccupied),
       'Such a server has shown no player and no sign that it works, so the abort stops it unless it is claimed.',
     ),
   ];

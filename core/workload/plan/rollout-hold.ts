@@ -11,7 +11,7 @@ import { worksUnseen } from '../../players/unseen.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
-import { isUnanswered, isUnplayed, playerStateOf } from '../../pods/player-state.ts';
+import { isNeverOccupied, isUnanswered, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { WorkloadLimits } from './limits.ts';
@@ -51,7 +51,7 @@ const MAX_START_MS = 300_000;
 function hasExitedInOrder(pod: Pod, status: ContainerStatus): boolean {
   const exit = findLastExit(pod, status);
   const lastedMs = parseTimestampMs(exit?.finishedAt) - parseTimestampMs(exit?.startedAt);
-  return exit?.exitCode === 0 && (lastedMs >= CALM_AFTER_MS || !isUnplayed(pod));
+  return exit?.exitCode === 0 && (lastedMs >= CALM_AFTER_MS || !isNeverOccupied(pod));
 }
 
 /** Returns 0 if no container has restarted after a crash. */
@@ -67,7 +67,7 @@ export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
   playerStateOf(pod) === 'silent' &&
   playersSinceMs(pod) > 0 &&
   playersSinceMs(pod) < changedAtMs(pod) &&
-  !isUnplayed(pod) &&
+  !isNeverOccupied(pod) &&
   !worksUnseen(pod);
 
 function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {

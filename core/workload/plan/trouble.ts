@@ -8,7 +8,7 @@ import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { describeUnseen, HOW_TO_RELEASE, hasUnseenPlayers, worksUnseen } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
 import { patchStageOf } from '../../pods/in-place/state.ts';
-import { isUnplayed, playerStateOf } from '../../pods/player-state.ts';
+import { isNeverOccupied, playerStateOf } from '../../pods/player-state.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -59,7 +59,7 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
   const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
     isNodeReady &&
     // It is about to be restarted, and must not make the fix look failed.
-    !(isUnplayed(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
+    !(isNeverOccupied(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
     (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
     isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
   const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -74,7 +74,7 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
 }
 
 function describeSilence(pod: Pod, workload: GameWorkload): string {
-  if (isUnplayed(pod)) return 'and has had no player since its update. An abort, a rollback or a fix restarts it';
+  if (isNeverOccupied(pod)) return 'and has had no player since its update. An abort, a rollback or a fix restarts it';
   const kept = 'so it may have players and is kept';
   if (!isAnyRunning(pod, classifyContainers(pod, workload).likely))
     return `${kept}. If its game has stopped, name only the game in spec.players.containers`;

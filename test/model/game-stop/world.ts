@@ -4,7 +4,7 @@ import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { imagePatchOf, inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
-import { isUnplayed, playerStateOf } from '../../../core/pods/player-state.ts';
+import { isNeverOccupied, playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
@@ -178,7 +178,7 @@ export class World {
     if (after === undefined) return;
     const server = this.serverOf(before);
     if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
-    if (playerStateOf(after) !== 'starting' || !isUnplayed(after)) server.isProofUnstored = false;
+    if (playerStateOf(after) !== 'starting' || !isNeverOccupied(after)) server.isProofUnstored = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
