@@ -18,7 +18,7 @@ import { askServer, type RevisionPorts } from './ask-server.ts';
 interface Counted {
   count: Count;
   /** The server is ready without a count, although its pod still says that it was never occupied. */
-  isNewlyUnseen?: boolean;
+  isNewlyReadyWithoutCount?: boolean;
 }
 
 export async function countPlayers(
@@ -28,9 +28,9 @@ export async function countPlayers(
 ): Promise<Counted> {
   const answer = queryPlayers && (await askServer({ queryPlayers, client, stores }, pod, workload));
   if (answer !== undefined && 'players' in answer) return { count: answer.players };
-  const isNewlyUnseen =
+  const isNewlyReadyWithoutCount =
     answer !== undefined && !answer.isTimeout && isMuteSinceUpdate(pod) && passesReadinessProbe(pod, workload);
-  return { count: 'silent', isNewlyUnseen };
+  return { count: 'silent', isNewlyReadyWithoutCount };
 }
 
 /**

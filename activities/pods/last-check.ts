@@ -34,9 +34,9 @@ export async function withLastCheck(
   if (!needsQuery(item.permit)) return await write();
   const pod = await findCurrentPod(item, context);
   if (pod?.metadata.uid !== item.uid) return { item, outcome: { result: 'moved' } };
-  const { count, isNewlyUnseen } = await countPlayers(ports, pod, workload);
+  const { count, isNewlyReadyWithoutCount } = await countPlayers(ports, pod, workload);
   // The leader has yet to notice, as after its own restart. The next plan decides with this evidence.
-  if (isNewlyUnseen) {
+  if (isNewlyReadyWithoutCount) {
     await relabel(context, pod, playerStateOf(pod), { isWorking: true });
     return { item, outcome: { result: 'moved' } };
   }

@@ -13,7 +13,7 @@ import {
 } from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
-import { worksUnseen } from './unseen.ts';
+import { isReadyWithoutCount } from './unseen.ts';
 
 /** A game does not answer while it loads a map or saves. */
 export const SILENT_AFTER_MS = 30_000;
@@ -46,16 +46,16 @@ interface QueryOutcome {
   unansweredMs: number;
   isOnProbation?: boolean;
   /** For longer than a start takes, it has worked without answering. */
-  isUnseen?: boolean;
+  staysReadyWithoutCount?: boolean;
 }
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation, isUnseen }: QueryOutcome,
+  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation, staysReadyWithoutCount }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
   // Like any silent server, it counts as in service, and a fleet creates another beside it.
-  if (isUnseen && !hasStopped) return 'silent';
+  if (staysReadyWithoutCount && !hasStopped) return 'silent';
   if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current))))
     return 'starting';
   return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
@@ -72,12 +72,12 @@ export interface Findings {
 
 /** Null removes the annotation. */
 function nextNeverOccupied(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
-  if (!isNeverOccupied(pod) && !worksUnseen(pod)) return undefined;
+  if (!isNeverOccupied(pod) && !isReadyWithoutCount(pod)) return undefined;
   // A guard knows of no rollout that a server could outlast, so one answer proves it.
   if (state === 'empty') return pod.metadata.labels?.[GUARD_LABEL] === undefined ? 'true' : null;
   if (!isUnanswered(state) || (findings.isProven && (state !== playerStateOf(pod) || findings.hasAnswered)))
     return null;
-  return (findings.isWorking ?? worksUnseen(pod)) ? 'unknown' : 'true';
+  return (findings.isWorking ?? isReadyWithoutCount(pod)) ? 'unknown' : 'true';
 }
 
 /** Returns the merge patch, or undefined if the pod has that state. */

@@ -23,9 +23,10 @@ export function passesReadinessProbe(pod: Pod, workload: WorkloadOrGuard): boole
 }
 
 /** The server has been ready without answering a query, so nobody knows whether it has had a player. */
-export const worksUnseen = ({ metadata }: Pod): boolean => metadata.annotations?.[UNPLAYED_ANNOTATION] === 'unknown';
+export const isReadyWithoutCount = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.[UNPLAYED_ANNOTATION] === 'unknown';
 
-export const withWorksUnseen = (pod: Pod): Pod => ({
+export const withReadyWithoutCount = (pod: Pod): Pod => ({
   ...pod,
   metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [UNPLAYED_ANNOTATION]: 'unknown' } },
 });

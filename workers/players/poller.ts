@@ -21,7 +21,7 @@ import {
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
 import { findQueryProxy } from '../../core/players/query-proxy.ts';
-import { isGameReady, passesReadinessProbe, worksUnseen } from '../../core/players/unseen.ts';
+import { isGameReady, isReadyWithoutCount, passesReadinessProbe } from '../../core/players/unseen.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
@@ -175,7 +175,7 @@ export class PlayerPoller {
       wasEmpty: server.players === 0,
       unansweredMs,
       isOnProbation: isWatched,
-      isUnseen: isWorking && worksUnseen(pod) && unansweredMs >= STUCK_AFTER_MS,
+      staysReadyWithoutCount: isWorking && isReadyWithoutCount(pod) && unansweredMs >= STUCK_AFTER_MS,
     });
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
@@ -199,7 +199,7 @@ export class PlayerPoller {
 
   /** A hook that has reached the game may fail its probe on purpose, to keep new players out. */
   #isDraining(pod: Pod): boolean {
-    const mark = worksUnseen(pod) ? getMoveMark(pod) : undefined;
+    const mark = isReadyWithoutCount(pod) ? getMoveMark(pod) : undefined;
     if (mark === undefined || isWaitMark(mark)) return mark?.afterHook === 'passed';
     const run = this.#ports.stores.hookRuns.get({ namespace: pod.metadata.namespace, name: mark.hookRun });
     return run?.status?.metricResults?.some(({ successful }) => successful) ?? false;

@@ -7,7 +7,7 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
 import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
-import { worksUnseen } from '../../players/unseen.ts';
+import { isReadyWithoutCount } from '../../players/unseen.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
@@ -68,7 +68,7 @@ export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
   playersSinceMs(pod) > 0 &&
   playersSinceMs(pod) < changedAtMs(pod) &&
   !isNeverOccupied(pod) &&
-  !worksUnseen(pod);
+  !isReadyWithoutCount(pod);
 
 function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {
   const { pod } = view;

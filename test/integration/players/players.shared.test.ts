@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { worksUnseen } from '../../../core/players/unseen.ts';
+import { isReadyWithoutCount } from '../../../core/players/unseen.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
@@ -61,7 +61,7 @@ test('an abort keeps a canary that passes its probe and refuses the query, and s
   await cluster.setImage(target, 'game:2');
   await expect.poll(() => node.imagesOf('mesh')).toEqual(['game:2']);
   await node.serverOf(pod!).close();
-  await expect.poll(async () => worksUnseen(await node.read(pod!))).toBe(true);
+  await expect.poll(async () => isReadyWithoutCount(await node.read(pod!))).toBe(true);
   const unseen = `the players of pod ${pod!.metadata.name} cannot be seen`;
   const { stderr } = await cluster.tryHoldfast('abort', target);
   expect(stderr).toContain(`${unseen}. Such a server may have players, so it is kept`);

@@ -117,7 +117,7 @@ it.each(['shallow', 'deep'] as const)(
 );
 
 it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
-  'a version that works unseen goes no further, and gives way to a fix at maxWaitSeconds (%j)',
+  'a version that is ready without a count goes no further, and gives way to a fix at maxWaitSeconds (%j)',
   async (features) => {
     const script = new Script({ probe: 'shallow', maxWait: true, ...features }, 3);
     script.edit({ updateStrategy: { maxUnavailable: 1 } });
