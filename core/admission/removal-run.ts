@@ -6,7 +6,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { lastClaimOf, withLastClaim } from '../game-stop/overtaken.ts';
+import { lastClaimOf, withLastClaim } from '../game-stop/outdated-run.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { lifecycleRunName } from '../hooks/names.ts';
 import { type BuiltHookRun, buildHookRun, getLifecycleHookType, type HookRunPurpose } from '../hooks/new-hook-run.ts';

@@ -9,7 +9,7 @@ import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
 import type { HookOutcome } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
-import { isOvertaken } from './overtaken.ts';
+import { isRunOutdated } from './outdated-run.ts';
 import { isSilenceEmpty } from './rules.ts';
 import { hasMatch, listGameRestarts, readServerState, type ServerState } from './server-state.ts';
 import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
@@ -17,7 +17,7 @@ import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './typ
 const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check as StopPermit });
 
 export function decideStop(asked: Stop): StopDecision {
-  const stop = asked.run?.hookRun && isOvertaken(asked.run.hookRun, asked.pod) ? { ...asked, run: undefined } : asked;
+  const stop = asked.run?.hookRun && isRunOutdated(asked.run.hookRun, asked.pod) ? { ...asked, run: undefined } : asked;
   const { workload, run } = stop;
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');

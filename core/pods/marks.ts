@@ -26,7 +26,7 @@ export interface Mark {
   afterHook?: HookOutcome;
   /** With `spec.players`: when the pod got the first mark of this stop. */
   waitingSince?: string;
-  /** The time of the pod's latest claim or join, if it has had one. See core/game-stop/overtaken.ts. */
+  /** The time of the pod's latest claim or join, if it has had one. See core/game-stop/outdated-run.ts. */
   claimedAt?: string;
   /** A fleet has given up on the pod, which is spent from then on. */
   isFailedStart?: true;

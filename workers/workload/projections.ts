@@ -5,7 +5,7 @@
 
 import { isSharedClaimKey } from '../../core/claims/matches.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
-import { lastClaimOf } from '../../core/game-stop/overtaken.ts';
+import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { REJECTION_ANNOTATION } from '../../core/pods/in-place/admission.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';

@@ -88,9 +88,9 @@ export class Intent {
       this.#isBinding = true;
       return true;
     } catch (error) {
-      const isOvertaken =
+      const isLeaseOutdated =
         isApiError(error, 'alreadyExists', 'conflict') || (this.#lease && isApiError(error, 'notFound'));
-      if (isOvertaken || (isOutcomeUnknown(error) && ++this.#unanswered < MAX_UNANSWERED)) return false;
+      if (isLeaseOutdated || (isOutcomeUnknown(error) && ++this.#unanswered < MAX_UNANSWERED)) return false;
       throw error;
     }
   }

@@ -4,7 +4,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
-import { lastClaimOf } from '../../game-stop/overtaken.ts';
+import { lastClaimOf } from '../../game-stop/outdated-run.ts';
 import { getSilentForLongAtMs } from '../../game-stop/server-state.ts';
 import type { Count, StopCause, StopDecision, StopPermit, StopRun } from '../../game-stop/types.ts';
 import { waitingSinceMsOf, waitingSinceOf } from '../../players/deadline.ts';

@@ -86,7 +86,7 @@ export async function advanceRun(
       server.isHookSettled = false;
     const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
     if (hasGivenUp) server.isWaived = true;
-    if (server.overtaken.has(run.metadata.uid)) continue;
+    if (server.outdatedRuns.has(run.metadata.uid)) continue;
     // An update in its grace period keeps its result if the run of a newer one is canceled.
     const keepsResult = !workload.spec.players && getReadinessGateState(pod) === 'closed' && server.hooks.has(key);
     // A run whose deletion was lost goes on, and cannot undo the save of its successor.

@@ -253,7 +253,7 @@ export class Run {
       .filter(({ metadata }) => metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid);
     if (!sdkRandom.chance(chance ?? (runs.length > 0 ? 0.3 : 0.02))) return;
     const server = this.world.serverOf(pod);
-    for (const { metadata } of runs) server.overtaken.add(metadata.uid);
+    for (const { metadata } of runs) server.outdatedRuns.add(metadata.uid);
     server.hooks.clear();
     for (const run of runs) {
       const [owner, hasPassed] = [isRemovalRun(run) ? 'drain' : 'planner', run.status?.phase === 'Successful'];

@@ -24,7 +24,7 @@ export interface Server {
   matches: Map<string, number>;
   hadMatch?: boolean;
   /** The UIDs of the HookRuns that existed at the latest join. A run that is created later sees that player. */
-  overtaken: Set<string | undefined>;
+  outdatedRuns: Set<string | undefined>;
   /** The last measurement of each run of a user's hook, by the keys of `hooks`. An eviction's run and the workload's can overlap. */
   attempts: Map<string, { hasErred: boolean; hasFailed: boolean; createdAtMs: number }>;
   /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
@@ -134,7 +134,7 @@ export class World {
       this.#servers.set(uid, {
         players: [],
         matches: new Map(),
-        overtaken: new Set(),
+        outdatedRuns: new Set(),
         hooks: new Map(),
         attempts: new Map(),
         restarting: new Set(),

@@ -51,13 +51,13 @@ export function readSlowStarts(before: SlowStart[], views: readonly PodView[]): 
 export function getSlowStartEndMs(snapshot: Observed, view: PodView, dueAtMs: number): number {
   const { views, startFailures, input } = snapshot;
   const { revision, createdAtMs, pod } = view;
-  const isOvertaken = views.some(
+  const isNewerPodUp = views.some(
     (other) => other.revision === revision && other.createdAtMs > createdAtMs && isAvailableOrClaimed(other),
   );
-  const overtakenAtMs = isOvertaken ? createdAtMs + STARTING_AFTER_MS : Number.POSITIVE_INFINITY;
+  const behindAtMs = isNewerPodUp ? createdAtMs + STARTING_AFTER_MS : Number.POSITIVE_INFINITY;
   const { tookMs = 0 } = startFailures.slowStarts?.find((each) => each.revision === revision) ?? {};
   const hungAtMs = getStartMs(view) + Math.max(2 * tookMs, isPingOverdue(pod) ? 0 : STARTING_AFTER_MS);
   // A replacement would wait for a node, an image or the API server too.
   const isWaiting = Number.isNaN(hungAtMs) || findCutOffSidecar(pod, input.nowMs);
-  return Math.max(dueAtMs, isWaiting ? overtakenAtMs : Math.min(overtakenAtMs, hungAtMs));
+  return Math.max(dueAtMs, isWaiting ? behindAtMs : Math.min(behindAtMs, hungAtMs));
 }

@@ -3,7 +3,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { Metric } from '../../../../crds/metric.ts';
-import { withLastClaim } from '../../../game-stop/overtaken.ts';
+import { withLastClaim } from '../../../game-stop/outdated-run.ts';
 import { resolveMetricRules } from '../../../hooks/metric-defaults.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
 import { withWaitingSince } from '../../../players/deadline.ts';

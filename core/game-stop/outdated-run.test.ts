@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { aClaimedPod, aFreePod, aReservedPod } from '../../test/support/fixtures/claims.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { isOvertaken, withLastClaim } from './overtaken.ts';
+import { isRunOutdated, withLastClaim } from './outdated-run.ts';
 
 const aRun = (claimAgoMs?: number): HookRun =>
   withLastClaim(
@@ -19,6 +19,6 @@ test.each([
   ['a renewed reservation', aRun(90_000), aReservedPod('r1'), false],
   ['joins that a new offer has hidden', aRun(60_000), aFreePod('r1'), true],
   ['no claim', aRun(), aFreePod('r1'), false],
-])('whether a run is overtaken by %s', (_, run, pod, expected) => {
-  expect(isOvertaken(run, pod.build())).toBe(expected);
+])('whether a run is outdated by %s', (_, run, pod, expected) => {
+  expect(isRunOutdated(run, pod.build())).toBe(expected);
 });

@@ -18,7 +18,7 @@ export function withLastClaim(run: HookRun, time: string | undefined): HookRun {
   return { ...run, metadata: { ...run.metadata, annotations } };
 }
 
-export function isOvertaken({ metadata }: HookRun, pod: Pod): boolean {
+export function isRunOutdated({ metadata }: HookRun, pod: Pod): boolean {
   const [recorded, current] = [metadata.annotations?.[CLAIMED_AT_ANNOTATION], lastClaimOf(pod)];
   // A new offer has removed the time, so joins after the recorded one have left no trace.
   if (current === undefined) return recorded !== undefined && !isReserved(pod);
