@@ -12,9 +12,9 @@ import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, tryLabel } from '../players/count.ts';
 import type { CheckContext } from './check-context.ts';
+import { doFirstUpdatedPodsAnswer } from './first-updated-pods.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { MoveOutcome } from './types.ts';
-import { doWitnessesAnswer } from './witnesses.ts';
 
 /** Performs the move only if the server's answer is one that the move's permit allows. */
 export async function withLastCheck(
@@ -28,7 +28,7 @@ export async function withLastCheck(
   if (workload.spec.players === undefined) return await write();
   if (
     updatesFurtherServer(item, ports.stores.pods.in(context.namespace).getByUid(item.uid)) &&
-    !(await doWitnessesAnswer(context))
+    !(await doFirstUpdatedPodsAnswer(context))
   )
     return { item, outcome: { result: 'moved' } };
   if (!needsQuery(item.permit)) return await write();

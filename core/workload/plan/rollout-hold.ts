@@ -166,7 +166,7 @@ function toBlocker({ view: { name }, failure }: Suspect): Blocker {
 }
 
 /** A version that hangs after some time shows it first on the servers that have run it the longest. */
-const MAX_WITNESSES = 10;
+const MAX_FIRST_UPDATED_PODS = 10;
 
 /**
  * A server that has fallen silent since its update holds the next plan, but its label can be newer than the current one.
@@ -179,12 +179,12 @@ function mustAnswer(pod: Pod): boolean {
 }
 
 /** The updated servers that must answer just before a further one is updated, because their labels can be much older than a failure. */
-export const listWitnesses = (pods: readonly Pod[], target: string, isNodeReady: (pod: Pod) => boolean): Pod[] =>
+export const listFirstUpdatedPods = (pods: readonly Pod[], target: string, isNodeReady: (pod: Pod) => boolean): Pod[] =>
   pods
     .filter((pod) => revisionOf(pod) === target && isActive(pod) && mustAnswer(pod) && isNodeReady(pod))
     .map((pod) => ({ pod, atMs: changedAtMs(pod) }))
     .sort((a, b) => a.atMs - b.atMs)
-    .slice(0, MAX_WITNESSES)
+    .slice(0, MAX_FIRST_UPDATED_PODS)
     .map(({ pod }) => pod);
 
 /** Whether the move brings a further server to the target revision. */

@@ -4,7 +4,7 @@ import type { Member } from '../../../core/release/types.ts';
 import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { seededRandom } from '../../chaos/seeded.ts';
 import { ReleaseScenario } from '../../support/fixtures/release.ts';
-import { STAGES, serviceOf, Witness } from './witness.ts';
+import { Evidence, STAGES, serviceOf } from './evidence.ts';
 
 const NAMES = ['a-1', 'a-2', 'b-1', 'b-2', 'b-3', 'c-1', 'c-2', 'c-3', 'c-4'];
 const AT_REST = { state: 'Current', gate: undefined, isAborted: false, cause: undefined } as const;
@@ -36,7 +36,7 @@ export class BadDay {
   /** `<member> <revision>` for what a member had at its creation, or when a version completed. */
   readonly #trusted = new Set<string>();
   readonly #suggested: { version?: string; stage?: string }[] = [];
-  #witness = new Witness();
+  #evidence = new Evidence();
   /** The revision that each member was taken back from. */
   #takenBack = new Map<string, string | undefined>();
   #isFrozen = false;
@@ -98,7 +98,7 @@ export class BadDay {
     const { release } = this;
     const sent = release.sent.length;
     const observe = () =>
-      this.#witness.observe(release, ({ id }) => this.#running.get(id) && `${serviceOf(id)}:${this.#running.get(id)}`);
+      this.#evidence.observe(release, ({ id }) => this.#running.get(id) && `${serviceOf(id)}:${this.#running.get(id)}`);
     act();
     observe();
     // No release can act on an edit that its member has yet to report.
@@ -116,10 +116,10 @@ export class BadDay {
   #checkAdmission(member: Member): void {
     const { id, template, stable, labels } = member;
     const isReturn = template === stable || this.#trusted.has(`${id} ${template}`);
-    const kind = isReturn ? 'return' : this.#witness.isWaived ? 'waived' : 'proven';
+    const kind = isReturn ? 'return' : this.#evidence.isWaived ? 'waived' : 'proven';
     this.seen.add(`${kind} ${labels.ring}`);
     if (kind === 'proven') {
-      assert(this.#witness.covers(member), `${id} gets ${template} without evidence`);
+      assert(this.#evidence.covers(member), `${id} gets ${template} without evidence`);
       assert.deepEqual([...this.#takenBack], [], `${id} gets a version that was taken back`);
     }
     if (this.#wasAborted && isReturn) return;
@@ -171,7 +171,7 @@ export class BadDay {
   #setVersion(version: string): void {
     if (version === this.release.release.spec.version) return;
     this.release.editSpec({ version });
-    this.#witness = new Witness();
+    this.#evidence = new Evidence();
     this.#takenBack = new Map();
     this.#wasAborted = false;
   }
@@ -241,7 +241,7 @@ export class BadDay {
     assert(!(endsPause && phase === 'Halted'), 'resume passed a failure');
     // `retry` declares an edit to be a part of the version, although no earlier stage may have its image.
     const takesEdits = verb === 'retry' && response.includes('with the edits of');
-    if (verb === 'skip' || verb === 'promote' || endsPause || takesEdits) this.#witness.isWaived = true;
+    if (verb === 'skip' || verb === 'promote' || endsPause || takesEdits) this.#evidence.isWaived = true;
     if (verb === 'pause' || verb === 'resume') this.#isFrozen = verb === 'pause';
     if (verb === 'abort') this.#wasAborted = true;
     return true;

@@ -18,7 +18,7 @@ interface Service {
 }
 
 /** Covers one version. */
-export class Witness {
+export class Evidence {
   /** A user has skipped something. */
   isWaived = false;
   /** Each key is `<stage> <image>`. */

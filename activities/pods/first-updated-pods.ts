@@ -1,7 +1,7 @@
 /** Asks the updated servers just before a rollout takes a further one. See core/workload/plan/rollout-hold.ts. */
 
 import { isNodeReady } from '../../core/pods/predicates.ts';
-import { listWitnesses } from '../../core/workload/plan/rollout-hold.ts';
+import { listFirstUpdatedPods } from '../../core/workload/plan/rollout-hold.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { countPlayers, labelIfOccupied, tryLabel } from '../players/count.ts';
 import { listControlled } from '../ports.ts';
@@ -11,14 +11,14 @@ import type { CheckContext } from './check-context.ts';
 /** The moves of a wave share one round of queries. */
 const ROUNDS = new WeakMap<MoveSources, Promise<boolean>>();
 
-export function doWitnessesAnswer(context: CheckContext): Promise<boolean> {
-  const round = ROUNDS.get(context.observed) ?? askWitnesses(context);
+export function doFirstUpdatedPodsAnswer(context: CheckContext): Promise<boolean> {
+  const round = ROUNDS.get(context.observed) ?? askFirstUpdatedPods(context);
   ROUNDS.set(context.observed, round);
   return round;
 }
 
 /** The label `silent` holds the next plan, until the leader gets an answer again. */
-async function askWitnesses({ ports, tools, observed, results }: CheckContext): Promise<boolean> {
+async function askFirstUpdatedPods({ ports, tools, observed, results }: CheckContext): Promise<boolean> {
   const { allowance, stableRevision } = observed.input;
   if (allowance === null || allowance.revision === stableRevision) return true;
   const pods = listControlled(ports.stores.pods, observed.workload);
@@ -26,7 +26,7 @@ async function askWitnesses({ ports, tools, observed, results }: CheckContext): 
     const node = ports.stores.nodes.get({ name: spec.nodeName ?? '' });
     return node !== undefined && isNodeReady(node);
   };
-  const answers = listWitnesses(pods, allowance.revision, hasReadyNode).map(async (pod) => {
+  const answers = listFirstUpdatedPods(pods, allowance.revision, hasReadyNode).map(async (pod) => {
     const { count } = await countPlayers(ports, pod, observed.workload);
     if (tools.fence.isOpen(false))
       results.recordVersion(
