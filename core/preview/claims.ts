@@ -6,7 +6,7 @@ import { planOffer } from '../claims/offer.ts';
 import { resolveReplicas } from '../kinds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { fieldsOf } from '../util/plain-json.ts';
-import { setPodsAside } from '../workload/plan/game-deployment/set-aside.ts';
+import { findPodsOutsideBuffer } from '../workload/plan/game-deployment/outside-buffer.ts';
 import type { Plan, PlanInput } from '../workload/plan/types.ts';
 
 type Input = PlanInput<GameWorkload>;
@@ -22,7 +22,7 @@ export function countWantedPods(input: Input): number {
 
 export const countReservedPlaces = (input: Input): number =>
   fleetOf(input.workload) && input.pods.some(isReserved)
-    ? (setPodsAside(input as PlanInput)?.reservations.holders.size ?? 0)
+    ? (findPodsOutsideBuffer(input as PlanInput)?.reservations.holders.size ?? 0)
     : 0;
 
 /** Every hook passes in a preview, but that of an expired claim passes only once its match is over. */

@@ -10,8 +10,8 @@ import { inPlaceStageOf } from '../pods/in-place/state.ts';
 import { revisionOf, servingSinceMs } from '../pods/predicates.ts';
 import type { Allowance } from '../rollout/types.ts';
 import { MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { findPodsOutsideBuffer } from '../workload/plan/game-deployment/outside-buffer.ts';
 import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
-import { setPodsAside } from '../workload/plan/game-deployment/set-aside.ts';
 import { planGameStatefulSet } from '../workload/plan/game-stateful-set/planner.ts';
 import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import type { Move, Plan, PlanInput } from '../workload/plan/types.ts';
@@ -140,7 +140,7 @@ export class Simulation {
     const snapshot = buildPlanSnapshot({ ...input, pods }, { limits, partition: undefined });
     const views = new Map(snapshot.views.map((view) => [view.name, view]));
     const diffOf = createDiffLookup(snapshot);
-    const spent = isGameStatefulSet(input.workload) ? undefined : setPodsAside(input as PlanInput)?.spent;
+    const spent = isGameStatefulSet(input.workload) ? undefined : findPodsOutsideBuffer(input as PlanInput)?.spent;
     const isFull = countWantedPods(input) + countReservedPlaces(input) < resolved.replicas;
     for (const move of moves) {
       if (move.act === 'create') {

@@ -90,7 +90,7 @@ function isShort(fleet: GameWorkload, pods: readonly Pod[], nodes: Stores['nodes
   return buffer.length < resolveReplicas(fleet.spec) && existing.length < maxPods;
 }
 
-/** Neither lost nor leaving, as in core/workload/plan/game-deployment/set-aside.ts. A stale cache may only lack the node. */
+/** Neither lost nor leaving, as in core/workload/plan/game-deployment/outside-buffer.ts. A stale cache may only lack the node. */
 function isOnStayingNode(fleet: GameWorkload, pod: Pod, nodes: Stores['nodes']): boolean {
   const node = nodes.get({ name: pod.spec.nodeName ?? '' });
   if (node === undefined) return !isScheduled(pod) || !nodes.isFresh();

@@ -12,10 +12,13 @@ interface Deadline {
 const NONE: Deadline = { blockers: [], endsMs: [] };
 
 /** Reports a blocker if no pod becomes ready in time, with the cause from `unavailable`. Creation continues. */
-export function checkCreationDeadline({ input, active, setAside }: PlanSnapshot, unavailable: Blocker[]): Deadline {
+export function checkCreationDeadline(
+  { input, active, outsideBuffer }: PlanSnapshot,
+  unavailable: Blocker[],
+): Deadline {
   const { allowance, hasNeverServed, workload, nowMs } = input;
   const { progressDeadlineSeconds: seconds } = workload.spec;
-  const isServing = (): boolean => [...active, ...setAside].some(({ isReady }) => isReady);
+  const isServing = (): boolean => [...active, ...outsideBuffer].some(({ isReady }) => isReady);
   const applies = allowance === null && hasNeverServed === true && !isServing();
   if (seconds === undefined || !applies || active.length === 0) return NONE;
   const sinceMs = active.reduce((first, { createdAtMs }) => Math.min(first, createdAtMs), nowMs) + seconds * 1000;

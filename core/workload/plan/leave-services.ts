@@ -39,8 +39,8 @@ export function listDrainedPods(snapshot: PlanSnapshot): PodView[] {
 export const getDrainDeadlinesMs = (snapshot: PlanSnapshot): number[] =>
   listDrainedPods(snapshot).map(({ pod }) => drainEndsAtMs(pod));
 
-const listAbsentPods = ({ unavailable, setAside }: PlanSnapshot): PodView[] =>
-  [...unavailable, ...setAside].filter(({ hasLeftServices, stage }) => hasLeftServices && stage.stage === 'none');
+const listAbsentPods = ({ unavailable, outsideBuffer }: PlanSnapshot): PodView[] =>
+  [...unavailable, ...outsideBuffer].filter(({ hasLeftServices, stage }) => hasLeftServices && stage.stage === 'none');
 
 const buildReturn = (view: PodView, reason: string): Move => ({ act: 'open-gate', ...buildMoveBase(view, reason) });
 

@@ -43,13 +43,13 @@ export function planScaleIn(
   { now: views, costly }: PodSelection,
   getReason: (view: PodView) => string,
 ): ScaleInPlan {
-  const setAside = new Set(views.length === 0 ? [] : snapshot.setAside);
+  const outsideBuffer = new Set(views.length === 0 ? [] : snapshot.outsideBuffer);
   const spare = findSparePods(
     snapshot,
-    views.filter((view) => !setAside.has(view)),
+    views.filter((view) => !outsideBuffer.has(view)),
   );
   const decisions = views.map((view) => {
-    const decision = planDeletion(snapshot, view, getReason(view), spare.has(view) || setAside.has(view));
+    const decision = planDeletion(snapshot, view, getReason(view), spare.has(view) || outsideBuffer.has(view));
     const { move } = decision;
     // Only the pod's first move has the flag, so that there is one warning.
     const isCostly = costly?.has(view) && view.mark === undefined && move !== undefined && move.act !== 'create';
@@ -57,7 +57,7 @@ export function planScaleIn(
   });
   // Nothing waits for the hook of a pod that is not a replica. It can run for as long as a match.
   const reported = decisions.filter(
-    ({ blocker }, index) => blocker?.reason !== 'GateWaiting' || !setAside.has(views[index]!),
+    ({ blocker }, index) => blocker?.reason !== 'GateWaiting' || !outsideBuffer.has(views[index]!),
   );
   return {
     waitingForBudget: decisions.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,

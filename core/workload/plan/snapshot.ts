@@ -57,7 +57,7 @@ interface KindSettings {
   /** The unresolved value from the allowance or the spec. */
   partition: IntOrString | undefined;
   /** Selects the pods that do not count as replicas. */
-  isSetAside?: (pod: Pod) => boolean;
+  isOutsideBuffer?: (pod: Pod) => boolean;
 }
 
 /** An edit whose revision is not known yet may be the fix or the revert of the one that is rolling out. */
@@ -95,11 +95,11 @@ export function getResolvedLimits({ limits, allReplicas, omittedPartition, input
 
 export function buildPlanSnapshot(
   input: PlanInput<GameWorkload>,
-  { limits: ofAllPods, partition, isSetAside }: KindSettings,
+  { limits: ofAllPods, partition, isOutsideBuffer }: KindSettings,
 ): PlanSnapshot {
   const limits = lowerLimits(ofAllPods, input);
   const views = buildPodViews(input, limits.minReadySeconds);
-  const groups = groupPodsByState(views, isSetAside);
+  const groups = groupPodsByState(views, isOutsideBuffer);
   const { active } = groups;
   const { target, isPaused } = resolveTarget(input);
   const old = active.filter(({ revision }) => revision !== target);
@@ -134,7 +134,7 @@ interface PodGroups {
   /** The replicas. */
   active: PodView[];
   /** The pods of a fleet that are no replicas. Of the groups below, they are only in those for hooks and unresolved writes. */
-  setAside: PodView[];
+  outsideBuffer: PodView[];
   unavailable: PodView[];
   /** Pods with an in-place update in progress. */
   updating: PodView[];
@@ -150,10 +150,10 @@ interface PodGroups {
 }
 
 /** Groups pods by state in a single pass, so that each planning stage scans only the pods relevant to it. */
-function groupPodsByState(views: readonly PodView[], isSetAside?: (pod: Pod) => boolean): PodGroups {
+function groupPodsByState(views: readonly PodView[], isOutsideBuffer?: (pod: Pod) => boolean): PodGroups {
   const groups: PodGroups = {
     active: [],
-    setAside: [],
+    outsideBuffer: [],
     unavailable: [],
     updating: [],
     resizing: [],
@@ -164,7 +164,7 @@ function groupPodsByState(views: readonly PodView[], isSetAside?: (pod: Pod) => 
     finished: [],
   };
   for (const view of views) {
-    const isReplica = isSetAside?.(view.pod) !== true;
+    const isReplica = isOutsideBuffer?.(view.pod) !== true;
     if (view.isActive) addActivePod(groups, view, isReplica);
     else if (view.isTerminal && !view.isTerminating) groups[isReplica ? 'terminal' : 'finished'].push(view);
   }
@@ -172,7 +172,7 @@ function groupPodsByState(views: readonly PodView[], isSetAside?: (pod: Pod) => 
 }
 
 function addActivePod(groups: PodGroups, view: PodView, isReplica: boolean): void {
-  groups[isReplica ? 'active' : 'setAside'].push(view);
+  groups[isReplica ? 'active' : 'outsideBuffer'].push(view);
   if (has(view, 'mark')) groups.marked.push(view);
   if (has(view, 'postUpdateMark')) groups.awaitingPostUpdateHook.push(view);
   if (has(view, 'unresolved')) groups.withUnresolvedWrite.push(view);

@@ -53,7 +53,7 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
 
 /** A pod that has never answered is an ordinary unready one, until a move waits for it. */
 function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
-  const { input, unavailable, setAside } = snapshot;
+  const { input, unavailable, outsideBuffer } = snapshot;
   const { workload, nowMs } = input;
   if (workload.spec.players === undefined) return [];
   const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
@@ -62,7 +62,7 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
     !(isNeverOccupied(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
     (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
     isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
-  const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const silent = [...unavailable, ...outsideBuffer].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
   const others = silent.length > 1 ? `. In all, ${describeUnseen(silent.map(({ name }) => name))}` : '';
   return silent.map(({ pod, name }) => {
     // An updated server can be labeled at its first missed query.
@@ -84,9 +84,9 @@ function describeSilence(pod: Pod, workload: GameWorkload): string {
 }
 
 /** The pods that have yet to leave their revision, and whose players cannot be seen. */
-export function listUnseenServers({ input, unavailable, setAside, target }: PlanSnapshot): string[] {
+export function listUnseenServers({ input, unavailable, outsideBuffer, target }: PlanSnapshot): string[] {
   if (input.workload.spec.players === undefined) return [];
-  const unseen = [...unavailable, ...setAside].filter(
+  const unseen = [...unavailable, ...outsideBuffer].filter(
     ({ pod, revision }) => revision !== target && hasUnseenPlayers(pod, input.workload),
   );
   return unseen.map(({ name }) => name).sort();

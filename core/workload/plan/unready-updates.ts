@@ -30,7 +30,7 @@ function hasOutsideCause({ input }: PlanSnapshot, view: PodView): boolean {
 
 export function listUnreadyUpdates(snapshot: PlanSnapshot): PodView[] {
   // A fleet's other pods also stop when their match is over.
-  const silent = snapshot.setAside.filter(({ pod }) => playerStateOf(pod) === 'silent');
+  const silent = snapshot.outsideBuffer.filter(({ pod }) => playerStateOf(pod) === 'silent');
   // The rollout waits for the post-update hook of a claimed pod too.
   const failing = listAwaitedPods(snapshot).filter(
     (view) => !isCompleted(view) && describeContainerFailure(view.pod) !== undefined,

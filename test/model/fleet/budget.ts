@@ -1,7 +1,7 @@
 /** Checks that moves leave as many free pods as docs/adr/0044 promises. */
 import { isClaimed, isFree, isReserved, isRetired } from '../../../core/claims/claim.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
-import { setPodsAside } from '../../../core/workload/plan/game-deployment/set-aside.ts';
+import { findPodsOutsideBuffer } from '../../../core/workload/plan/game-deployment/outside-buffer.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ModelApi } from '../api-server.ts';
@@ -22,7 +22,7 @@ function getMinFree(input: PlanInput): number {
   const { replicas: asked = 1, fleet, updateStrategy = {} } = input.workload.spec;
   const active = input.pods.filter(isActive);
   const claimed = active.filter(isClaimed).length;
-  const { spent, dead, leaving, lost, reservations } = setPodsAside(input)!;
+  const { spent, dead, leaving, lost, reservations } = findPodsOutsideBuffer(input)!;
   const room = Math.max(0, fleet!.maxPods - claimed - spent.size - dead.size - leaving.size - lost.size);
   const replicas = Math.min(asked - reservations.holders.size, room);
   // Without room for a surge pod, an update could not start otherwise.

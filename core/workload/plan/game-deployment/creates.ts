@@ -88,9 +88,9 @@ const describeMissing = (missing: number): string =>
 
 /** In outage mode, any create may still be given the stable revision. */
 function countStandIns(snapshot: DeploymentSnapshot, missing: number): number {
-  const { aside, target, stable, input } = snapshot;
+  const { outside, target, stable, input } = snapshot;
   const atStable = target === stable || input.isOutage ? missing : countStableCreates(snapshot, missing);
-  return Math.min(atStable, aside?.reservations.standIns ?? 0);
+  return Math.min(atStable, outside?.reservations.standIns ?? 0);
 }
 
 function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {

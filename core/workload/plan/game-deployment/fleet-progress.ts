@@ -30,16 +30,16 @@ const NEXT_CLAIM_WAIT_MS = 15_000;
 
 /** The old pods are within the partition, and enough pods of the target revision are free or claimed. */
 export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Move[]): boolean {
-  const { active, old, limits, asked, target, setAside, aside, input } = snapshot;
+  const { active, old, limits, asked, target, outsideBuffer, outside, input } = snapshot;
   const counted = active.filter(({ pod }) => isOffered(pod));
-  const claimed = countByRevision(input, 'claimed', setAside.filter(isServingMatch)).get(target) ?? 0;
+  const claimed = countByRevision(input, 'claimed', outsideBuffer.filter(isServingMatch)).get(target) ?? 0;
   // A full fleet has no room for the new revision, which must not pass without having run.
   const hasRun = claimed > 0 || counted.some(({ revision, isAvailable }) => revision === target && isAvailable);
   if (!hasRun && asked.partition < asked.replicas) return false;
   const isOldPodComing = limits.partition === 0 && input.issued.some(({ revision }) => revision !== target);
   const isUnwanted = ({ pod, revision }: PodView): boolean =>
-    isOffered(pod) && !(revision === target && aside?.leaving.has(pod));
-  const hasSurplus = old.length > limits.partition || isOldPodComing || setAside.some(isUnwanted);
+    isOffered(pod) && !(revision === target && outside?.leaving.has(pod));
+  const hasSurplus = old.length > limits.partition || isOldPodComing || outsideBuffer.some(isUnwanted);
   const others = moves.filter((move) => move.act !== 'create' || move.revision !== target);
   // The limits leave out the places of these pods already.
   const holders = holderViewsOf(snapshot).filter(({ revision }) => revision === target).length;
@@ -47,8 +47,8 @@ export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Mov
 }
 
 function countClaims(snapshot: DeploymentSnapshot): FleetStatus {
-  const { active, setAside, input } = snapshot;
-  const views = [...active, ...setAside];
+  const { active, outsideBuffer, input } = snapshot;
+  const views = [...active, ...outsideBuffer];
   const [free, claimed] = [views.filter(({ pod }) => isFree(pod)), views.filter(({ pod }) => isClaimed(pod))];
   const [freeAt, claimedAt] = [countByRevision(input, 'unclaimed', free), countByRevision(input, 'claimed', claimed)];
   const revisions = [...new Set([...freeAt.keys(), ...claimedAt.keys()])]
@@ -65,7 +65,7 @@ const isStarting = (view: PodView): boolean =>
   (describeContainerFailure(view.pod) ?? describeInitContainerFailure(view.pod)) === undefined;
 
 function getFleetBlockers(
-  { input, allReplicas, asked, setAside, aside }: DeploymentSnapshot,
+  { input, allReplicas, asked, outsideBuffer, outside }: DeploymentSnapshot,
   { claimed }: FleetStatus,
 ): Blocker[] {
   const { fleet } = input.workload.spec;
@@ -76,9 +76,9 @@ function getFleetBlockers(
     const message = `${problem}: \`holdfast install\` or the chart adds both on Kubernetes 1.30 or newer.`;
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
-  const wanted = asked.replicas - (aside?.reservations.holders.size ?? 0);
+  const wanted = asked.replicas - (outside?.reservations.holders.size ?? 0);
   if (allReplicas < wanted) {
-    const idle = setAside.filter(({ pod }) => !isClaimed(pod)).length;
+    const idle = outsideBuffer.filter(({ pod }) => !isClaimed(pod)).length;
     const others = idle === 0 ? '' : ` and ${idle} waiting to be removed`;
     const room = `which leaves room for ${allReplicas} of ${wanted} unclaimed pods`;
     blockers.push({
@@ -104,8 +104,8 @@ function getReservationBlockers(snapshot: DeploymentSnapshot): Blocker[] {
 }
 
 /** Says why pods are starting, if a node is the reason. */
-function explainReplacements({ aside, input }: DeploymentSnapshot, blocker: Blocker): Blocker {
-  const [pod] = [...(aside?.lost ?? []), ...(aside?.leaving ?? [])];
+function explainReplacements({ outside, input }: DeploymentSnapshot, blocker: Blocker): Blocker {
+  const [pod] = [...(outside?.lost ?? []), ...(outside?.leaving ?? [])];
   if (pod === undefined || blocker.reason !== 'PodsNotReady') return blocker;
   const { nodeName = '' } = pod.spec;
   const node = input.nodes[nodeName];
@@ -117,8 +117,8 @@ function explainReplacements({ aside, input }: DeploymentSnapshot, blocker: Bloc
 
 /** Whether the fleet is healthy, apart from pods that are starting in place of claimed ones. */
 function isOnlyRefilling(snapshot: DeploymentSnapshot, { free, claimed }: FleetStatus, { trouble }: Plan): boolean {
-  const { asked, terminal, unavailable, setAside } = snapshot;
-  const hasRoom = free > 0 || setAside.some((view) => isReserved(view.pod) && isServingMatch(view));
+  const { asked, terminal, unavailable, outsideBuffer } = snapshot;
+  const hasRoom = free > 0 || outsideBuffer.some((view) => isReserved(view.pod) && isServingMatch(view));
   const holders = holderViewsOf(snapshot);
   const starting = [...unavailable, ...holders.filter(({ isAvailable }) => !isAvailable)];
   const serving = free + claimed - (starting.length - unavailable.length);

@@ -18,17 +18,17 @@ import { isAvailableOrClaimed, isOnUnreachableNode, type PodView } from '../pod-
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted } from '../updates.ts';
-import { countReplicaRoom, type SetAside } from './set-aside.ts';
+import { countReplicaRoom, type OutsideBuffer } from './outside-buffer.ts';
 
 /**
  * Shrinks the buffer to the room below `maxPods`. The partition then rounds up, or a nearly full fleet would give every
  * new match to the canary. One canary pod is allowed, so that the step can be reached.
  */
-function fitLimits(input: PlanInput, partition: IntOrString | undefined, aside: SetAside): WorkloadLimits {
+function fitLimits(input: PlanInput, partition: IntOrString | undefined, outside: OutsideBuffer): WorkloadLimits {
   const { spec } = input.workload;
-  const { claimed, reservations } = aside;
+  const { claimed, reservations } = outside;
   const limits = resolveDeploymentLimits(spec, partition);
-  const room = Math.max(0, countReplicaRoom(input, aside)) + reservations.holders.size;
+  const room = Math.max(0, countReplicaRoom(input, outside)) + reservations.holders.size;
   if (room >= limits.replicas + limits.maxSurge) return limits;
   const replicas = Math.min(limits.replicas, room);
   const budgets = resolveBudgets({ ...spec.updateStrategy, maxSurge: room - replicas }, replicas);
@@ -42,10 +42,10 @@ function fitLimits(input: PlanInput, partition: IntOrString | undefined, aside: 
 export function resolveFleetLimits(
   input: PlanInput,
   partition: IntOrString | undefined,
-  aside: SetAside,
+  outside: OutsideBuffer,
 ): WorkloadLimits {
-  const { holders, inPartition } = aside.reservations;
-  const limits = fitLimits(input, partition, aside);
+  const { holders, inPartition } = outside.reservations;
+  const limits = fitLimits(input, partition, outside);
   return {
     ...limits,
     replicas: limits.replicas - holders.size,
@@ -53,13 +53,14 @@ export function resolveFleetLimits(
   };
 }
 
-type FleetSnapshot = PlanSnapshot & { aside?: SetAside };
+type FleetSnapshot = PlanSnapshot & { outside?: OutsideBuffer };
 
 /** The reserved pods that count toward `replicas`. */
-export const holderViewsOf = ({ setAside, aside }: FleetSnapshot): PodView[] =>
-  setAside.filter(({ pod }) => aside?.reservations.holders.has(pod));
+export const holderViewsOf = ({ outsideBuffer, outside }: FleetSnapshot): PodView[] =>
+  outsideBuffer.filter(({ pod }) => outside?.reservations.holders.has(pod));
 
-export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAside.filter(({ pod }) => isClaimed(pod));
+export const claimedViewsOf = ({ outsideBuffer }: PlanSnapshot): PodView[] =>
+  outsideBuffer.filter(({ pod }) => isClaimed(pod));
 
 /** A claimed pod may be unready because it is full, so only a failure counts against it. */
 export const isServingMatch = (view: PodView): boolean =>
@@ -75,12 +76,12 @@ export const isServingMatch = (view: PodView): boolean =>
  * emptied the buffer.
  */
 export function getGuardedPartition(snapshot: FleetSnapshot, surge: number): number {
-  const { limits, active, setAside, target, stable, startFailures } = snapshot;
+  const { limits, active, outsideBuffer, target, stable, startFailures } = snapshot;
   const streak = findStreak(startFailures, stable);
   const isStableDown =
     keepsFailing(streak) && streak?.trouble.reason === 'PodsFailing' && !active.some(isAvailableOrClaimed);
   if (target === stable || isStableDown) return limits.partition;
-  const serving = [...active.filter(({ isAvailable }) => isAvailable), ...setAside.filter(isServingMatch)];
+  const serving = [...active.filter(({ isAvailable }) => isAvailable), ...outsideBuffer.filter(isServingMatch)];
   const isUnproven = serving.length > 0 && serving.every(({ revision }) => revision !== target);
   // A change of metadata gets no surge, and must reach one pod even if maxUnavailable is 0.
   const tried = Math.max(limits.maxUnavailable, surge === 0 ? 1 : 0);
@@ -145,7 +146,7 @@ export function createFleetBudget(snapshot: FleetSnapshot): Budget {
 export function findPodsToRemove(
   snapshot: PlanSnapshot,
   input: PlanInput,
-  { spent, dead, voided }: SetAside,
+  { spent, dead, voided }: OutsideBuffer,
 ): Map<PodView, string> {
   const { workload, nowMs } = input;
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
@@ -157,6 +158,6 @@ export function findPodsToRemove(
     const isExpired = claimExpiresAtMs(pod, workload.spec.fleet) <= nowMs;
     return canAsk && isExpired ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
   };
-  const reasons = snapshot.setAside.map((view) => [view, findWhy(view)] as const);
+  const reasons = snapshot.outsideBuffer.map((view) => [view, findWhy(view)] as const);
   return new Map(reasons.filter((entry): entry is [PodView, string] => entry[1] !== undefined));
 }

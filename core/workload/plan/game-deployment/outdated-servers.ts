@@ -10,7 +10,7 @@ import type { PlanSnapshot } from '../snapshot.ts';
 import { decidePodStop } from '../stops.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted, createDiffLookup, isRecreated } from '../updates.ts';
-import { findAborted, type SetAside } from './set-aside.ts';
+import { findAborted, type OutsideBuffer } from './outside-buffer.ts';
 
 /** Nobody is cut off for a change that would not have stopped their game. */
 function filterStoppedByUpdate(snapshot: PlanSnapshot, views: PodView[]): PodView[] {
@@ -35,12 +35,12 @@ const needsRoom = (snapshot: PlanSnapshot, asked: { replicas: number; partition:
 export function findOutdatedServers(
   snapshot: PlanSnapshot & { asked: { replicas: number; partition: number } },
   input: PlanInput,
-  { dead, silent }: SetAside,
+  { dead, silent }: OutsideBuffer,
 ): PodView[] {
-  const { setAside, stable, target, isOnDelete, asked } = snapshot;
+  const { outsideBuffer, stable, target, isOnDelete, asked } = snapshot;
   const { spec } = input.workload;
   if (spec.fleet === undefined || spec.players === undefined || spec.updateStrategy?.paused || isOnDelete) return [];
-  const kept = setAside.filter(({ pod }) => (isClaimedForPlayers(pod) && !dead.has(pod)) || silent.has(pod));
+  const kept = outsideBuffer.filter(({ pod }) => (isClaimedForPlayers(pod) && !dead.has(pod)) || silent.has(pod));
   if (kept.length === 0) return [];
   const choose = (isOutdated: (revision: string) => boolean, count: number): PodView[] => {
     const outdated = kept.filter(({ revision, isNodeReady }) => isNodeReady && isOutdated(revision));

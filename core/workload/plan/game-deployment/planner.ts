@@ -13,8 +13,8 @@ import { sortForUpdate } from '../update-order.ts';
 import { findRepeats, getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
 import { claimedViewsOf, countUnfilled, getNewestServedMs, isServingMatch } from './fleet.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
+import { planCleanup } from './outside-buffer.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
-import { planCleanup } from './set-aside.ts';
 import { buildDeploymentSnapshot, countBeyondPartition } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
 import { choosePodsToUpdate } from './update-candidates.ts';
@@ -25,7 +25,7 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   describeDeletion,
   chooseTerminalPods: ({ terminal }) => terminal,
   findRepeats,
-  planCleanup: (snapshot) => planCleanup(snapshot, snapshot.aside),
+  planCleanup: (snapshot) => planCleanup(snapshot, snapshot.outside),
   choosePodsToUpdate,
   getPodsBeyondPartition: (snapshot) => snapshot.old.slice(0, countBeyondPartition(snapshot)),
   planCreates,
@@ -42,17 +42,17 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   planExtras: reportIndexWait,
   canOmitPods,
   groupPods,
-  finish: (snapshot, plan) => (snapshot.aside ? withClaims(snapshot, plan) : plan),
+  finish: (snapshot, plan) => (snapshot.outside ? withClaims(snapshot, plan) : plan),
 };
 
 export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, input);
 
 function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[]): boolean {
-  const { aside, toRemove, old, updating, active, input } = snapshot;
+  const { outside, toRemove, old, updating, active, input } = snapshot;
   const sharesIndex = ({ pod }: PodView): boolean => input.omitted?.indexes.has(getPodIndex(pod) ?? -1) === true;
   if (active.some(sharesIndex)) return false;
   // The scale-in order compares all pods, but those that are marked already come first.
-  if (aside === undefined) return toDelete.every(({ mark }) => mark?.kind === 'scale-in' && old.length === 0);
+  if (outside === undefined) return toDelete.every(({ mark }) => mark?.kind === 'scale-in' && old.length === 0);
   if (input.workload.spec.fleet === undefined || !toDelete.every((view) => toRemove.has(view))) return false;
   // Open claims add to the budget, which only updates use. No omitted pod may then be such a claim, or the newest pod.
   if (old.length + updating.length === 0 || countUnfilled(snapshot) === 0) return true;

@@ -11,7 +11,7 @@ import { filterDisruptedByUpdate } from '../updates.ts';
 import { createFleetBudget, findPodsToRemove, getGuardedPartition, resolveFleetLimits } from './fleet.ts';
 import { findMisnumberedPods, findPodsToRenumber } from './indexes.ts';
 import { findOutdatedServers } from './outdated-servers.ts';
-import { isSetAside, setPodsAside } from './set-aside.ts';
+import { findPodsOutsideBuffer, isOutsideBuffer } from './outside-buffer.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 /** Returns the pods that are deleted regardless of `replicas`. */
@@ -51,7 +51,7 @@ function getEffectivePartition({ input, active, old, limits, isPaused, stable }:
   return old.some(mayServe) ? limits.partition : 0;
 }
 
-type ReplicaSnapshot = PlanSnapshot & Pick<DeploymentSnapshot, 'aside' | 'toRemove' | 'asked'>;
+type ReplicaSnapshot = PlanSnapshot & Pick<DeploymentSnapshot, 'outside' | 'toRemove' | 'asked'>;
 
 /** Resolves which pods are replicas, and their limits. */
 function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
@@ -59,18 +59,22 @@ function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
   const partition = getActivePartition(input);
   const inSpec = resolveDeploymentLimits(spec, partition);
   const asked = { replicas: inSpec.replicas, partition: inSpec.partition };
-  const aside = setPodsAside(input);
+  const outside = findPodsOutsideBuffer(input);
   const base = buildPlanSnapshot(input, {
-    limits: aside ? resolveFleetLimits(input, partition, aside) : inSpec,
+    limits: outside ? resolveFleetLimits(input, partition, outside) : inSpec,
     partition,
-    isSetAside: aside && ((pod) => isSetAside(pod, aside)),
+    isOutsideBuffer: outside && ((pod) => isOutsideBuffer(pod, outside)),
   });
   const snapshot = { ...base, limits: { ...base.limits, partition: getEffectivePartition(base) }, asked };
-  if (aside === undefined) return { ...snapshot, toRemove: new Map() };
-  const outdated = findOutdatedServers(snapshot, input, aside).map(
+  if (outside === undefined) return { ...snapshot, toRemove: new Map() };
+  const outdated = findOutdatedServers(snapshot, input, outside).map(
     (view) => [view, `${view.revision} is outdated`] as const,
   );
-  const claims = { ...snapshot, aside, toRemove: new Map([...outdated, ...findPodsToRemove(snapshot, input, aside)]) };
+  const claims = {
+    ...snapshot,
+    outside,
+    toRemove: new Map([...outdated, ...findPodsToRemove(snapshot, input, outside)]),
+  };
   return spec.fleet === undefined ? claims : { ...claims, budget: createFleetBudget(claims) };
 }
 

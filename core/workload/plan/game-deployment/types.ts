@@ -3,7 +3,7 @@ import type { IndexRequest } from '../../../pods/pod-index.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
-import type { SetAside } from './set-aside.ts';
+import type { OutsideBuffer } from './outside-buffer.ts';
 
 /** The plan snapshot of a GameDeployment, built by `buildDeploymentSnapshot`. */
 export interface DeploymentSnapshot extends PlanSnapshot {
@@ -16,9 +16,9 @@ export interface DeploymentSnapshot extends PlanSnapshot {
   surge: number;
   /** The pods that get their replacement before a drain evicts them. */
   drained: number;
-  /** Set for a fleet, and for a former one that still has claimed pods. */
-  aside?: SetAside;
-  /** The set-aside pods to delete, each with the reason. */
+  /** Why each pod of `outsideBuffer` is there. Set for a fleet, and for a former one that still has claimed pods. */
+  outside?: OutsideBuffer;
+  /** The pods outside the buffer to delete, each with the reason. */
   toRemove: ReadonlyMap<PodView, string>;
   /** As in the spec and the allowance. `limits` can be lower in a fleet. */
   asked: { replicas: number; partition: number };

@@ -31,7 +31,7 @@ import type { Move, PlanInput } from '../types.ts';
 import { NO_RESERVATIONS, placeReservations, type Reservations } from './reservations.ts';
 
 /** The active pods that do not count as replicas. Each is in one group. */
-export interface SetAside {
+export interface OutsideBuffer {
   claimed: Pod[];
   /** Some of the claimed pods take the place of a replica. */
   reservations: Reservations;
@@ -49,7 +49,7 @@ export interface SetAside {
   silent: Set<Pod>;
 }
 
-export const isSetAside = (pod: Pod, { voided, spent, dead, leaving, lost, silent }: SetAside): boolean =>
+export const isOutsideBuffer = (pod: Pod, { voided, spent, dead, leaving, lost, silent }: OutsideBuffer): boolean =>
   (isClaimed(pod) && !voided.has(pod)) ||
   spent.has(pod) ||
   dead.has(pod) ||
@@ -58,18 +58,18 @@ export const isSetAside = (pod: Pod, { voided, spent, dead, leaving, lost, silen
   silent.has(pod);
 
 /** The room below `maxPods` that the claims leave. */
-function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): number {
+function countUnclaimedRoom(input: PlanInput, { claimed }: OutsideBuffer): number {
   const { maxPods = Number.POSITIVE_INFINITY } = input.workload.spec.fleet ?? {};
   return Math.max(0, maxPods - countTotal(input, 'claimed', claimed));
 }
 
-const countUnreservedPlaces = ({ workload }: PlanInput, { reservations }: SetAside): number =>
+const countUnreservedPlaces = ({ workload }: PlanInput, { reservations }: OutsideBuffer): number =>
   resolveReplicas(workload.spec) - reservations.holders.size;
 
 /** What is left of that room for replicas. */
-export function countReplicaRoom(input: PlanInput, aside: SetAside): number {
-  const { spent, dead, leaving, lost, silent } = aside;
-  return countUnclaimedRoom(input, aside) - spent.size - dead.size - leaving.size - lost.size - silent.size;
+export function countReplicaRoom(input: PlanInput, outside: OutsideBuffer): number {
+  const { spent, dead, leaving, lost, silent } = outside;
+  return countUnclaimedRoom(input, outside) - spent.size - dead.size - leaving.size - lost.size - silent.size;
 }
 
 /** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
@@ -116,11 +116,11 @@ const isVoidReservation = (pod: Pod, { workload }: PlanInput): boolean =>
 
 const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
 
-function classify(input: PlanInput): SetAside {
+function classify(input: PlanInput): OutsideBuffer {
   const { workload, pods, nowMs } = input;
   const abortedRevision = findAborted(input);
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
-  const aside: SetAside = {
+  const outside: OutsideBuffer = {
     claimed: [],
     reservations: NO_RESERVATIONS,
     voided: new Set(pods.filter((pod) => isVoidReservation(pod, input))),
@@ -134,25 +134,25 @@ function classify(input: PlanInput): SetAside {
     const unwanted = findWhySpent(pod, { workload, abortedRevision, isListed: listed.has(pod.metadata.name) });
     const mustLeave = isLeaving(pod, input);
     if (isLost(pod, input)) {
-      if (unwanted === undefined) aside.lost.add(pod);
-      else aside.dead.set(pod, unwanted);
+      if (unwanted === undefined) outside.lost.add(pod);
+      else outside.dead.set(pod, unwanted);
     } else if (unwanted !== undefined || mustLeave) {
       const hasEnded = findExitedContainers(pod).length > 0;
       if (hasEnded && !needsHookBeforeCleanup(input, pod) && permitCleanup(input, pod))
-        aside.dead.set(pod, unwanted ?? LEAVING);
+        outside.dead.set(pod, unwanted ?? LEAVING);
       else if (unwanted !== undefined || hasEnded || isBeingMoved(pod, nowMs))
-        aside.spent.set(pod, unwanted ?? LEAVING);
-      else aside.leaving.add(pod);
-    } else if (isKeptSilent(pod, input)) aside.silent.add(pod);
+        outside.spent.set(pod, unwanted ?? LEAVING);
+      else outside.leaving.add(pod);
+    } else if (isKeptSilent(pod, input)) outside.silent.add(pod);
   };
   for (const pod of pods.filter(isActive)) {
-    if (aside.voided.has(pod)) addIdle(pod);
+    if (outside.voided.has(pod)) addIdle(pod);
     else if (isClaimed(pod) && hasGameExited(pod, workload) && permitCleanup(input, pod))
-      aside.dead.set(pod, 'its match is over');
-    else if (isClaimed(pod)) aside.claimed.push(pod);
+      outside.dead.set(pod, 'its match is over');
+    else if (isClaimed(pod)) outside.claimed.push(pod);
     else if (workload.spec.fleet !== undefined || isRetired(pod)) addIdle(pod);
   }
-  return aside;
+  return outside;
 }
 
 /** Whether nothing but a rollout or a scale-in could call for another pod in its place. */
@@ -168,15 +168,15 @@ const mayHoldPlace = (pod: Pod, input: PlanInput): boolean =>
 const byName = (a: Pod, b: Pod): number => (a.metadata.name < b.metadata.name ? -1 : 1);
 
 /** Without room for a replacement, an update takes one free pod at a time. Those on other nodes go first. */
-function findOutdated(input: PlanInput, aside: SetAside): Pod | undefined {
+function findOutdated(input: PlanInput, outside: OutsideBuffer): Pod | undefined {
   const { allowance, workload, pods, issued } = input;
   if (allowance === null || allowance.paused || workload.spec.updateStrategy?.paused) return undefined;
   const isUpdated = (pod: Pod): boolean => revisionOf(pod) === allowance.revision;
   const idle = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
   const isRestDone =
-    issued.length === 0 && idle.every((pod) => isFree(pod) && (aside.leaving.has(pod) || isUpdated(pod)));
-  const isFull = countTotal(input, 'replica', idle) === countUnclaimedRoom(input, aside);
-  const outdated = [...aside.leaving].filter((pod) => !isUpdated(pod)).sort(byName);
+    issued.length === 0 && idle.every((pod) => isFree(pod) && (outside.leaving.has(pod) || isUpdated(pod)));
+  const isFull = countTotal(input, 'replica', idle) === countUnclaimedRoom(input, outside);
+  const outdated = [...outside.leaving].filter((pod) => !isUpdated(pod)).sort(byName);
   const partition = resolvePartition(getActivePartition(input), resolveReplicas(workload.spec));
   return isRestDone && isFull && outdated.length > partition ? outdated[0] : undefined;
 }
@@ -185,48 +185,51 @@ function findOutdated(input: PlanInput, aside: SetAside): Pod | undefined {
  * Keeps as many leaving pods as the other nodes are short of free ones. A pod that is not free must also leave room below
  * `maxPods` for its replacement.
  */
-function giveUpSurplus(input: PlanInput, aside: SetAside): void {
-  const capacity = countUnclaimedRoom(input, aside);
-  const wanted = Math.min(countUnreservedPlaces(input, aside), capacity);
-  const staying = input.pods.filter((pod) => isFree(pod) && !isSetAside(pod, aside));
+function giveUpSurplus(input: PlanInput, outside: OutsideBuffer): void {
+  const capacity = countUnclaimedRoom(input, outside);
+  const wanted = Math.min(countUnreservedPlaces(input, outside), capacity);
+  const staying = input.pods.filter((pod) => isFree(pod) && !isOutsideBuffer(pod, outside));
   let short = wanted - countTotal(input, 'replica', staying);
   let room = capacity - wanted;
-  const outdated = room === 0 ? findOutdated(input, aside) : undefined;
-  const leaving = [...aside.leaving].sort((a, b) => Number(isFree(b)) - Number(isFree(a)) || byName(a, b));
+  const outdated = room === 0 ? findOutdated(input, outside) : undefined;
+  const leaving = [...outside.leaving].sort((a, b) => Number(isFree(b)) - Number(isFree(a)) || byName(a, b));
   for (const pod of leaving) {
     if (pod !== outdated && short > 0 && (room > 0 || isFree(pod))) [short, room] = [short - 1, room - 1];
     else {
-      aside.leaving.delete(pod);
-      aside.spent.set(pod, LEAVING);
+      outside.leaving.delete(pod);
+      outside.spent.set(pod, LEAVING);
     }
   }
-  for (const pod of [...aside.lost]
+  for (const pod of [...outside.lost]
     .sort(byName)
     .slice(Math.max(0, room))
     .filter((each) => !mayReturn(each, input))) {
-    aside.lost.delete(pod);
-    aside.dead.set(pod, 'its node is lost, and spec.fleet.maxPods leaves no room for its replacement');
+    outside.lost.delete(pod);
+    outside.dead.set(pod, 'its node is lost, and spec.fleet.maxPods leaves no room for its replacement');
   }
 }
 
 /** If each replacement of a silent pod hangs in turn, a rollback must still find room for one pod below `maxPods`. */
-function limitSilent(input: PlanInput, aside: SetAside): void {
+function limitSilent(input: PlanInput, outside: OutsideBuffer): void {
   const { allowance, updateRevision } = input;
-  const { silent } = aside;
-  const excess = countUnreservedPlaces(input, aside) + 1 - countReplicaRoom(input, aside);
+  const { silent } = outside;
+  const excess = countUnreservedPlaces(input, outside) + 1 - countReplicaRoom(input, outside);
   const wanted = [...silent].filter((pod) => revisionOf(pod) === (allowance?.revision ?? updateRevision));
   for (const pod of wanted.sort(byName).slice(1, 1 + Math.max(0, excess))) silent.delete(pod);
 }
 
 /** Returns undefined for an ordinary workload. One that is no longer a fleet keeps its claimed pods. */
-export function setPodsAside(input: PlanInput): SetAside | undefined {
+export function findPodsOutsideBuffer(input: PlanInput): OutsideBuffer | undefined {
   const { workload, pods } = input;
   if (workload.spec.fleet === undefined && !pods.some((pod) => isClaimed(pod) || isRetired(pod))) return undefined;
-  const aside = classify(input);
-  aside.reservations = placeReservations(input, aside.claimed.filter((pod) => mayHoldPlace(pod, input)).sort(byName));
-  if (aside.leaving.size + aside.lost.size > 0) giveUpSurplus(input, aside);
-  if (aside.silent.size > 1) limitSilent(input, aside);
-  return aside;
+  const outside = classify(input);
+  outside.reservations = placeReservations(
+    input,
+    outside.claimed.filter((pod) => mayHoldPlace(pod, input)).sort(byName),
+  );
+  if (outside.leaving.size + outside.lost.size > 0) giveUpSurplus(input, outside);
+  if (outside.silent.size > 1) limitSilent(input, outside);
+  return outside;
 }
 
 function buildCleanup(snapshot: PlanSnapshot, view: PodView, reason: string): Move[] {
@@ -240,10 +243,10 @@ function buildCleanup(snapshot: PlanSnapshot, view: PodView, reason: string): Mo
 }
 
 /** Deletes the dead pods, and those that have ended while they were claimed. */
-export const planCleanup = (snapshot: PlanSnapshot, aside: SetAside | undefined): Move[] => [
+export const planCleanup = (snapshot: PlanSnapshot, outside: OutsideBuffer | undefined): Move[] => [
   ...snapshot.finished.flatMap((view) => buildCleanup(snapshot, view, 'its match is over')),
-  ...snapshot.setAside.flatMap((view) => {
-    const reason = aside?.dead.get(view.pod);
+  ...snapshot.outsideBuffer.flatMap((view) => {
+    const reason = outside?.dead.get(view.pod);
     return reason === undefined ? [] : buildCleanup(snapshot, view, reason);
   }),
 ];
