@@ -6,7 +6,7 @@ import { passesReadinessProbe } from '../../core/players/unseen.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
-import { isMuteSinceUpdate, type PlayerState } from '../../core/pods/player-state.ts';
+import { isMuteSinceUpdate, type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -52,7 +52,7 @@ export const tryLabel = (
 
 /**
  * The precondition is the version from before the query, so an answer never outlives a restart. But the game may give no
- * second answer, so a player is recorded in spite of a cache that lags, or any other change of the pod.
+ * second answer, so a player and the end of a start are recorded in spite of a cache that lags, or any other change of the pod.
  * @throws ApiError
  */
 export async function writeLabel(
@@ -68,15 +68,18 @@ export async function writeLabel(
   try {
     return await patch(pod);
   } catch (error) {
-    if (state !== 'occupied' || !isApiError(error, 'conflict')) throw error;
+    if (!isApiError(error, 'conflict') || !mustBeRecorded(pod, state)) throw error;
     const current = await client.get(pods, pod.metadata, { signal });
-    if (identifyProcesses(current) !== identifyProcesses(pod)) throw error;
+    if (identifyProcesses(current) !== identifyProcesses(pod) || !mustBeRecorded(current, state)) throw error;
     return (await patch(current)) ?? current;
   }
 }
 
+const mustBeRecorded = (pod: Pod, state: PlayerState | undefined): boolean =>
+  state === 'occupied' || (playerStateOf(pod) === 'starting' && (state === 'empty' || state === 'silent'));
+
 /** Changes with each restart of a container, with each patch that will cause one, and when a guard lets the pod go. */
-const identifyProcesses = (pod: Pod): string =>
+export const identifyProcesses = (pod: Pod): string =>
   JSON.stringify([
     pod.metadata.uid,
     guardNameOf(pod),

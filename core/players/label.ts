@@ -42,6 +42,8 @@ interface QueryOutcome {
   seemsStopped: boolean;
   /** The last answer was 0, which the label `silent` does not show. */
   wasEmpty: boolean;
+  /** It has answered since it started, although the write of that label has failed. */
+  hasStarted?: boolean;
   /** Since the first of the queries that have failed in a row. */
   unansweredMs: number;
   isOnProbation?: boolean;
@@ -51,12 +53,25 @@ interface QueryOutcome {
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  { players, hasStopped, seemsStopped, wasEmpty, unansweredMs, isOnProbation, staysReadyWithoutCount }: QueryOutcome,
+  {
+    players,
+    hasStopped,
+    seemsStopped,
+    wasEmpty,
+    hasStarted,
+    unansweredMs,
+    isOnProbation,
+    staysReadyWithoutCount,
+  }: QueryOutcome,
 ): PlayerState | undefined {
   if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
   // Like any silent server, it counts as in service, and a fleet creates another beside it.
   if (staysReadyWithoutCount && !hasStopped) return 'silent';
-  if (hasStopped || current === 'starting' || (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current))))
+  if (
+    hasStopped ||
+    (current === 'starting' && !hasStarted) ||
+    (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current)))
+  )
     return 'starting';
   return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
 }
@@ -93,7 +108,8 @@ export function buildPlayerStatePatch(
   if (state === current && !isChanged) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
-  const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current);
+  const hasSkippedAnswer = current === 'starting' && state === 'silent' && findings.hasAnswered;
+  const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current) || hasSkippedAnswer;
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
     ...(isChanged && { [UNPLAYED_ANNOTATION]: neverOccupied }),

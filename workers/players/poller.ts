@@ -4,7 +4,7 @@
  */
 import pLimit from 'p-limit';
 import { askServer, recordQuery } from '../../activities/players/ask-server.ts';
-import { writeLabel } from '../../activities/players/count.ts';
+import { identifyProcesses, writeLabel } from '../../activities/players/count.ts';
 import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { isClaimed } from '../../core/claims/claim.ts';
@@ -168,11 +168,13 @@ export class PlayerPoller {
     const unansweredMs = this.records.recordAnswer(server, answer, pod, workload);
     const seemsReady = 'problem' in answer && this.#seemsReady(pod, workload, server);
     const isWorking = judgeSilence(server, answer, seemsReady, nowMs());
+    const startingAs = current === 'starting' ? identifyProcesses(pod) : undefined;
     const state = nextPlayerState(current, {
       ...answer,
       hasStopped: server.isRestarted,
       seemsStopped,
       wasEmpty: server.players === 0,
+      hasStarted: startingAs !== undefined && startingAs === server.startedAs,
       unansweredMs,
       isOnProbation: isWatched,
       staysReadyWithoutCount: isWorking && isReadyWithoutCount(pod) && unansweredMs >= STUCK_AFTER_MS,
@@ -180,6 +182,7 @@ export class PlayerPoller {
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
+    if ('players' in answer) server.startedAs = startingAs;
     await this.#label(pod, state, signal, { isProven, isWorking, hasAnswered: server.players !== undefined });
     server.isRestarted = false;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);

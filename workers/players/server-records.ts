@@ -17,6 +17,8 @@ export interface Server {
   players?: number;
   /** The workload's UID and generation at that answer. */
   answeredSpec?: string;
+  /** `identifyProcesses` at the last answer under the label `starting`. The write that ends that label can fail. */
+  startedAs?: string;
   unansweredSinceMs?: number;
   /** Of the last query that has failed. */
   failure?: QueryFailure;

@@ -2,9 +2,13 @@
 import { expect, it } from 'vitest';
 import { recordQuery } from '../../../activities/players/ask-server.ts';
 import { labelIfOccupied } from '../../../activities/players/count.ts';
+import { buildChangePatch } from '../../../core/claims/matches.ts';
+import { SILENT_AFTER_MS } from '../../../core/players/label.ts';
 import { hasFoundEmpty, wasOutlastedByPlayers } from '../../../core/players/wait.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
+import { isWrite } from '../../support/fixtures/fake-client.ts';
 import { LOST } from './connection.ts';
 import { Script } from './script.ts';
 
@@ -69,3 +73,37 @@ it("an eviction saves again for players who have joined after its wait, beside t
   await holdfast.evict(script.pod);
   expect(script.pods).toHaveLength(1);
 });
+
+it.each([
+  ['meets a newer pod than the cache has', false],
+  ['is lost', true],
+])(
+  'a version that freezes holds a fleet with matches, although the write of its first answer %s',
+  async (_, isLost) => {
+    const script = new Script({ kind: 'fleet', strategy: 'RollingUpdate', surge: 1, sidecar: 'none' }, 3);
+    const { world, holdfast } = script;
+    await script.run();
+    world.api.update(
+      script.pod,
+      buildChangePatch(script.pod, { claims: [{ id: 'match' }], releases: [] }, world.api.nowMs),
+    );
+    await script.run();
+    const findUpdated = () => script.pods.find((pod) => revisionOf(pod) === 'r2');
+    holdfast.connection.client.send = async (request, handle) => {
+      const pod = findUpdated();
+      const server = pod && world.serverOf(pod);
+      if (isWrite(request) && request.name === pod?.metadata.name && server?.lastCheck === 0 && !server.isFrozen) {
+        server.isFrozen = true;
+        if (isLost) throw LOST;
+        world.api.update(pod!, { metadata: { labels: { team: 'red' } } });
+      }
+      return handle();
+    };
+    holdfast.target = 'r2';
+    await script.run(() => script.pods.some((pod) => world.serverOf(pod).isFrozen));
+    const [{ name }, frozenAtMs] = [findUpdated()!.metadata, world.api.nowMs];
+    await script.run(() => script.status.includes('no further server is updated'));
+    expect(script.status).toContain(`Pod ${name} has stopped answering since its update`);
+    expect(world.api.nowMs - frozenAtMs).toBeLessThan(SILENT_AFTER_MS);
+  },
+);
