@@ -1,11 +1,11 @@
 /** Starts, signals and ends a Deployment's rollout workflow. A signal is recorded after it is sent, so it may repeat. */
 
 import {
-  applyPermit,
+  applyAllowance,
   isCompleted,
-  type Permit,
   type RolloutRecord,
   readRecord,
+  type StoredAllowance,
 } from '../../core/deployment/rollout-record.ts';
 import { specKeyOf } from '../../core/deployment/rollout-spec.ts';
 import { buildSnapshot } from '../../core/deployment/snapshot.ts';
@@ -48,7 +48,7 @@ export class RolloutClient {
    * The record that a workflow was last started for. The plan asks for it until the first allowance is stored. Without
    * `first`, the workflow stores that allowance itself.
    */
-  #started: { identity: string; first: Permit | undefined } | undefined;
+  #started: { identity: string; first: StoredAllowance | undefined } | undefined;
 
   constructor(ports: RolloutClientPorts, { namespace, name }: DeploymentKey, attempt: Attempt) {
     this.#ports = ports;
@@ -95,7 +95,7 @@ export class RolloutClient {
     if (this.#started?.identity !== identity) this.#started = { identity, first: await this.#startNew(input, action) };
     const { first } = this.#started;
     if (first === undefined) return undefined;
-    const written = await this.#store(deployment, applyPermit(record, record.to, first));
+    const written = await this.#store(deployment, applyAllowance(record, record.to, first));
     this.#started = undefined;
     return written;
   }
@@ -104,7 +104,7 @@ export class RolloutClient {
   async #startNew(
     { deployment, hookRuns: earlier }: DeploymentInput,
     { record, spec, skipReason }: StartAction,
-  ): Promise<Permit | undefined> {
+  ): Promise<StoredAllowance | undefined> {
     // A rollout with the number of an old HookRun would take that run's result as its own.
     const numbers = earlier.map(({ metadata }) => Number(metadata.labels?.[ROLLOUT_NUMBER_LABEL]) || 0);
     const { isNew, number, first } = await this.#start(deployment, record, {

@@ -5,7 +5,7 @@ import { findCompletion } from '../../core/deployment/events.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { REVISION_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import {
-  applyPermit,
+  applyAllowance,
   isCompleted,
   type RolloutRecord,
   readRecord,
@@ -56,14 +56,14 @@ export function patchRecord(
 /** Implements `storeAllowance`. Does nothing if the Deployment is gone or has a newer record. @throws retryable errors. */
 export async function storeAllowance(
   ports: StatusPorts & Pick<RecorderPorts, 'recorder' | 'onBehind'>,
-  { key, uid, toRevision, memory, ...permit }: StoreAllowanceRequest,
+  { key, uid, toRevision, memory, ...incoming }: StoreAllowanceRequest,
   signal: AbortSignal,
 ): Promise<void> {
   await retryOnConflict(async () => {
     const deployment = await findObject(ports.client, deployments, key, { signal });
     if (deployment?.metadata.uid !== uid) return;
     const record = readRecord(deployment);
-    const next = applyPermit(record, toRevision, permit);
+    const next = applyAllowance(record, toRevision, incoming);
     if (next === record) return;
     assertRolloutIsCurrent(ports, { key, memory }, deployment);
     // Without the annotation, no ReplicaSet is labeled at the end of a rollout.

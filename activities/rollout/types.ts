@@ -1,4 +1,4 @@
-import type { Permit } from '../../core/deployment/rollout-record.ts';
+import type { StoredAllowance } from '../../core/deployment/rollout-record.ts';
 import type { RolloutMemory } from '../../core/rollout/behind.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
 import type { Finished } from '../../core/rollout/messages.ts';
@@ -12,7 +12,7 @@ export interface RolloutKey extends Omit<WorkloadKey, 'kind'> {
   kind: RolloutKind;
 }
 
-export interface StoreAllowanceRequest extends Permit {
+export interface StoreAllowanceRequest extends StoredAllowance {
   key: RolloutKey;
   uid: string;
   toRevision: string;

@@ -3,7 +3,7 @@ import type { ImageLoader } from '../../crds/image-loader.ts';
 import { NOW, PAUSED_FORM, RECREATE, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { resolveBudget } from './budget.ts';
 import { availableOf, DESIRED_ANNOTATION, REVISION_ANNOTATION, sizeOf, sumOf } from './replica-sets.ts';
-import { applyPermit, readRecord } from './rollout-record.ts';
+import { applyAllowance, readRecord } from './rollout-record.ts';
 
 const STEPS = { steps: [{ partition: '80%' }, { pause: {} }] };
 const AT_PAUSE = { phase: 'Paused', pause: { reason: 'PausedByCanaryPauseStep', startedAtMs: NOW } } as const;
@@ -114,9 +114,9 @@ describe('a canary', () => {
   it('ignores a late allowance', () => {
     const record = readRecord(canary().allow('80%').allow('50%').deployment)!;
     const last = record.last!;
-    expect(applyPermit(record, record.to, { ...last, sequence: 1 })).toBe(record);
-    expect(applyPermit(record, 'another', { ...last, sequence: 3 })).toBe(record);
-    expect(applyPermit(record, record.to, { ...last, sequence: 3 })?.last?.sequence).toBe(3);
+    expect(applyAllowance(record, record.to, { ...last, sequence: 1 })).toBe(record);
+    expect(applyAllowance(record, 'another', { ...last, sequence: 3 })).toBe(record);
+    expect(applyAllowance(record, record.to, { ...last, sequence: 3 })?.last?.sequence).toBe(3);
   });
 
   it.each(Array.from({ length: 40 }, (_, seed) => seed + 1))(

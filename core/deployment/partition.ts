@@ -4,7 +4,7 @@ import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import type { Budget } from './budget.ts';
 import type { Form } from './forms.ts';
 import { keepStablePod } from './paused-form.ts';
-import type { Permit } from './rollout-record.ts';
+import type { StoredAllowance } from './rollout-record.ts';
 
 export interface Split {
   /** The number of pods that may stay in the stable ReplicaSet. */
@@ -16,7 +16,7 @@ export interface Split {
 interface PartitionInput {
   form: Form | undefined;
   budget: Budget;
-  last: Permit | undefined;
+  last: StoredAllowance | undefined;
   hasSteps: boolean;
 }
 

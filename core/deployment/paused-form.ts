@@ -4,7 +4,7 @@
  */
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { availableOf, DESIRED_ANNOTATION, type Sizes, sizeOf, sumOf } from './replica-sets.ts';
-import type { Permit, RolloutRecord } from './rollout-record.ts';
+import type { RolloutRecord, StoredAllowance } from './rollout-record.ts';
 import type { KeyChanges, Problem, ReplicaSetUpdate } from './types.ts';
 
 /** Progress is stored at most this often per deadline, because each write competes with the native controller's. */
@@ -20,7 +20,7 @@ export const NO_SURGE_ERROR =
   'maxSurge cannot be 0 in the paused form, because the native controller restores the size of a single active ReplicaSet';
 
 /** If a scale-in emptied the stable ReplicaSet, the native controller would give the next scale-out to the canary alone. */
-export function keepStablePod(partition: number, last: Permit | undefined): number {
+export function keepStablePod(partition: number, last: StoredAllowance | undefined): number {
   const isWaiting = last?.allowance.paused === true || last?.view.hookRun !== undefined;
   return isWaiting && Number.parseInt(String(last?.allowance.partition), 10) > 0 ? Math.max(1, partition) : partition;
 }

@@ -13,7 +13,7 @@ import { conditionsOf, withCondition } from './conditions.ts';
 export const RECORD_CONDITION = 'RolloutState';
 
 /** What the rollout workflow sent last. */
-export interface Permit {
+export interface StoredAllowance {
   number: number;
   sequence: number;
   allowance: Allowance;
@@ -65,7 +65,7 @@ export interface RolloutRecord {
   /** For a member that returns to its stable revision: another ReplicaSet had pods when the return began. */
   hasPodsToReturn?: true;
   /** Absent until the workflow has started. */
-  last?: Permit;
+  last?: StoredAllowance;
   /** The sequence number for which `reached` was sent. */
   reached?: number;
   /** The best progress under `last`, for the progress deadline of the paused form. */
@@ -98,12 +98,16 @@ export const isAborted = (record: RolloutRecord | undefined): boolean =>
 /** The planner removes such a record once it has labeled the ReplicaSets, and has handed over any traffic. */
 export const isCompleted = (record: RolloutRecord | undefined): boolean => record?.last?.view.phase === 'Completed';
 
-/** Returns `record` itself if the permit is for another rollout or out of date. */
-export function applyPermit(record: RolloutRecord | undefined, to: string, permit: Permit): RolloutRecord | undefined {
+/** Returns `record` itself if the allowance is for another rollout or out of date. */
+export function applyAllowance(
+  record: RolloutRecord | undefined,
+  to: string,
+  incoming: StoredAllowance,
+): RolloutRecord | undefined {
   if (record?.to !== to) return record;
   const { number = 0, sequence = 0 } = record.last ?? {};
-  if (permit.number < number || (permit.number === number && permit.sequence <= sequence)) return record;
-  return { ...record, last: permit, progress: undefined, startsAborted: undefined };
+  if (incoming.number < number || (incoming.number === number && incoming.sequence <= sequence)) return record;
+  return { ...record, last: incoming, progress: undefined, startsAborted: undefined };
 }
 
 /** The ImageLoader of a prewarm that has failed. It is named after the new ReplicaSet. */

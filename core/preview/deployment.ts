@@ -7,7 +7,13 @@ import { isHeldAsStable } from '../deployment/held.ts';
 import { resolvePartition } from '../deployment/partition.ts';
 import { isActive, outcomeOf, sizeOf, sumOf } from '../deployment/replica-sets.ts';
 import { splitReplicas } from '../deployment/rolling.ts';
-import { isAborted, isCompleted, type Permit, type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
+import {
+  isAborted,
+  isCompleted,
+  type RolloutRecord,
+  readRecord,
+  type StoredAllowance,
+} from '../deployment/rollout-record.ts';
 import { scaleUnadmitted } from '../deployment/sizes.ts';
 import { findDeploymentSkipReason } from '../deployment/skip-steps.ts';
 import { buildSnapshot, type Snapshot } from '../deployment/snapshot.ts';
@@ -149,7 +155,7 @@ function reach(sets: ReplicaSet[], snapshot: Snapshot, allowance: Allowance): Re
   const target = named(allowance.revision) ?? named(snapshot.newSet.metadata.name)!;
   const stable = named(snapshot.stable?.metadata.name);
   const partition = allowance.partition === 'spec' ? 0 : allowance.partition;
-  const last = { allowance: { ...allowance, partition }, view: {} } as Permit;
+  const last = { allowance: { ...allowance, partition }, view: {} } as StoredAllowance;
   const split = resolvePartition({ form, budget, last, hasSteps: true });
   const others = { target, stable: stable === target ? undefined : stable };
   const goals = splitReplicas(sets, others, { replicas: budget.replicas, ...split });

@@ -2,7 +2,12 @@
 import { conditionsOf } from '../../../core/deployment/conditions.ts';
 import { hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
 import { REVISION_ANNOTATION } from '../../../core/deployment/replica-sets.ts';
-import { applyPermit, isCompleted, type RolloutRecord, withRecord } from '../../../core/deployment/rollout-record.ts';
+import {
+  applyAllowance,
+  isCompleted,
+  type RolloutRecord,
+  withRecord,
+} from '../../../core/deployment/rollout-record.ts';
 import { type RolloutSignal, specKeyOf } from '../../../core/deployment/rollout-spec.ts';
 import type { DeploymentAction, TrafficAction } from '../../../core/deployment/types.ts';
 import { applyInterrupted } from '../../../core/rollout/events.ts';
@@ -27,7 +32,7 @@ export class Controller {
     const sent = this.rollout?.sent.shift();
     if (this.rollout === undefined || sent === undefined) return false;
     const { toRevision, number } = this.rollout.state;
-    const next = applyPermit(this.#cluster.record, toRevision, { number, ...sent });
+    const next = applyAllowance(this.#cluster.record, toRevision, { number, ...sent });
     this.#store(isCompleted(next) && !hasCanaryAnnotation(this.#cluster.deployment) ? undefined : next);
     return true;
   }
