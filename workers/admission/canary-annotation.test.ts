@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { aDeployment } from '../../test/support/fixtures/deployments.ts';
-import { ALLOWED, type Verdict } from './plugin.ts';
+import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 import { reviewCanaryAnnotation } from './start.ts';
 
 const INVALID = 'steps: [{setWeight: 20}]';
 const web = (canary?: string, spec = {}): Record<string, unknown> => ({ ...aDeployment('web', 'web:1', spec, canary) });
-const refused = (text: string): Verdict => ({ allowed: false, message: expect.stringContaining(text) });
+const refused = (text: string): AdmissionResponse => ({ allowed: false, message: expect.stringContaining(text) });
 
-test.each<[string, Record<string, unknown>, Record<string, unknown> | null, Verdict]>([
+test.each<[string, Record<string, unknown>, Record<string, unknown> | null, AdmissionResponse]>([
   ['a valid annotation', web('steps: [{pause: {duration: 5m}}]'), null, ALLOWED],
   ['a new invalid annotation', web(INVALID), null, refused('canaryReplicas: 20%')],
   ['another invalid annotation', web('step: []'), web(INVALID), refused('write steps')],

@@ -13,7 +13,7 @@ import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
+import { type AdmissionRequest, type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 type GuardPorts = Pick<Ports, 'client'>;
 
@@ -27,13 +27,13 @@ const OWNER_USERS: readonly string[] = [
 export const isOwnerDeletion = ({ operation, userInfo }: AdmissionRequest): boolean =>
   operation === 'DELETE' && OWNER_USERS.includes(userInfo?.username ?? '');
 
-/** Returns a verdict if there is nothing for `decideStop` to judge. */
+/** Returns a response if there is nothing for `decideStop` to judge. */
 export async function findGuardedStop(
   { client }: GuardPorts,
   pod: Pod,
   context: { node: Node | undefined; nowMs: number; isByOwner?: boolean },
   signal: AbortSignal,
-): Promise<Stop | Verdict> {
+): Promise<Stop | AdmissionResponse> {
   const guard = await readGuard(client, pod, signal);
   const stop = guard && toGuardedStop(pod, guard, context);
   if (stop === undefined || !context.isByOwner) return stop ?? ALLOWED;

@@ -29,7 +29,7 @@ import type { PatchBody } from '../../kubernetes/patches.ts';
 import { hookRuns, hookTemplates, leases, namespaces, pods } from '../../kubernetes/resource-types.ts';
 import type { Clocks } from './clocks.ts';
 import type { AdmissionConfig } from './config.ts';
-import { ALLOWED, type Verdict } from './plugin.ts';
+import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface PodRemovalPorts
   extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
@@ -52,20 +52,20 @@ export async function judgeStop(
   stop: Stop,
   review: Review,
   mayRetry: boolean,
-): Promise<Verdict | 'changed'> {
+): Promise<AdmissionResponse | 'changed'> {
   const { pod } = stop;
   const { signal } = review;
   const protection = getProtection(stop);
   if (protection.isHeldByClaim) return await judgeClaim(ports, pod, review);
   const failure = protection.mustRetire ? await retire(ports, stop, review, mayRetry) : undefined;
   if (failure !== undefined) return failure;
-  const verdict = protection.mustAsk
+  const response = protection.mustAsk
     ? await judgeGame(ports, stop, review).catch((error: unknown) =>
         refuseAfterFailure(ports, pod, 'hook', error, signal),
       )
     : ALLOWED;
-  if (!verdict.allowed || !protection.mustEndClaim) return verdict;
-  return (await retire(ports, stop, review, mayRetry)) ?? verdict;
+  if (!response.allowed || !protection.mustEndClaim) return response;
+  return (await retire(ports, stop, review, mayRetry)) ?? response;
 }
 
 /** Returns undefined if it has succeeded. */
@@ -74,7 +74,7 @@ async function retire(
   stop: Stop,
   { isDryRun, signal }: Review,
   mayRetry: boolean,
-): Promise<Verdict | 'changed' | undefined> {
+): Promise<AdmissionResponse | 'changed' | undefined> {
   const { pod } = stop;
   if (isDryRun) return undefined;
   try {
@@ -108,7 +108,7 @@ async function refuseAfterFailure(
   step: keyof typeof FAILURES,
   error: unknown,
   signal: AbortSignal,
-): Promise<Verdict> {
+): Promise<AdmissionResponse> {
   const { namespace = '', name } = pod.metadata;
   // The caller has already answered and logged a timeout.
   signal.throwIfAborted();
@@ -119,14 +119,14 @@ async function refuseAfterFailure(
   return { allowed: false, message: FAILURES[step].describe(pod, problem), isError: true };
 }
 
-async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }: Review): Promise<Verdict> {
+async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }: Review): Promise<AdmissionResponse> {
   const { namespace = '', name } = pod.metadata;
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} is claimed, and its match would have to end first.` };
   return { allowed: false, message: describeClaimRefusal(pod) };
 }
 
-async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Promise<Verdict> {
+async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Promise<AdmissionResponse> {
   const { isDryRun, cause, requester, signal } = review;
   const { clocks, resultValidMs, temporalNamespace } = ports;
   const { pod, workload } = stop;

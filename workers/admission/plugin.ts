@@ -19,15 +19,18 @@ export const admissionRequestSchema = z.object({
 
 export type AdmissionRequest = z.infer<typeof admissionRequestSchema>;
 
-export type Verdict =
+export type AdmissionResponse =
   | { allowed: true; warning?: string }
   /** `isError`: the request is refused because it could not be checked. */
   | { allowed: false; message: string; isError?: true };
 
 /** If a plugin throws, or has not returned when `signal` aborts, the failure policy decides. */
-export type AdmissionPlugin = (request: AdmissionRequest, signal: AbortSignal) => Verdict | Promise<Verdict>;
+export type AdmissionPlugin = (
+  request: AdmissionRequest,
+  signal: AbortSignal,
+) => AdmissionResponse | Promise<AdmissionResponse>;
 
-export const ALLOWED: Verdict = { allowed: true };
+export const ALLOWED: AdmissionResponse = { allowed: true };
 
 export const isEviction = ({ subResource }: AdmissionRequest): boolean => subResource === 'eviction';
 

@@ -55,7 +55,7 @@ test('a lasting error is left to the failure policy, so that it cannot block eve
 test.each([
   ['allows the removal if the namespace has just been deleted', iso(NOW), { allowed: true }],
   ['is an error in any other namespace', undefined, { allowed: false, isError: true }],
-])('a forbidden HookRun %s', async (_title, deletionTimestamp, verdict) => {
+])('a forbidden HookRun %s', async (_title, deletionTimestamp, response) => {
   const workload = aWorkload({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } });
   const pod = aPod('r1').build();
   pod.metadata.ownerReferences = [ownerReference(workload)];
@@ -72,7 +72,7 @@ test.each([
     throw apiError('forbidden');
   });
   const review = pluginWith(async ({ kind }) => objects[kind] ?? Promise.reject(apiError('notFound')), { create });
-  expect(await review()).toMatchObject(verdict);
+  expect(await review()).toMatchObject(response);
   expect(create).toHaveBeenCalledOnce();
 });
 

@@ -19,12 +19,12 @@ import { findGuardedStop, isOwnerDeletion, leaveBudget } from './guarded-pods.ts
 import { judgeStop, type PodRemovalPorts, type Review } from './judge-stop.ts';
 import {
   type AdmissionPlugin,
+  type AdmissionResponse,
   ALLOWED,
   describeRemoval,
   isEviction,
   readTarget,
   type Target,
-  type Verdict,
 } from './plugin.ts';
 import { ReviewTimeoutError, runWithTimeout } from './timeout.ts';
 
@@ -48,9 +48,9 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
     if (!ports.isEnforcing || (ports.removalScope === 'drains' && !isEviction(request) && !isByOwner)) return ALLOWED;
     const target = { ...readTarget(request), cause: describeRemoval(request), isByOwner };
     try {
-      const verdict = await runWithTimeout((signal) => decide(ports, target, signal), DECISION_MS);
+      const response = await runWithTimeout((signal) => decide(ports, target, signal), DECISION_MS);
       if (!isByOwner) failing = undefined;
-      return verdict;
+      return response;
     } catch (error) {
       // Only guarded pods get an owner's deletion here, so refusing it blocks nobody else.
       if (!isByOwner && !isPassingFailure(error)) throw error;
@@ -65,7 +65,12 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
 type Request = Target & Pick<Review, 'cause'> & { isByOwner: boolean };
 
 /** Starts over if the pod changes before it is retired, because that change may be a claim or a join. */
-async function decide(ports: PodRemovalPorts, target: Request, signal: AbortSignal, attempt = 1): Promise<Verdict> {
+async function decide(
+  ports: PodRemovalPorts,
+  target: Request,
+  signal: AbortSignal,
+  attempt = 1,
+): Promise<AdmissionResponse> {
   const { isDryRun, cause, isByOwner } = target;
   const { pod, node } = (await findPodInScope(ports, target, signal)) ?? {};
   if (pod === undefined || !isInCharge(pod, target)) return ALLOWED;
@@ -79,11 +84,11 @@ async function decide(ports: PodRemovalPorts, target: Request, signal: AbortSign
         warning: `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`,
       } as const)
     : await findStop(ports, pod, node, review);
-  const verdict = 'allowed' in found ? found : await judgeStop(ports, found, review, attempt < RETIRE_ATTEMPTS);
-  if (verdict === 'changed') return await decide(ports, target, signal, attempt + 1);
-  if (verdict.allowed && !isByOwner && !isDryRun) await leaveBudget(ports, pod, signal);
-  if (verdict.allowed || deadline === undefined) return verdict;
-  return { ...verdict, message: `${describeDrainDeadline(deadline)} ${verdict.message}` };
+  const response = 'allowed' in found ? found : await judgeStop(ports, found, review, attempt < RETIRE_ATTEMPTS);
+  if (response === 'changed') return await decide(ports, target, signal, attempt + 1);
+  if (response.allowed && !isByOwner && !isDryRun) await leaveBudget(ports, pod, signal);
+  if (response.allowed || deadline === undefined) return response;
+  return { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` };
 }
 
 const isInCharge = (pod: Pod, { isByOwner }: Request): boolean =>
@@ -101,7 +106,7 @@ async function findPodInScope(
 }
 
 /**
- * Returns a verdict if there is no stop to judge. Everything is read from the API server: an override or a result must
+ * Returns a response if there is no stop to judge. Everything is read from the API server: an override or a result must
  * count at once, and hook arguments must not come from the request, whose sender is not authenticated.
  */
 async function findStop(
@@ -109,7 +114,7 @@ async function findStop(
   pod: Pod,
   node: Node | undefined,
   { requester, signal }: Review,
-): Promise<Stop | Verdict> {
+): Promise<Stop | AdmissionResponse> {
   if (!pod.spec.nodeName) return ALLOWED;
   const owner = ownerKeyOf(pod);
   const nowMs = ports.clocks.earliestMs();

@@ -17,10 +17,10 @@ import type { AdmissionConfig } from './config.ts';
 import {
   type AdmissionPlugin,
   type AdmissionRequest,
+  type AdmissionResponse,
   admissionRequestSchema,
   isDoctorProbe,
   isEviction,
-  type Verdict,
 } from './plugin.ts';
 import { runWithTimeout } from './timeout.ts';
 
@@ -118,20 +118,20 @@ async function review(
 ): Promise<object> {
   if (isDoctorProbe(request)) {
     const { code, reason } = (await isProbedGameSilent?.(request)) ? GAME_PROBE : DOCTOR_PROBE;
-    return buildResponse(request, { allowed: false, message: 'The admission server has answered.' }, { code, reason });
+    return buildReview(request, { allowed: false, message: 'The admission server has answered.' }, { code, reason });
   }
   try {
-    const verdict = await runWithTimeout((signal) => plugin(request, signal), timeoutMs);
-    if (verdict.allowed) onResult(name, 'allowed');
-    else onResult(name, verdict.isError ? 'error' : 'refused');
-    return buildResponse(request, verdict);
+    const response = await runWithTimeout((signal) => plugin(request, signal), timeoutMs);
+    if (response.allowed) onResult(name, 'allowed');
+    else onResult(name, response.isError ? 'error' : 'refused');
+    return buildReview(request, response);
   } catch (error) {
     const problem = formatErrorLine(error);
     onResult(name, 'error');
     log.warn({ plugin: name, namespace: request.namespace, failurePolicy, problem }, 'admission plugin failed');
     const message = `Holdfast could not check this request: ${problem}`;
     const isAllowed = failurePolicy === 'Ignore';
-    return buildResponse(request, isAllowed ? { allowed: true, warning: message } : { allowed: false, message });
+    return buildReview(request, isAllowed ? { allowed: true, warning: message } : { allowed: false, message });
   }
 }
 
@@ -139,14 +139,14 @@ async function review(
 const refusalOf = (request: AdmissionRequest): { code: number; reason: string } =>
   isEviction(request) ? { code: 429, reason: 'TooManyRequests' } : { code: 403, reason: 'Forbidden' };
 
-function buildResponse(request: AdmissionRequest, verdict: Verdict, refusal = refusalOf(request)): object {
-  const details = verdict.allowed
-    ? { warnings: verdict.warning === undefined ? [] : [verdict.warning] }
-    : { status: { ...refusal, message: verdict.message } };
+function buildReview(request: AdmissionRequest, response: AdmissionResponse, refusal = refusalOf(request)): object {
+  const details = response.allowed
+    ? { warnings: response.warning === undefined ? [] : [response.warning] }
+    : { status: { ...refusal, message: response.message } };
   return {
     apiVersion: 'admission.k8s.io/v1',
     kind: 'AdmissionReview',
-    response: { uid: request.uid, allowed: verdict.allowed, ...details },
+    response: { uid: request.uid, allowed: response.allowed, ...details },
   };
 }
 

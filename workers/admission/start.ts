@@ -18,7 +18,7 @@ import type { AdmissionConfig, PluginName } from './config.ts';
 import { isOwnerDeletion } from './guarded-pods.ts';
 import { findOutage, type PodRemovalPorts } from './judge-stop.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
-import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
+import { type AdmissionPlugin, type AdmissionRequest, type AdmissionResponse, ALLOWED } from './plugin.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
 import { isProbedGameSilent } from './probe.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
@@ -48,9 +48,9 @@ export async function startAdmission(
   let refusedAtMs = Number.NEGATIVE_INFINITY;
   const plugins: Record<PluginName, AdmissionPlugin> = {
     'pod-removal': async (request, signal) => {
-      const verdict = await reviewRemoval(request, signal);
-      if (!verdict.allowed && !isOwnerDeletion(request)) refusedAtMs = clocks.monotonicMs();
-      return verdict;
+      const response = await reviewRemoval(request, signal);
+      if (!response.allowed && !isOwnerDeletion(request)) refusedAtMs = clocks.monotonicMs();
+      return response;
     },
     // The last server sees every refusal, and a drain repeats its request before a hook's result expires.
     'last-replica': createLastReplicaPlugin(removalPorts, () => clocks.monotonicMs() - refusedAtMs < resultValidMs),
@@ -111,7 +111,7 @@ async function warmUpClient({ client, log }: Pick<PodRemovalPorts, 'client' | 'l
 }
 
 /** The plugin that refuses a HookTemplate whose runs could only end with an error. */
-function reviewHookTemplate({ object, oldObject }: AdmissionRequest): Verdict {
+function reviewHookTemplate({ object, oldObject }: AdmissionRequest): AdmissionResponse {
   // A template that is already stored must still accept labels and the removal of finalizers.
   if (object?.spec === undefined || isDeepStrictEqual(object.spec, oldObject?.spec)) return ALLOWED;
   // The API server checks the schema before it calls validating webhooks.
@@ -120,7 +120,7 @@ function reviewHookTemplate({ object, oldObject }: AdmissionRequest): Verdict {
 }
 
 /** The plugin that refuses an invalid canary annotation of a Deployment, and warns about steps that go backward. */
-export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest): Verdict {
+export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest): AdmissionResponse {
   // The API server validates a Deployment before it calls validating webhooks.
   const [deployment, stored] = [object, oldObject] as (Deployment | null | undefined)[];
   // A Deployment whose stored annotation is invalid must still accept scaling and the removal of finalizers.

@@ -59,7 +59,7 @@ beforeAll(async () => {
   await eventually('the labels count', async () => !(await compare(tryPrivileged)).includes('allowed'));
 });
 
-describe('the same verdict as baseline', () => {
+describe('the same response as baseline', () => {
   test('on a new pod', async () => {
     for (const [name, parts, isAllowed] of CASES)
       expect.soft(await compare((namespace) => create(namespace, podOf(parts))), name).toEqual(both(isAllowed));
@@ -68,8 +68,8 @@ describe('the same verdict as baseline', () => {
   test('on an ephemeral container', async () => {
     for (const [securityContext, isAllowed] of CONTAINER_CONTEXTS) {
       const spec = { ephemeralContainers: [{ name: 'debug', image: 'debug:1', securityContext }] };
-      const verdicts = await compare((namespace) => patch(namespace, 'plain/ephemeralcontainers', { spec }));
-      expect.soft(verdicts, JSON.stringify(securityContext)).toEqual(both(isAllowed));
+      const responses = await compare((namespace) => patch(namespace, 'plain/ephemeralcontainers', { spec }));
+      expect.soft(responses, JSON.stringify(securityContext)).toEqual(both(isAllowed));
     }
   });
 
@@ -97,10 +97,10 @@ describe('the same verdict as baseline', () => {
 
 describe('host ports', () => {
   test.each([7000, 7999, 6999, 8000, 22])('%i is allowed only if it is in the range', async (port) => {
-    const verdict = port >= 7000 && port <= 7999 ? 'allowed' : `The host port ${port} is outside the range 7000-7999`;
+    const response = port >= 7000 && port <= 7999 ? 'allowed' : `The host port ${port} is outside the range 7000-7999`;
     for (const parts of [{ container: withPort(port) }, { init: withPort(port) }]) {
       expect(await create(theirs, podOf(parts))).toContain('violates PodSecurity');
-      expect(await create(ours, podOf(parts))).toContain(verdict);
+      expect(await create(ours, podOf(parts))).toContain(response);
     }
   });
 

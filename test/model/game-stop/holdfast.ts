@@ -26,7 +26,7 @@ import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { createClocks } from '../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../workers/admission/judge-stop.ts';
-import type { Verdict } from '../../../workers/admission/plugin.ts';
+import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
@@ -157,7 +157,7 @@ export class Holdfast {
   }
 
   /** Each request gets a new admission server. */
-  async evict(pod: Pod): Promise<Verdict> {
+  async evict(pod: Pod): Promise<AdmissionResponse> {
     // The server has watched the Lease since its last renewal.
     let monotonicMs = this.#world.controllerSeenAtMs;
     const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
@@ -172,15 +172,15 @@ export class Holdfast {
     const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
     const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;
     this.#begin('eviction');
-    const verdict = await review({ ...request, object: { metadata: pod.metadata } }, signal);
-    this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(verdict)}`);
-    if (verdict.allowed || !verdict.isError) drain.checkedAtMs ??= api.nowMs;
-    if (!verdict.allowed) return verdict;
-    if (verdict.warning) this.warnings.push(verdict.warning);
+    const response = await review({ ...request, object: { metadata: pod.metadata } }, signal);
+    this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(response)}`);
+    if (response.allowed || !response.isError) drain.checkedAtMs ??= api.nowMs;
+    if (!response.allowed) return response;
+    if (response.warning) this.warnings.push(response.warning);
     this.onAdmitted(pod.metadata.name);
     this.#world.api.server.delete(podType, pod.metadata);
     this.#begin(undefined);
-    return verdict;
+    return response;
   }
 
   expectWarning(pod: Pod): void {

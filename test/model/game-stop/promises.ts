@@ -4,7 +4,7 @@ import { retiredBy } from '../../../core/claims/claim.ts';
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Verdict } from '../../../workers/admission/plugin.ts';
+import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
 import { excuses } from './excuses.ts';
 import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
@@ -162,12 +162,12 @@ export function findBrokenPromises(world: World, stop: Stop): string[] {
   return broken.length > 0 && excuses.apply({ drainCap }) ? [] : broken;
 }
 
-export function checkRefusal(world: World, verdict: Verdict): string | undefined {
+export function checkRefusal(world: World, response: AdmissionResponse): string | undefined {
   const { draw, drain, faults } = world;
-  if (verdict.allowed || draw.maxDrainSeconds === undefined) return undefined;
-  if (verdict.isError && faults.has('lostWrites') && !hasCapPassed(world, drain.checkedAtMs)) return undefined;
-  const capUnknown = verdict.isError && ['pods', 'nodes', 'leases'].includes(world.lostRead ?? '');
+  if (response.allowed || draw.maxDrainSeconds === undefined) return undefined;
+  if (response.isError && faults.has('lostWrites') && !hasCapPassed(world, drain.checkedAtMs)) return undefined;
+  const capUnknown = response.isError && ['pods', 'nodes', 'leases'].includes(world.lostRead ?? '');
   if (excuses.apply({ capUnknown })) return undefined;
   if (hasCapPassed(world, drain.checkedAtMs)) return 'an eviction was refused after the cap';
-  return /ends the wait at \d{4}-/.test(verdict.message) ? undefined : 'a refusal does not tell the deadline';
+  return /ends the wait at \d{4}-/.test(response.message) ? undefined : 'a refusal does not tell the deadline';
 }

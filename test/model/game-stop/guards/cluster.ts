@@ -7,7 +7,7 @@ import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../../../crds/player-guard.ts';
 import { playerGuards, pods as podType } from '../../../../kubernetes/resource-types.ts';
-import { ALLOWED, type Verdict } from '../../../../workers/admission/plugin.ts';
+import { type AdmissionResponse, ALLOWED } from '../../../../workers/admission/plugin.ts';
 import { iso } from '../../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../../api-server.ts';
 import type { Random } from '../../random.ts';
@@ -149,8 +149,8 @@ export class Cluster {
     if (this.isAdmissionDown) return;
     const before = this.runsOf(pod);
     this.promises.noteRequest(pod, by);
-    const verdict = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
-    this.world.log(`a forged review of ${pod.metadata.name} by the ${by}: ${JSON.stringify(verdict)}`);
+    const response = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
+    this.world.log(`a forged review of ${pod.metadata.name} by the ${by}: ${JSON.stringify(response)}`);
     const isNew = ({ metadata }: HookRun): boolean => !before.some((run) => run.metadata.uid === metadata.uid);
     if (this.runsOf(pod).some(isNew)) this.promises.checkForgedRun(pod, by);
   }
@@ -189,14 +189,15 @@ export class Cluster {
     this.promises.noteRequest(pod, by);
     world.serverOf(pod).lastCheck = undefined;
     const isReviewed = policy !== undefined && !this.isAdmissionDown;
-    let verdict: Verdict = policy === 'Fail' ? { allowed: false, message: 'failed calling webhook' } : ALLOWED;
-    if (isReviewed) verdict = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
-    if (verdict.allowed && by === 'drain' && isRefusedByBudget(read(), this.pods, this.#budget))
-      verdict = { allowed: false, message: 'the budget allows no disruption' };
-    world.log(`the ${by} removes ${metadata.name}: ${JSON.stringify(verdict)}`);
-    this.promises.checkRemoval({ pod, by, verdict, isReviewed });
-    if (verdict.allowed) world.api.server.delete(podType, metadata);
-    return verdict.allowed;
+    let response: AdmissionResponse =
+      policy === 'Fail' ? { allowed: false, message: 'failed calling webhook' } : ALLOWED;
+    if (isReviewed) response = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
+    if (response.allowed && by === 'drain' && isRefusedByBudget(read(), this.pods, this.#budget))
+      response = { allowed: false, message: 'the budget allows no disruption' };
+    world.log(`the ${by} removes ${metadata.name}: ${JSON.stringify(response)}`);
+    this.promises.checkRemoval({ pod, by, response, isReviewed });
+    if (response.allowed) world.api.server.delete(podType, metadata);
+    return response.allowed;
   }
 
   #writeGuard(name: string): void {

@@ -12,7 +12,7 @@ import { hookTemplates, nodes, playerGuards, pods } from '../../../../kubernetes
 import { ObjectStore } from '../../../../kubernetes/store.ts';
 import { createClocks } from '../../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.ts';
-import type { AdmissionRequest, Verdict } from '../../../../workers/admission/plugin.ts';
+import type { AdmissionRequest, AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
 import { runGuards } from '../../../../workers/guards/task.ts';
 import { PlayerPoller, type PollerPorts } from '../../../../workers/players/poller.ts';
@@ -111,7 +111,7 @@ export class Holdfast {
   }
 
   /** Each request gets a new admission server, with the chart's defaults, that has watched the Lease since its last renewal. */
-  async review(pod: Pod, username: string | undefined): Promise<Verdict> {
+  async review(pod: Pod, username: string | undefined): Promise<AdmissionResponse> {
     let monotonicMs = this.#world.controllerSeenAtMs;
     const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
     clocks.leaseUnchangedMs(iso(monotonicMs));

@@ -3,7 +3,7 @@ import { readAttention } from '../../../../core/outcome/attention.ts';
 import { isUnanswered, playerStateOf } from '../../../../core/pods/player-state.ts';
 import { isReady } from '../../../../core/pods/predicates.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import type { Verdict } from '../../../../workers/admission/plugin.ts';
+import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts';
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
@@ -17,7 +17,7 @@ import { hasOneWorld } from './native.ts';
 export interface Removal {
   pod: Pod;
   by: 'owner' | 'drain';
-  verdict: Verdict;
+  response: AdmissionResponse;
   /** The admission server was asked. */
   isReviewed: boolean;
 }
@@ -123,8 +123,8 @@ export class Promises {
   }
 
   checkRemoval(removal: Removal): void {
-    const { pod, by, verdict } = removal;
-    if (!verdict.allowed) this.#checkRefusal(removal);
+    const { pod, by, response } = removal;
+    if (!response.allowed) this.#checkRefusal(removal);
     else if (this.#cluster.guard !== undefined && isUp(pod, 'game'))
       for (const broken of this.#findBroken(removal)) this.#report(`${by}: ${broken}`, pod);
   }
@@ -188,10 +188,10 @@ export class Promises {
     return isExcused ? [] : broken;
   }
 
-  #checkRefusal({ pod, by, verdict, isReviewed }: Removal): void {
+  #checkRefusal({ pod, by, response, isReviewed }: Removal): void {
     const { guard, world } = this.#cluster;
     const facts = this.#factsOf(pod);
-    const isError = !verdict.allowed && verdict.isError;
+    const isError = !response.allowed && response.isError;
     if (guard === undefined) {
       const isExcused =
         guardExcuses.apply({
