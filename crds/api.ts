@@ -177,8 +177,8 @@ export const TEMPORAL_PROBLEM_ANNOTATION = 'holdfast.dev/temporal-problem';
 export type TemporalCause = 'Database' | 'OtherCluster';
 /** `<version> <holder>`. A released Lease keeps the version, unless 0.4.0 has released it. */
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
-/** The objects whose statuses miss something. `core/outcome/doubts.ts` has the format. */
-export const DOUBTS_ANNOTATION = 'holdfast.dev/doubts';
+/** The objects whose statuses miss something. `core/outcome/stale-statuses.ts` has the format. */
+export const STALE_STATUSES_ANNOTATION = 'holdfast.dev/doubts';
 /** Only with `--namespaces`. `core/installation/confinement.ts` has the format. */
 export const SERVED_ANNOTATION = 'holdfast.dev/served';
 /** The players of each workload. `core/outcome/player-totals.ts` has the format. */

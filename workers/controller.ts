@@ -21,8 +21,8 @@ import type { ControllerConfig } from './config.ts';
 import type { FeaturePorts } from './feature.ts';
 import { FEATURES } from './features.ts';
 import { type HealthSource, startHealthServer } from './health-server.ts';
-import { DoubtTracker } from './leader/doubt-tracker.ts';
 import { checkLeaseAccess } from './leader/lease.ts';
+import { StaleStatusTracker } from './leader/stale-status-tracker.ts';
 import { startLeaderElection } from './leader/start.ts';
 import { Manager } from './manager.ts';
 import {
@@ -91,11 +91,11 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   state.stores = stores;
   metrics.watchStores(stores);
   const ports = createPorts(config, { client, log, metrics, stores, namespaces, served }, shutdown);
-  const doubtTracker = new DoubtTracker();
+  const staleStatusTracker = new StaleStatusTracker();
   const election = startLeaderElection(openCluster(config, shutdown), config, {
     ...ports,
     temporalHealth,
-    doubtTracker,
+    staleStatusTracker,
     countPlayers: () => manager.countPlayers(),
   });
   shutdown.add(() => election.stop());
@@ -103,7 +103,7 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   const connect = (getNeed: () => TemporalNeed) =>
     openSession({ config, clusterUid, ports, temporalHealth, getNeed, shutdown });
   const manager: Manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
-  shutdown.add(doubtTracker.start(() => manager.findDoubts(), log));
+  shutdown.add(staleStatusTracker.start(() => manager.findStaleStatuses(), log));
   exposeTemporal(metrics.registry, () => state.workers !== undefined && !isTemporalDown());
   exposeTemporalDatabase(metrics.registry, () => temporalHealth.isDatabaseFailing);
   exposeOutageMode(metrics.registry, () => manager.isInOutageMode());

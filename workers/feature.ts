@@ -6,8 +6,8 @@ import type { Logger } from 'pino';
 import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
-import type { Doubt } from '../core/outcome/doubts.ts';
 import type { PlayerTotal } from '../core/outcome/player-totals.ts';
+import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
@@ -72,7 +72,7 @@ export interface Feature {
   /** Like `hasWork`, for a wait that may last, such as a pause. Those checks then only read. */
   isWaiting?(): boolean;
   /** The objects whose statuses miss something. Called every 2 s on every replica, so it must only read caches. */
-  findDoubts?(): Doubt[];
+  findStaleStatuses?(): StaleStatus[];
   /** Called for each renewal of the Lease, so it must only read memory, and never throw. */
   countPlayers?(): PlayerTotal[];
 }

@@ -5,8 +5,8 @@
  * 3. a dispatcher for each controller, while this process leads.
  */
 
-import type { Doubt } from '../core/outcome/doubts.ts';
 import type { PlayerTotal } from '../core/outcome/player-totals.ts';
+import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { Unsubscribe } from '../kubernetes/listeners.ts';
 import { Caches } from './caches.ts';
 import { Dispatchers } from './dispatch/dispatchers.ts';
@@ -49,8 +49,8 @@ export class Manager {
     return this.#features.flatMap((feature) => feature.countPlayers?.() ?? []);
   }
 
-  findDoubts(): Doubt[] {
-    return this.#features.flatMap((feature) => feature.findDoubts?.() ?? []);
+  findStaleStatuses(): StaleStatus[] {
+    return this.#features.flatMap((feature) => feature.findStaleStatuses?.() ?? []);
   }
 
   /** @throws the error of the step that failed, or AbortError if the shutdown has begun. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
-import { NO_DOUBTS } from '../../core/outcome/doubts.ts';
+import { NO_STALE_STATUSES } from '../../core/outcome/stale-statuses.ts';
 import { LEADER_VERSION_ANNOTATION, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { GuardedServer, PlayerGuard } from '../../crds/player-guard.ts';
 import { type Freshness, judgeLeases } from '../client/overview/freshness.ts';
@@ -37,7 +37,7 @@ const NO_TEMPORAL = judgeLeases([LEASE], Date.parse(SINCE));
 const NO_LEADER = judgeLeases([LEASE], NOW_MS);
 
 test('the page has each server, its wait, the verdict and the way out', () => {
-  const text = renderGuard(aGuard([WAITING, EMPTY], 'HookFailed'), NO_DOUBTS, NOW_MS, 200);
+  const text = renderGuard(aGuard([WAITING, EMPTY], 'HookFailed'), NO_STALE_STATUSES, NOW_MS, 200);
   expect(
     text
       .replaceAll(/(?<=\S) {2,}/g, '|')
@@ -60,11 +60,11 @@ test('without a leader, the page shows no count', () =>
   expect(renderGuard(aGuard([EMPTY]), NO_LEADER, NOW_MS, 200)).toMatch(/Players: unknown\n.*world-1 +empty +unknown/s));
 
 test.each<[string, string, number | undefined, PlayerGuard, Freshness]>([
-  ['Protected', 'healthy', 3, aGuard([EMPTY]), NO_DOUBTS],
-  ['Scaled to zero', 'idle', 3, aGuard([]), NO_DOUBTS],
-  ['Waiting for players', 'progressing', 3, aGuard([WAITING]), NO_DOUBTS],
-  ['Server silent', 'failed', 3, aGuard([WAITING], 'ServerSilent'), NO_DOUBTS],
-  ['Pending', 'progressing', 3, aGuard([EMPTY], 'NoPods', 2), NO_DOUBTS],
+  ['Protected', 'healthy', 3, aGuard([EMPTY]), NO_STALE_STATUSES],
+  ['Scaled to zero', 'idle', 3, aGuard([]), NO_STALE_STATUSES],
+  ['Waiting for players', 'progressing', 3, aGuard([WAITING]), NO_STALE_STATUSES],
+  ['Server silent', 'failed', 3, aGuard([WAITING], 'ServerSilent'), NO_STALE_STATUSES],
+  ['Pending', 'progressing', 3, aGuard([EMPTY], 'NoPods', 2), NO_STALE_STATUSES],
   ['Stale', 'waiting', undefined, aGuard([EMPTY]), NO_LEADER],
   // Only a wait needs Temporal.
   ['Protected', 'healthy', 3, aGuard([EMPTY]), NO_TEMPORAL],

@@ -3,7 +3,7 @@
 import { REPLICA_FAILURE } from '../../core/deployment/outcome.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { isFailure, readAttention } from '../../core/outcome/attention.ts';
-import { NO_DOUBTS } from '../../core/outcome/doubts.ts';
+import { NO_STALE_STATUSES } from '../../core/outcome/stale-statuses.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { printable } from '../../core/util/printable.ts';
@@ -217,7 +217,7 @@ function renderList<T extends KubernetesObject>(
   items: T[],
   columns: Columns<T>,
   namespace: string | undefined,
-  freshness: Freshness = NO_DOUBTS,
+  freshness: Freshness = NO_STALE_STATUSES,
 ) {
   const nowMs = Date.now();
   const describe = (item: T): string => {

@@ -1,11 +1,11 @@
 /**
- * The players of each workload and server, which no status has, because each change would be a write. Like its doubts, the leader adds
+ * The players of each workload and server, which no status has, because each change would be a write. As with stale statuses, the leader adds
  * them to the renewals of its Lease. See docs/adr/0052-stale-statuses.md.
  */
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerState } from '../pods/player-state.ts';
-import { doubtKeyOf } from './doubts.ts';
+import { shortUidOf } from './stale-statuses.ts';
 
 export interface PlayerTotal {
   workload: WorkloadOrGuard;
@@ -15,7 +15,7 @@ export interface PlayerTotal {
   occupied: { pod: Pod; players: number }[];
 }
 
-/** By `doubtKeyOf`. */
+/** By `shortUidOf`. */
 export type PublishedTotals = ReadonlyMap<string, { count: number; silentServers: number }>;
 
 /** About 15 KB of the Lease. */
@@ -26,7 +26,7 @@ export function formatPlayerTotals(totals: readonly PlayerTotal[], holder: strin
   if (totals.length === 0 || holder === '') return undefined;
   const busiest = totals.toSorted((a, b) => b.players - a.players).slice(0, MAX_TOTALS);
   const entries = busiest.map(
-    ({ workload, players, servers }) => `${doubtKeyOf(workload)}:${players}:${servers.silent}`,
+    ({ workload, players, servers }) => `${shortUidOf(workload)}:${players}:${servers.silent}`,
   );
   return `${entries.join()} ${holder}`;
 }
@@ -40,7 +40,7 @@ export function formatServerPlayers(totals: readonly PlayerTotal[], holder: stri
     .toSorted((a, b) => a.occupied.length - b.occupied.length)
     .flatMap(({ occupied }) => occupied)
     .slice(0, MAX_SERVERS)
-    .map(({ pod, players }) => `${doubtKeyOf(pod)}:${players}`);
+    .map(({ pod, players }) => `${shortUidOf(pod)}:${players}`);
   return entries.length === 0 || holder === '' ? undefined : `${entries.join()} ${holder}`;
 }
 
@@ -52,7 +52,7 @@ export function parsePlayerTotals(text: string | undefined, holder: string): Pub
   return entries && new Map(entries);
 }
 
-/** By `doubtKeyOf`. */
+/** By `shortUidOf`. */
 export function parseServerPlayers(text: string | undefined, holder: string): ReadonlyMap<string, number> | undefined {
   const entries = listEntries(text, holder)?.flatMap((entry) => {
     const [, key, players] = /^([^:]+):(\d+)$/.exec(entry) ?? [];

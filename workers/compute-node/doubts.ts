@@ -1,10 +1,10 @@
 /** Compares the statuses of running VMs with the pods and nodes of their clusters. */
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import type { Doubt } from '../../core/outcome/doubts.ts';
+import type { StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import { isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 
-export function findVmDoubts({ computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>): Doubt[] {
+export function findVmDoubts({ computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>): StaleStatus[] {
   const isContradicted = ({ metadata, status: { phase, placement } = {} }: ComputeNode): boolean => {
     if (phase !== 'Running' || placement === undefined) return false;
     const access = clusters.find(placement);

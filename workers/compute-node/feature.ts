@@ -106,7 +106,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
       const activities = createActivities({ ...ports, ...createCommandHistory(connected.client) });
       return [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }];
     },
-    findDoubts: () => findVmDoubts(ports),
+    findStaleStatuses: () => findVmDoubts(ports),
     controllers: () => [
       createVmController(ports, changes),
       createBackupController(ports, changes),

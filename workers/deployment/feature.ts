@@ -28,11 +28,11 @@ import { controllerKey, trimReplicaSet } from '../trim.ts';
 import { bootstrapDeployments } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { createDeploymentController } from './controller.ts';
-import { findDeploymentDoubts } from './doubts.ts';
 import { NativeControllerDetector } from './native-controller.ts';
 import { startPodCheck } from './pod-check.ts';
 import { scaleOutDeployments } from './scale-out.ts';
 import { warnAboutSpecs } from './spec-warnings.ts';
+import { findStaleDeploymentStatuses } from './stale-statuses.ts';
 import { watchTraffic } from './traffic-caches.ts';
 import { startTrafficGuard } from './traffic-guard.ts';
 import { startTrafficWarnings } from './traffic-warnings.ts';
@@ -97,7 +97,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
       const controller = createDeploymentController(ports, rescans);
       return [{ ...controller, scans: [...(controller.scans ?? []), createRestoreScan(client)] }];
     },
-    findDoubts: () => findDeploymentDoubts(ports),
+    findStaleStatuses: () => findStaleDeploymentStatuses(ports),
     hasWork: () => ports.deployments.list().some(isUnderWay),
     isWaiting: () => ports.deployments.list().some((deployment) => readRecord(deployment) !== undefined),
   };

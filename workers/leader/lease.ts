@@ -2,16 +2,16 @@
 
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { formatServed } from '../../core/installation/confinement.ts';
-import { type Doubt, formatDoubts } from '../../core/outcome/doubts.ts';
 import { formatPlayerTotals, formatServerPlayers, type PlayerTotal } from '../../core/outcome/player-totals.ts';
+import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import {
-  DOUBTS_ANNOTATION,
   LEADER_POD_REVISION_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
   PLAYER_TOTALS_ANNOTATION,
   SERVED_ANNOTATION,
   SERVER_PLAYERS_ANNOTATION,
+  STALE_STATUSES_ANNOTATION,
   TEMPORAL_PROBLEM_ANNOTATION,
   type TemporalCause,
   WITHOUT_TEMPORAL_ANNOTATION,
@@ -52,7 +52,7 @@ export function createLeaseLock(
   client: KubernetesClient,
   namespace: string,
   podRevision = '',
-  listDoubts: () => readonly Doubt[] = () => [],
+  listStaleStatuses: () => readonly StaleStatus[] = () => [],
   countPlayers: () => readonly PlayerTotal[] = () => [],
   listServedKeys: () => readonly string[] | undefined = () => undefined,
 ): LeaseLock {
@@ -80,7 +80,7 @@ export function createLeaseLock(
         [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ? `${temporalCause} ${holder}` : null,
         [LEADER_VERSION_ANNOTATION]: describeHolder(holder),
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
-        [DOUBTS_ANNOTATION]: formatDoubts(listDoubts(), holder) ?? null,
+        [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(listStaleStatuses(), holder) ?? null,
         [SERVED_ANNOTATION]: formatServed(listServedKeys(), holder) ?? null,
         [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, holder) ?? null,
         [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, holder) ?? null,

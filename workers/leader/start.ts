@@ -8,17 +8,17 @@ import type { ControllerConfig } from '../config.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import type { ServedNamespaces } from '../namespaces/served.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
-import type { DoubtTracker } from './doubt-tracker.ts';
 import { LeaderElection } from './election.ts';
 import { createLeaseLock } from './lease.ts';
 import { findOtherReplicas } from './revision.ts';
+import type { StaleStatusTracker } from './stale-status-tracker.ts';
 
 interface Dependencies {
   stores: Stores;
   metrics: Metrics;
   log: Logger;
   temporalHealth: TemporalHealthCheck;
-  doubtTracker: DoubtTracker;
+  staleStatusTracker: StaleStatusTracker;
   countPlayers: () => PlayerTotal[];
   served?: ServedNamespaces;
 }
@@ -31,14 +31,14 @@ const areWorkloadsWatched = ({ gameDeployments, gameStatefulSets, pods }: Stores
 export function startLeaderElection(
   client: KubernetesClient,
   { identity, leaderElectionNamespace, podRevision }: ControllerConfig,
-  { stores, metrics, log, temporalHealth, doubtTracker, countPlayers, served }: Dependencies,
+  { stores, metrics, log, temporalHealth, staleStatusTracker, countPlayers, served }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
     lock: createLeaseLock(
       client,
       leaderElectionNamespace,
       podRevision,
-      () => doubtTracker.doubts,
+      () => staleStatusTracker.staleStatuses,
       countPlayers,
       () => served?.listKeys(),
     ),

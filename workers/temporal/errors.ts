@@ -26,7 +26,7 @@ export class OtherClusterError extends UserFacingError {}
  * For a call that follows a successful read of the namespace. Temporal also reports a namespace as missing if its database
  * fails during the lookup, which must not end a controller that is starting.
  */
-export const doubtMissingNamespace = (error: unknown): unknown =>
+export const explainMissingNamespace = (error: unknown): unknown =>
   error instanceof NamespaceNotFoundError
     ? new DatabaseError(
         'Temporal is running, but its database is unavailable, or the namespace is only seconds old',

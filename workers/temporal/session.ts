@@ -11,7 +11,7 @@ import type { Shutdown } from '../shutdown.ts';
 import { setTrialRetention } from './built-in/trial-retention.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, readTemporalOptions, type TemporalTarget } from './connection.ts';
-import { DatabaseError, doubtMissingNamespace } from './errors.ts';
+import { DatabaseError, explainMissingNamespace } from './errors.ts';
 import type { PeriodicCheck, TemporalHealthCheck, TemporalNeed } from './health-check.ts';
 import { FRONTEND_TIMEOUT_MS, pingFrontend, pingOverWorkerConnection, pingTemporal } from './ping.ts';
 import { createReconnector, type Reconnectable } from './reconnect.ts';
@@ -141,7 +141,7 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
     return connections;
   } catch (error) {
     await temporal.close();
-    throw doubtMissingNamespace(error);
+    throw explainMissingNamespace(error);
   }
 }
 

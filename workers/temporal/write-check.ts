@@ -10,7 +10,7 @@ import proto from '@temporalio/proto';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { WRITE_CHECK_QUEUE } from '../../workflows/queues.ts';
 import { isTransientTemporalError } from './connection.ts';
-import { DatabaseError, doubtMissingNamespace, GRPC, grpcErrorOf } from './errors.ts';
+import { DatabaseError, explainMissingNamespace, GRPC, grpcErrorOf } from './errors.ts';
 import { pingFrontend, withFewRetries } from './ping.ts';
 
 const WRITE_CHECK_WORKFLOW_ID = 'holdfast/write-check';
@@ -61,7 +61,7 @@ export class WriteCheck {
       if (isStorageLimit(error)) throw new DatabaseError('Temporal is running, but its database is full', cause);
       // A server that limits the request rate is busy, not down.
       if (error?.code === GRPC.resourceExhausted) return;
-      if (error === undefined) throw doubtMissingNamespace(cause);
+      if (error === undefined) throw explainMissingNamespace(cause);
       if (!FAILURE_CODES.has(error.code))
         throw new UserFacingError(`Temporal rejects writes: ${formatErrorLine(error)}`, {
           cause,

@@ -32,10 +32,10 @@ import { onEveryReplica, onLeader } from '../tasks.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
 import { createWorkloadController, isFleet } from './controller.ts';
-import { watchWorkloadDoubts } from './doubts.ts';
 import { reportKilledServers } from './killed-servers.ts';
 import { openLeftoverGates } from './readiness-gates.ts';
 import { restoreSdkAccounts } from './sdk-accounts.ts';
+import { watchStaleWorkloadStatuses } from './stale-statuses.ts';
 import { protectVolumeClaims } from './volume-claim-protection.ts';
 import { growVolumeClaims } from './volume-growth.ts';
 
@@ -82,7 +82,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
     controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client, claimPolicy)],
     isInOutageMode: () => outageMode.isActive,
-    findDoubts: watchWorkloadDoubts(ports),
+    findStaleStatuses: watchStaleWorkloadStatuses(ports),
     hasWork: () => listCachedWorkloads(ports.stores).some(isUnderWay),
     isWaiting: () => listCachedWorkloads(ports.stores).some(({ status }) => hasOpenRollout(status)),
   };

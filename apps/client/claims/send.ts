@@ -62,7 +62,7 @@ export async function sendChange(ports: SendPorts, pod: Pod, change: ClaimChange
  */
 async function patchUntilAnswered(ports: SendPorts, pod: Pod, body: object): Promise<Sent> {
   const { namespace, name } = pod.metadata;
-  let isInDoubt = false;
+  let mayHaveApplied = false;
   for (let sends = 1; ; sends += 1) {
     try {
       const after = await ports.client.patch(
@@ -75,8 +75,8 @@ async function patchUntilAnswered(ports: SendPorts, pod: Pod, body: object): Pro
     } catch (cause) {
       if (isApiError(cause, 'notFound')) return { after: undefined, isConfirmed: false };
       if (isApiError(cause, 'conflict')) break;
-      isInDoubt ||= isOutcomeUnknown(cause);
-      if (!isInDoubt) throw cause;
+      mayHaveApplied ||= isOutcomeUnknown(cause);
+      if (!mayHaveApplied) throw cause;
       if (sends === MAX_SENDS) throw toUnknown(pod, cause);
       await ports.sleep(RESEND_DELAY_MS * sends);
     }

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { type Doubt, formatDoubts, MAX_DOUBTS } from '../../../core/outcome/doubts.ts';
 import {
   formatPlayerTotals,
   formatServerPlayers,
@@ -7,11 +6,12 @@ import {
   MAX_TOTALS,
   type PlayerTotal,
 } from '../../../core/outcome/player-totals.ts';
+import { formatStaleStatuses, MAX_STALE_STATUSES, type StaleStatus } from '../../../core/outcome/stale-statuses.ts';
 import {
-  DOUBTS_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   PLAYER_TOTALS_ANNOTATION,
   SERVER_PLAYERS_ANNOTATION,
+  STALE_STATUSES_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../../crds/api.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -36,10 +36,12 @@ function aLease(ageSeconds: number, annotations: object = {}, createdAtMs = 0): 
   return { metadata, spec: { holderIdentity: 'a', renewTime: iso(renewedAtMs - HOUR_MS) } };
 }
 
-const doubting = (doubts: Doubt[], holder = 'a') => ({ [DOUBTS_ANNOTATION]: formatDoubts(doubts, holder) });
-const contradicted = (object = LOBBY): Doubt => ({ reason: 'Contradicted', object });
+const withStale = (staleStatuses: StaleStatus[], holder = 'a') => ({
+  [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(staleStatuses, holder),
+});
+const contradicted = (object = LOBBY): StaleStatus => ({ reason: 'Contradicted', object });
 const NO_TEMPORAL = { [WITHOUT_TEMPORAL_ANNOTATION]: 'true' };
-const MANY = Array.from({ length: MAX_DOUBTS + 1 }, (_, index) => contradicted(anObject(String(index))));
+const MANY = Array.from({ length: MAX_STALE_STATUSES + 1 }, (_, index) => contradicted(anObject(String(index))));
 
 test.each([
   ['a leader of 0.5.0', [aLease(2)], undefined],
@@ -48,11 +50,11 @@ test.each([
   ['no Lease', [], undefined],
   ["another program's Lease", [aLease(99, { [LEADER_VERSION_ANNOTATION]: undefined })], undefined],
   ['a leader without Temporal', [aLease(2, NO_TEMPORAL)], 'TemporalUnavailable'],
-  ['a doubt', [aLease(2, doubting([contradicted()]))], 'Contradicted'],
-  ['a doubt without Temporal', [aLease(2, { ...NO_TEMPORAL, ...doubting([contradicted()]) })], 'Contradicted'],
-  ['a doubt about another object', [aLease(2, doubting([contradicted(anObject('ffff'))]))], undefined],
-  ['a doubt from before a downgrade', [aLease(2, doubting([contradicted()], 'b'))], undefined],
-  ['more doubts than fit', [aLease(2, doubting(MANY))], 'Contradicted'],
+  ['a stale status', [aLease(2, withStale([contradicted()]))], 'Contradicted'],
+  ['a stale status without Temporal', [aLease(2, { ...NO_TEMPORAL, ...withStale([contradicted()]) })], 'Contradicted'],
+  ['a stale status of another object', [aLease(2, withStale([contradicted(anObject('ffff'))]))], undefined],
+  ['a stale status from before a downgrade', [aLease(2, withStale([contradicted()], 'b'))], undefined],
+  ['more stale statuses than fit', [aLease(2, withStale(MANY))], 'Contradicted'],
   ['the Lease of an earlier installation', [aLease(9_000), aLease(2, {}, HOUR_MS)], undefined],
   ["a user's own Lease", [aLease(0, NO_TEMPORAL, HOUR_MS), aLease(2)], undefined],
 ])('%s', (_, leases, reason) => {
@@ -93,7 +95,7 @@ describe('a row', () => {
   });
 
   test('is not healthy while a pod drains for an eviction', () => {
-    const { status } = correct(HEALTHY, aLease(2, doubting([{ reason: 'Draining', object: LOBBY }])));
+    const { status } = correct(HEALTHY, aLease(2, withStale([{ reason: 'Draining', object: LOBBY }])));
     expect(status).toMatchObject({ tone: 'progressing', label: 'Draining' });
   });
 });
@@ -112,7 +114,7 @@ describe('the players in the Lease', () => {
     ['a quiet one of too many workloads', aLease(2, counting([aTotal(1), ...others])), undefined],
     ['no leader', aLease(16, counting()), undefined],
     ['a count from before a downgrade', aLease(2, counting(undefined, 'b')), undefined],
-    ['a contradicted status', aLease(2, { ...counting(), ...doubting([contradicted()]) }), undefined],
+    ['a contradicted status', aLease(2, { ...counting(), ...withStale([contradicted()]) }), undefined],
     ['a malformed entry', aLease(2, { [PLAYER_TOTALS_ANNOTATION]: '1234abcd:many:0 a' }), undefined],
   ])('%s', (_, lease, count) => {
     expect(findPlayers(judgeLeases([lease], NOW), LOBBY)).toEqual(

@@ -3,17 +3,22 @@
 import { formatErrorLine } from '../../../core/errors.ts';
 import { parseServed } from '../../../core/installation/confinement.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
-import { doubtKeyOf, NO_DOUBTS, type PublishedDoubts, parseDoubts } from '../../../core/outcome/doubts.ts';
 import { type PublishedTotals, parsePlayerTotals, parseServerPlayers } from '../../../core/outcome/player-totals.ts';
+import {
+  NO_STALE_STATUSES,
+  type PublishedStaleStatuses,
+  parseStaleStatuses,
+  shortUidOf,
+} from '../../../core/outcome/stale-statuses.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import { OUTAGE_FINDING } from '../../../core/workload/outage/status.ts';
 import {
-  DOUBTS_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
   PLAYER_TOTALS_ANNOTATION,
   SERVED_ANNOTATION,
   SERVER_PLAYERS_ANNOTATION,
+  STALE_STATUSES_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../../crds/api.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -25,13 +30,13 @@ import type { Server } from '../workload/view.ts';
 import { isInOverview } from './rows.ts';
 import type { PlayerCount, Staleness } from './types.ts';
 
-export interface Freshness extends PublishedDoubts {
+export interface Freshness extends PublishedStaleStatuses {
   /** Applies to every object. */
   outage?: Staleness;
   /** Why nothing is known. The statuses are then shown as they are stored. */
   unknown?: string;
   players?: PublishedTotals;
-  /** Of occupied servers, by `doubtKeyOf`. */
+  /** Of occupied servers, by `shortUidOf`. */
   serverPlayers?: ReadonlyMap<string, number>;
   /** By `servedKeyOf`. Absent if all namespaces are served. */
   served?: ReadonlySet<string>;
@@ -64,7 +69,7 @@ export async function readFreshness(client: KubernetesClient): Promise<Freshness
     const problem = isApiError(error, 'forbidden')
       ? 'you lack the ClusterRole holdfast-lease-reader'
       : formatErrorLine(error);
-    return { ...NO_DOUBTS, unknown: `the leader's Lease cannot be read: ${problem}` };
+    return { ...NO_STALE_STATUSES, unknown: `the leader's Lease cannot be read: ${problem}` };
   }
 }
 
@@ -73,22 +78,25 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
   const candidates = found
     .filter(({ metadata, spec }) => spec?.renewTime && metadata.annotations?.[LEADER_VERSION_ANNOTATION])
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''));
-  if (candidates.length === 0) return NO_DOUBTS;
-  if (Number.isNaN(serverNowMs)) return { ...NO_DOUBTS, unknown: 'the API server sends no Date header' };
+  if (candidates.length === 0) return NO_STALE_STATUSES;
+  if (Number.isNaN(serverNowMs)) return { ...NO_STALE_STATUSES, unknown: 'the API server sends no Date header' };
   const lease = candidates.find((each) => serverNowMs - renewedAtMs(each) <= NO_LEADER_MS);
   if (lease === undefined) {
     const since = formatRfc3339(Math.max(...candidates.map(renewedAtMs)));
-    return { ...NO_DOUBTS, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };
+    return { ...NO_STALE_STATUSES, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };
   }
   const { annotations = {} } = lease.metadata;
   const holder = lease.spec?.holderIdentity ?? '';
   const served = parseServed(annotations[SERVED_ANNOTATION], holder);
-  const doubts = { ...parseDoubts(annotations[DOUBTS_ANNOTATION], holder), ...(served && { served }) };
+  const staleStatuses = {
+    ...parseStaleStatuses(annotations[STALE_STATUSES_ANNOTATION], holder),
+    ...(served && { served }),
+  };
   // A server's count depends neither on Temporal nor on a status.
   const serverPlayers = parseServerPlayers(annotations[SERVER_PLAYERS_ANNOTATION], holder);
   if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true')
-    return { ...doubts, serverPlayers, outage: WITHOUT_TEMPORAL };
-  return { ...doubts, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
+    return { ...staleStatuses, serverPlayers, outage: WITHOUT_TEMPORAL };
+  return { ...staleStatuses, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
 }
 
 /** The API server stamps the managed fields with its own clock. `renewTime` is from the leader's. */
@@ -109,13 +117,13 @@ export function findStaleness(freshness: Freshness, object: KubernetesObject): S
   const outage = isInOverview(object) ? freshness.outage : undefined;
   const { contradicted } = freshness;
   if (contradicted === 'all') return outage ?? FAR_BEHIND;
-  if (!contradicted.has(doubtKeyOf(object))) return outage;
+  if (!contradicted.has(shortUidOf(object))) return outage;
   return outage ? { ...CONTRADICTED, message: `${outage.message}. ${CONTRADICTED.message}` } : CONTRADICTED;
 }
 
 /** Undefined without `spec.players`, and while the count is unknown or the status stale. */
 export const findPlayers = (freshness: Freshness, object: KubernetesObject): PlayerCount | undefined =>
-  findStaleness(freshness, object) === undefined ? freshness.players?.get(doubtKeyOf(object)) : undefined;
+  findStaleness(freshness, object) === undefined ? freshness.players?.get(shortUidOf(object)) : undefined;
 
 /** Adds the count of each server that has a known one. */
 export const addServerPlayers = ({ serverPlayers, outage }: Freshness, servers: readonly Server[]): Server[] =>

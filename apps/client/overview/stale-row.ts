@@ -1,5 +1,5 @@
 /** Corrects and completes a row with what the leader's Lease says about its object. */
-import { doubtKeyOf } from '../../../core/outcome/doubts.ts';
+import { shortUidOf } from '../../../core/outcome/stale-statuses.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { describeStaleness, type Freshness, findPlayers, findStaleness } from './freshness.ts';
 import type { Row, Status } from './types.ts';
@@ -18,7 +18,7 @@ export function withFreshness<R extends Row>(row: R, object: KubernetesObject, f
   if (stale === undefined) {
     const players = row.players ?? findPlayers(freshness, object);
     const counted = players === row.players ? row : { ...row, players };
-    const isDraining = status.tone === 'healthy' && freshness.draining.has(doubtKeyOf(object));
+    const isDraining = status.tone === 'healthy' && freshness.draining.has(shortUidOf(object));
     return isDraining ? { ...counted, status: DRAINING } : counted;
   }
   // In outage mode, the leader counts the pods itself.

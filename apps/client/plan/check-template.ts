@@ -85,7 +85,7 @@ export async function checkListName(client: KubernetesClient, workload: GameWork
 }
 
 /** The stored template may be one from which no pod can be created. */
-function isInDoubt({ metadata, status }: GameWorkload): boolean {
+function isValidityUnknown({ metadata, status }: GameWorkload): boolean {
   const reason = findCondition(status?.conditions, 'Progressing')?.reason;
   return (
     status?.observedGeneration !== metadata.generation || reason === 'InvalidTemplate' || reason === 'PodCreateFailed'
@@ -104,7 +104,7 @@ const isPodNew = (live: GameWorkload, applied: GameWorkload): boolean =>
 export async function judgeTemplate(context: PreviewContext, edit: Edit<GameWorkload>): Promise<Findings> {
   const { live, applied } = edit;
   // A workload that is not in the input is its own edit. Its mistakes must not fail the plan of another object.
-  const needsDryRun = live === undefined || (live !== applied && isInDoubt(live)) || isPodNew(live, applied);
+  const needsDryRun = live === undefined || (live !== applied && isValidityUnknown(live)) || isPodNew(live, applied);
   let tried: Findings | undefined = { blockers: [], warnings: [] };
   try {
     checkTemplate(applied);

@@ -1,7 +1,7 @@
 /** Reads the state of a workload's servers, and which of them a stop waits for. */
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
-import { doubtKeyOf } from '../../../core/outcome/doubts.ts';
+import { shortUidOf } from '../../../core/outcome/stale-statuses.ts';
 import { waitingSinceOf } from '../../../core/players/deadline.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { mayHavePlayers, playerStateOf } from '../../../core/pods/player-state.ts';
@@ -42,6 +42,6 @@ export async function readServers(client: KubernetesClient, pods: readonly Pod[]
   return active.flatMap((pod) => {
     const { name, uid } = pod.metadata;
     const state = playerStateOf(pod);
-    return state === undefined ? [] : { name, key: doubtKeyOf(pod), state, wait: findWait(pod, runsOf.get(uid)) };
+    return state === undefined ? [] : { name, key: shortUidOf(pod), state, wait: findWait(pod, runsOf.get(uid)) };
   });
 }

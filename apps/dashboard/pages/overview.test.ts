@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_DOUBTS } from '../../../core/outcome/doubts.ts';
+import { NO_STALE_STATUSES } from '../../../core/outcome/stale-statuses.ts';
 import { aWorkload } from '../../../test/support/fixtures/pods.ts';
 import { buildOverview } from './overview.ts';
 import type { Sources } from './sources.ts';
@@ -16,7 +16,7 @@ test('an object of the wrong shape gets a row that says so, beside the others', 
     data: kind === 'GameDeployment' ? [broken, aWorkload()] : [],
   });
   const overview = await buildOverview(
-    { nowMs: 0, list, ask: () => NO_DOUBTS } as unknown as Sources,
+    { nowMs: 0, list, ask: () => NO_STALE_STATUSES } as unknown as Sources,
     undefined,
     undefined,
   );

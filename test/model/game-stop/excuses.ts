@@ -63,8 +63,8 @@ export const excuses = new Excuses({
   hookInPendingPod: hooks('It is bypassed there if neither it nor `spec.players` gets an answer.'),
   // The pace of a rollout
   returnToStable: players('A return to the stable revision is never held.'),
-  doubtOnLostNode: players('A rollout is not held by a pod without a Ready node'),
-  doubtAfterShutdown: players('a game that exits after a match'),
+  unprovenOnLostNode: players('A rollout is not held by a pod without a Ready node'),
+  unprovenAfterShutdown: players('a game that exits after a match'),
   silentBeforeUpdate: players('a server that was silent before its update'),
   startingInBusyFleet: players(
     'there a new pod holds the rollout only if it has not answered two minutes after its containers have started.',

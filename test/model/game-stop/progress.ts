@@ -13,19 +13,19 @@ import { seemsToHang } from './promises.ts';
 import { isUp, type World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
-function isBehindFirstBatch({ api }: World, updated: Pod[], doubtful: Pod[]): boolean {
-  const answered = updated.filter((pod) => !doubtful.includes(pod) && !isUnanswered(playerStateOf(pod) ?? 'starting'));
+function isBehindFirstBatch({ api }: World, updated: Pod[], unproven: Pod[]): boolean {
+  const answered = updated.filter((pod) => !unproven.includes(pod) && !isUnanswered(playerStateOf(pod) ?? 'starting'));
   const slowestMs = Math.max(0, ...answered.map((pod) => playersSinceMs(pod) - changedAtMs(pod)));
   const isOnTime = (pod: Pod) =>
     playerStateOf(pod) !== 'silent' &&
     (playerStateOf(pod) === 'starting' || isPatchPending(pod, api.nowMs)) &&
     !pod.status?.containerStatuses?.some(({ state }) => state?.waiting ?? state?.terminated) &&
     api.nowMs <= changedAtMs(pod) + 2 * slowestMs + 2_000;
-  return answered.length >= BATCH_SIZE && doubtful.length < BATCH_SIZE && doubtful.every(isOnTime);
+  return answered.length >= BATCH_SIZE && unproven.length < BATCH_SIZE && unproven.every(isOnTime);
 }
 
 /** An updated server that fails or has not answered. */
-export interface Doubt {
+export interface UnprovenServer {
   name: string;
   conditions: Parameters<typeof excuses.apply>[0];
 }
@@ -38,7 +38,7 @@ function isWithinStartTime({ api }: World, pod: Pod): boolean {
   return api.nowMs < (hasStarted ? Math.max(sinceMs, ...startsMs) + 120_000 : sinceMs + 600_000);
 }
 
-export function listDoubts(world: World, wanted: string): Doubt[] {
+export function listUnprovenServers(world: World, wanted: string): UnprovenServer[] {
   if (world.draw.players === 'none') return [];
   const { pods } = world.api;
   const hasMatches = pods.some((pod) => isClaimed(pod) && !isClaimedForPlayers(pod));
@@ -46,29 +46,29 @@ export function listDoubts(world: World, wanted: string): Doubt[] {
   const isDown = (pod: Pod) =>
     pod.spec.containers.some(({ name }) => !isUp(pod, name) && !isUp({ ...pod, unreported: undefined } as Pod, name));
   const updated = pods.filter((pod) => revisionOf(pod) === wanted && pod.spec.nodeName);
-  const doubts = updated
+  const unproven = updated
     .filter((pod) => isDown(pod) || !world.answers(pod))
     .map((pod) => {
       const { hasShutDown, isUnheard, wasSilentAtUpdate } = world.serverOf(pod);
       const conditions = {
         returnToStable: wanted === world.stable,
-        doubtOnLostNode: world.has('kubeletOutage'),
-        doubtAfterShutdown: hasShutDown,
+        unprovenOnLostNode: world.has('kubeletOutage'),
+        unprovenAfterShutdown: hasShutDown,
         startingInBusyFleet: hasMatches && pod.metadata.generation === 1 && isUnheard && isWithinStartTime(world, pod),
         silentBeforeUpdate: !isDown(pod) && playerStateOf(pod) === 'silent' && wasSilentAtUpdate,
       };
       return { pod, conditions };
     });
-  const left = doubts.filter(({ conditions }) => !Object.values(conditions).some(Boolean)).map(({ pod }) => pod);
+  const left = unproven.filter(({ conditions }) => !Object.values(conditions).some(Boolean)).map(({ pod }) => pod);
   const behindFirstBatch = isBehindFirstBatch(world, updated, left);
-  return doubts.map(({ pod, conditions }) => ({
+  return unproven.map(({ pod, conditions }) => ({
     name: pod.metadata.name,
     conditions: { ...conditions, behindFirstBatch, changeNotInCache: world.staleInPlan.includes(pod.metadata.name) },
   }));
 }
 
-export const listUnexcused = (doubts: Doubt[]): string[] =>
-  doubts.filter(({ conditions }) => !excuses.apply(conditions)).map(({ name }) => name);
+export const listUnexcused = (unproven: UnprovenServer[]): string[] =>
+  unproven.filter(({ conditions }) => !excuses.apply(conditions)).map(({ name }) => name);
 
 /** A pod in its grace period has begun with the others of its wave. */
 export const beginsUpdate = (move: Move, pod: Pod): boolean =>

@@ -21,7 +21,7 @@ import { type Draw, drawFor, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
 import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
-import { beginsUpdate, breaksBudget, type Doubt, listDoubts, listUnexcused } from './progress.ts';
+import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
 import { checkHook, checkRefusal, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
@@ -41,7 +41,7 @@ export class Run {
   readonly violations: string[] = [];
   #stops = 0;
   /** As of the start of the current wave. */
-  #doubts: Doubt[] = [];
+  #unproven: UnprovenServer[] = [];
   readonly #holdfast: Holdfast;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
@@ -62,7 +62,7 @@ export class Run {
     };
     this.#holdfast.onUnwarned = (pod) => this.#report('a stop without a count got no Warning', pod);
     this.#holdfast.onWave = () => {
-      this.#doubts = listDoubts(this.world, this.#holdfast.wanted);
+      this.#unproven = listUnprovenServers(this.world, this.#holdfast.wanted);
     };
   }
 
@@ -323,8 +323,8 @@ export class Run {
     if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
     const isLabelOnly =
       after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
-    const doubtful = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#doubts) : [];
-    if (doubtful.length > 0) this.#report(`a further server was updated in spite of ${doubtful.join()}`, pod);
+    const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
+    if (unexcused.length > 0) this.#report(`a further server was updated in spite of ${unexcused.join()}`, pod);
     if (breaksBudget(this.world, workload, pod, after)) this.#report('the budget was exceeded', pod);
     const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
     this.#report(write && findTrustInReady(this.world, workload, write), pod);

@@ -199,7 +199,7 @@ describe('a busy fleet', () => {
   });
 });
 
-describe('a doubtful revision', () => {
+describe('an unproven revision', () => {
   it('is tried on surge pods, so that it cannot take the place of free ones', () => {
     const spec = { ...specOf(2), updateStrategy: { maxUnavailable: 0, maxSurge: 2 } };
     const pods = [...free(1, 'r1'), ...starting(1, 'r2'), ...claimed(1, 'r1')];

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { aDeployment } from '../../test/support/fixtures/deployments.ts';
 import { aStoreStub } from '../../test/support/fixtures/store-stub.ts';
-import { findDeploymentDoubts } from './doubts.ts';
+import { findStaleDeploymentStatuses } from './stale-statuses.ts';
 
 test.each([
   ['as many', {}, [2, 1], 0],
@@ -14,5 +14,5 @@ test.each([
     deployments: { list: () => [{ ...aDeployment('web', 'web:1', {}, canary), status: { readyReplicas: 3 } }] },
     replicaSets: aStoreStub({ byIndex: () => counts.map((readyReplicas) => ({ status: { readyReplicas } })) }),
   };
-  expect(findDeploymentDoubts(ports as unknown as DeploymentPorts)).toHaveLength(expected);
+  expect(findStaleDeploymentStatuses(ports as unknown as DeploymentPorts)).toHaveLength(expected);
 });

@@ -5,7 +5,7 @@ import { needsRepair } from '../../activities/workload/store-fence.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isClaimed, isOffered } from '../../core/claims/claim.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import type { Doubt } from '../../core/outcome/doubts.ts';
+import type { StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import { isActive, isNodeReady, isReady, isTerminating } from '../../core/pods/predicates.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -17,8 +17,8 @@ import { hasChanged } from '../dispatch/predicates.ts';
 /** A drain repeats its eviction within seconds of the hook's end. After this long, it has been given up. */
 const EVICTION_FOLLOWS_MS = 60_000;
 
-/** Returns the function that finds the doubts. It reads the pods of a workload again only after a change. */
-export function watchWorkloadDoubts({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): () => Doubt[] {
+/** Returns the function that finds the stale statuses. It reads the pods of a workload again only after a change. */
+export function watchStaleWorkloadStatuses({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): () => StaleStatus[] {
   const sources = [stores.gameDeployments, stores.gameStatefulSets, stores.pods, stores.nodes, stores.hookRuns];
   let isSettled = false;
   for (const store of sources)
@@ -38,22 +38,22 @@ export function watchWorkloadDoubts({ stores, nowMs }: Pick<Ports, 'stores' | 'n
   });
   return () => {
     if (isSettled || !sources.every(({ isSynced }) => isSynced)) return [];
-    const doubts = [...findContradicted(stores, confirmed), ...findDraining(stores, nowMs())];
-    isSettled = doubts.length === 0 && stores.pods.isFresh();
-    return doubts;
+    const staleStatuses = [...findContradicted(stores, confirmed), ...findDraining(stores, nowMs())];
+    isSettled = staleStatuses.length === 0 && stores.pods.isFresh();
+    return staleStatuses;
   };
 }
 
-function findContradicted(stores: Stores, confirmed: Set<string | undefined>): Doubt[] {
+function findContradicted(stores: Stores, confirmed: Set<string | undefined>): StaleStatus[] {
   const readyNodes = new Set(stores.nodes.list().flatMap((node) => (isNodeReady(node) ? node.metadata.name : [])));
-  const doubts: Doubt[] = [];
+  const staleStatuses: StaleStatus[] = [];
   for (const object of listCachedWorkloads(stores).filter(({ metadata }) => !confirmed.has(metadata.uid))) {
     // Another replica may have replaced pods that this one has not listed yet.
     if (needsRepair(stores, object.metadata.namespace, object.metadata.uid)) continue;
-    if (isContradicted(stores, object, readyNodes)) doubts.push({ reason: 'Contradicted', object });
+    if (isContradicted(stores, object, readyNodes)) staleStatuses.push({ reason: 'Contradicted', object });
     else confirmed.add(object.metadata.uid);
   }
-  return doubts;
+  return staleStatuses;
 }
 
 function isContradicted({ pods }: Stores, workload: GameWorkload, readyNodes: ReadonlySet<string>): boolean {
@@ -70,7 +70,7 @@ function isContradicted({ pods }: Stores, workload: GameWorkload, readyNodes: Re
 }
 
 /** Such a pod stays ready, although its hook may have told it to admit nobody. */
-function findDraining(stores: Stores, nowMs: number): Doubt[] {
+function findDraining(stores: Stores, nowMs: number): StaleStatus[] {
   const workloads = stores.hookRuns
     .list()
     .filter(isRemovalRun)

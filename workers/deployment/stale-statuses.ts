@@ -2,13 +2,13 @@
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { listControlled } from '../../activities/ports.ts';
 import { formOf } from '../../core/deployment/forms.ts';
-import type { Doubt } from '../../core/outcome/doubts.ts';
+import type { StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 
 type Ports = Pick<DeploymentPorts, 'deployments' | 'replicaSets' | 'mode'>;
 
-export function findDeploymentDoubts({ deployments, replicaSets, mode }: Ports): Doubt[] {
+export function findStaleDeploymentStatuses({ deployments, replicaSets, mode }: Ports): StaleStatus[] {
   const countReady = ({ metadata }: Deployment): number =>
     listControlled(replicaSets, { metadata }).reduce((sum, { status }) => sum + (status?.readyReplicas ?? 0), 0);
   return deployments

@@ -6,12 +6,12 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso } from '../../test/support/fixtures/pods.ts';
-import { watchWorkloadDoubts } from './doubts.ts';
+import { watchStaleWorkloadStatuses } from './stale-statuses.ts';
 
 function setUp(status: GameDeploymentStatus) {
   const fixture = new PodActivityFixture();
   fixture.cluster.put('gamedeployments', { ...fixture.workload, status });
-  const find = watchWorkloadDoubts(fixture.ports);
+  const find = watchStaleWorkloadStatuses(fixture.ports);
   return { fixture, reasons: () => find().map(({ reason }) => reason) };
 }
 
