@@ -19,7 +19,7 @@ import {
 } from '../../core/claims/claim.ts';
 import { formatClaimKey as keyOf } from '../../core/claims/data.ts';
 import { isJoined } from '../../core/claims/joins.ts';
-import { buildChangePatch, type HeldClaim, listClaims } from '../../core/claims/matches.ts';
+import { buildChangePatch, listClaims, type StoredClaim } from '../../core/claims/matches.ts';
 import { OFFER_ANNOTATION } from '../../core/claims/spent.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
@@ -61,7 +61,7 @@ export class Game {
   }
 
   /** `pod` must not be older than the last one. Returns the matches that are new in it, oldest first. */
-  observe(pod: Pod): HeldClaim[] {
+  observe(pod: Pod): StoredClaim[] {
     const before = new Set(this.listMatches().map(keyOf));
     this.#pod = pod;
     this.#hasServed ||= isOffered(pod) || isClaimed(pod) || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
@@ -83,7 +83,7 @@ export class Game {
   }
 
   /** The claims of matchmakers that the game has not ended. Its own claim is one of them once somebody has joined it. */
-  listMatches(): HeldClaim[] {
+  listMatches(): StoredClaim[] {
     if (isClaimedForPlayers(this.#pod) || (this.#findOwnClaim() && !isJoined(this.#pod))) return [];
     return listClaims(this.#pod).filter((claim) => !this.#ended.has(keyOf(claim)));
   }

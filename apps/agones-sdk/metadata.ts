@@ -2,7 +2,7 @@
 
 import { COPIED_CLAIMS_ANNOTATION, formatClaimKey, type Metadata, parseMetadata } from '../../core/claims/data.ts';
 import { isJoined } from '../../core/claims/joins.ts';
-import { type HeldClaim, listClaims } from '../../core/claims/matches.ts';
+import { listClaims, type StoredClaim } from '../../core/claims/matches.ts';
 import { isLabelKey } from '../../core/util/label-syntax.ts';
 import { AGONES_SDK_PREFIX } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -40,7 +40,7 @@ export class PendingMetadata implements Metadata {
   }
 
   /** Takes over the keys of a new match that the game can set too, so that the later write wins. */
-  copyFrom(pod: Pod, match: HeldClaim): void {
+  copyFrom(pod: Pod, match: StoredClaim): void {
     const onPod = pod.metadata.annotations?.[COPIED_CLAIMS_ANNOTATION];
     const copied = (this.annotations[COPIED_CLAIMS_ANNOTATION] ?? onPod)?.split(' ') ?? [];
     const metadata = parseMetadata(match);

@@ -1,7 +1,7 @@
 /** The SDK's calls, whichever protocol has carried them, and the loop that writes them to the pod. */
 import { Code, ConnectError } from '@connectrpc/connect';
 import { isJoined } from '../../core/claims/joins.ts';
-import { type HeldClaim, listClaims } from '../../core/claims/matches.ts';
+import { listClaims, type StoredClaim } from '../../core/claims/matches.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { SdkSettings } from '../../core/pods/agones-sdk.ts';
 import { CONNECTED_ANNOTATION, hasConnected } from '../../core/pods/cut-off-sidecar.ts';
@@ -219,7 +219,7 @@ export class Sidecar {
     this.#publish(this.#game.observe(pod));
   }
 
-  #publish(newMatches: readonly HeldClaim[] = []): void {
+  #publish(newMatches: readonly StoredClaim[] = []): void {
     const before = this.#view.current.status?.state;
     this.#latestClaimMs = Math.max(this.#latestClaimMs, ...listClaims(this.#game.pod).map(({ atMs }) => atMs));
     this.#view.publish(newMatches);

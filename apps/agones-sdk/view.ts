@@ -3,7 +3,7 @@ import { create, equals } from '@bufbuild/protobuf';
 import { FLEET_LABEL, LAST_ALLOCATED_ANNOTATION, viewAddress, viewMetadata } from '../../core/claims/agones-view.ts';
 import { isOwnClaim } from '../../core/claims/claim.ts';
 import { givenIdOf } from '../../core/claims/data.ts';
-import { type HeldClaim, placesOf } from '../../core/claims/matches.ts';
+import { placesOf, type StoredClaim } from '../../core/claims/matches.ts';
 import type { List } from '../../core/claims/values.ts';
 import type { SdkSettings } from '../../core/pods/agones-sdk.ts';
 import { VALUES_ANNOTATION } from '../../crds/api.ts';
@@ -47,7 +47,7 @@ export class View {
   }
 
   /** Each new match is a change of its own, in which its metadata comes last, even if one patch has brought several. */
-  publish(newMatches: readonly HeldClaim[]): void {
+  publish(newMatches: readonly StoredClaim[]): void {
     this.#capacity = placesOf(this.#game.pod) ?? this.#capacity;
     for (const match of newMatches) {
       this.recordAllocation(match.atMs);
@@ -89,7 +89,7 @@ export class View {
     for (const add of this.#watchers) add(server);
   }
 
-  #build(latest: readonly HeldClaim[]): GameServer {
+  #build(latest: readonly StoredClaim[]): GameServer {
     const { pod, state } = this.#game;
     const {
       name,

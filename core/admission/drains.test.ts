@@ -46,22 +46,22 @@ function aReplica(component: string, state: State, uid: string): Pod {
 test.each<[string, State[], boolean, string]>([
   ['admission', ['ready', 'ready'], true, 'budget'],
   ['admission', ['unready', 'pending'], true, 'budget'],
-  ['admission', ['ready', 'terminating'], false, 'hold'],
-  ['admission', ['ready', 'pending'], false, 'hold'],
-  ['admission', ['ready', 'long pending'], true, 'hold'],
+  ['admission', ['ready', 'terminating'], false, 'block'],
+  ['admission', ['ready', 'pending'], false, 'block'],
+  ['admission', ['ready', 'long pending'], true, 'block'],
   ['admission', ['ready', 'long pending'], false, 'release'],
   ['admission', ['ready', 'unready'], false, 'release'],
-  ['admission', ['ready', 'just unready'], false, 'hold'],
-  ['admission', ['ready'], true, 'hold'],
+  ['admission', ['ready', 'just unready'], false, 'block'],
+  ['admission', ['ready'], true, 'block'],
   ['admission', ['ready'], false, 'release'],
   ['controller', ['ready'], true, 'budget'],
   ['controller', ['unready', 'unready'], true, 'budget'],
-  ['controller', ['unready', 'new and unready'], false, 'hold'],
+  ['controller', ['unready', 'new and unready'], false, 'block'],
   ['controller', ['unready', 'new and ready'], true, 'budget'],
-  ['controller', ['new and unready', 'pending'], false, 'hold'],
-  ['controller', ['unready', 'restarted and unready'], true, 'hold'],
+  ['controller', ['new and unready', 'pending'], false, 'block'],
+  ['controller', ['unready', 'restarted and unready'], true, 'block'],
   ['controller', ['unready', 'restarted and unready'], false, 'release'],
-  ['controller', ['unready', 'long pending'], true, 'hold'],
+  ['controller', ['unready', 'long pending'], true, 'block'],
   ['controller', ['unready', 'long pending'], false, 'release'],
 ])('the first %s pod of %j, while a drain waits: %s, gets %s', (component, states, isDrainWaiting, expected) => {
   const replicas = states.map((state, index) => aReplica(component, state, String(index)));
@@ -70,7 +70,7 @@ test.each<[string, State[], boolean, string]>([
 });
 
 test.each([
-  [29, 'hold'],
+  [29, 'block'],
   [30, 'budget'],
 ])('the last controller, whose unready replacement has run for %i s beside sidecars, gets %s', (seconds, expected) => {
   const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', 'new and unready', 'b')];
@@ -95,7 +95,7 @@ test.each([
   const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', state, 'b')];
   other.status = { containerStatuses: [{ name, state: { running: { startedAt: iso(startedMs) } } }] } as Pod['status'];
   const input = { replicas: [pod, other], isDrainWaiting: true, recoveryMs: RECOVERY_MS, nowMs: NOW };
-  expect(decideLastReplica({ ...input, pod })).toBe('hold');
+  expect(decideLastReplica({ ...input, pod })).toBe('block');
 });
 
 test('a pod in which only a proxy runs is not held as the last controller', () => {

@@ -27,17 +27,17 @@ interface ReplicaInput {
 
 /**
  * - `budget`: the PodDisruptionBudget decides.
- * - `hold`: game servers need this replica, or its replacement may still start.
+ * - `block`: game servers need this replica, or its replacement may still start.
  * - `release`: the drain would otherwise never end.
  */
-export function decideLastReplica(input: ReplicaInput): 'budget' | 'hold' | 'release' {
+export function decideLastReplica(input: ReplicaInput): 'budget' | 'block' | 'release' {
   const { pod, replicas, isDrainWaiting, recoveryMs, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
   // An only replica gets no replacement until it is evicted. But until then, nothing would stand in for an admission server.
   const isReplaceable = others.length === 0 && !isAdmissionServer(pod);
   if (!isWorking(pod) || isReplaceable || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
   const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < recoveryMs;
-  return isDrainWaiting || others.some(mayStart) ? 'hold' : 'release';
+  return isDrainWaiting || others.some(mayStart) ? 'block' : 'release';
 }
 
 const missingSince = ({ metadata, status }: Pod): string | undefined =>
@@ -73,7 +73,7 @@ function canTakeOver(pod: Pod, nowMs: number): boolean {
   return isWorking(pod) && (isReady(pod) || hasStarted);
 }
 
-export const describeHeldReplica = (pod: Pod): string =>
+export const describeBlockedEviction = (pod: Pod): string =>
   `Pod ${pod.metadata.name} is the last working replica, and ` +
   `${isAllocator(pod) ? 'matchmakers need it' : 'drains need it to wait for players'}. It can go once another ` +
   `replica can take over. If none can within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;

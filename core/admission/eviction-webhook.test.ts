@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isHeldByEvictionWebhook } from './eviction-webhook.ts';
+import { isCoveredByEvictionWebhook } from './eviction-webhook.ts';
 import { ALLOW_REMOVAL_ANNOTATION } from './protection.ts';
 
 test.each([
@@ -9,6 +9,6 @@ test.each([
   [{ namespace: 'operators', name: 'holdfast-a' }, false],
   [{ namespace: 'kube-system', name: 'match-a' }, false],
   [{ namespace: 'games', name: 'match-a', annotations: { [ALLOW_REMOVAL_ANNOTATION]: 'true' } }, false],
-])('the pod %j is held: %s', (metadata, isHeld) => {
-  expect(isHeldByEvictionWebhook({ metadata } as Pod, 'operators')).toBe(isHeld);
+])('the pod %j is covered: %s', (metadata, isCovered) => {
+  expect(isCoveredByEvictionWebhook({ metadata } as Pod, 'operators')).toBe(isCovered);
 });

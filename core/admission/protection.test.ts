@@ -74,10 +74,10 @@ const claimed = (secondsAgo = 0) =>
     .annotated({ [CLAIMED_AT_ANNOTATION]: iso(NOW - secondsAgo * 1000) });
 
 test.each([
-  ['a claimed pod without a hook', claimed(9999), fleet, { isHeldByClaim: true }],
-  ['a claimed pod that is not ready', claimed().notReady(), fleet, { isHeldByClaim: true }],
-  ['a claimed pod after the removal of spec.fleet', claimed(9999), workload, { isHeldByClaim: true }],
-  ['a claim that has not expired', claimed(59), expiring, { isHeldByClaim: true }],
+  ['a claimed pod without a hook', claimed(9999), fleet, { isBlockedByClaim: true }],
+  ['a claimed pod that is not ready', claimed().notReady(), fleet, { isBlockedByClaim: true }],
+  ['a claimed pod after the removal of spec.fleet', claimed(9999), workload, { isBlockedByClaim: true }],
+  ['a claim that has not expired', claimed(59), expiring, { isBlockedByClaim: true }],
   ['an expired claim', claimed(60), expiring, { mustAsk: true, mustEndClaim: true }],
   ['a free pod', pod().with(inState('free')), expiring, { mustRetire: true, mustAsk: true }],
   ['a free pod after the removal of spec.fleet', pod().with(inState('free')), aWorkload(), { mustRetire: true }],

@@ -18,7 +18,7 @@ export const ALLOW_REMOVAL_ANNOTATION = 'holdfast.dev/allow-removal';
 /** What must happen before a pod is removed. If no field is set, it may be removed at once. */
 interface Protection {
   /** The claim must end. */
-  isHeldByClaim?: boolean;
+  isBlockedByClaim?: boolean;
   /** The pod must be labeled `retired`, or be closed if it is shared. Otherwise it could be claimed between the review and its removal. */
   mustRetire?: boolean;
   /** `decideRemoval` must judge the pod's HookRuns and players. */
@@ -50,7 +50,7 @@ export function toEviction(
 export function getProtection(stop: Stop): Protection {
   const { pod, workload } = stop;
   const decision = decideStop(stop);
-  if (decision.next === 'claim') return { isHeldByClaim: true };
+  if (decision.next === 'claim') return { isBlockedByClaim: true };
   const mustAsk = decision.next !== 'stop' || needsQuery(decision.permit);
   // An offer outlasts `spec.fleet` until the leader withdraws it.
   const isClaimable =

@@ -27,7 +27,7 @@ export interface NewClaim {
   actions?: Actions;
 }
 
-export interface HeldClaim extends NewClaim {
+export interface StoredClaim extends NewClaim {
   atMs: number;
 }
 
@@ -54,7 +54,7 @@ export function listClaimIds(pod: Pod): string[] {
     .map((key) => key.slice(SHARED_CLAIM_PREFIX.length));
 }
 
-function readClaim(pod: Pod, id: string): HeldClaim {
+function readClaim(pod: Pod, id: string): StoredClaim {
   if (!isShared(pod)) return { id, atMs: claimedAtMs(pod), data: claimDataOf(pod) };
   const text = pod.metadata.annotations?.[keyOf(id)] ?? '';
   const space = text.indexOf(' ');
@@ -63,13 +63,13 @@ function readClaim(pod: Pod, id: string): HeldClaim {
 }
 
 /** Oldest first. */
-export const listClaims = (pod: Pod): HeldClaim[] =>
+export const listClaims = (pod: Pod): StoredClaim[] =>
   listClaimIds(pod)
     .map((id) => readClaim(pod, id))
     .sort((a, b) => a.atMs - b.atMs);
 
 /** Finds a join too. Undefined also if the match cannot be going on any more. A pod never comes back from that. */
-export function findOpenClaim(pod: Pod, id: string): HeldClaim | undefined {
+export function findOpenClaim(pod: Pod, id: string): StoredClaim | undefined {
   const { labels = {} } = pod.metadata;
   const hasClaim = isShared(pod) ? keyOf(id) in labels : hasHolder(pod, id);
   return hasClaim && isActive(pod) && !hasGameExited(pod, undefined) ? readClaim(pod, id) : undefined;

@@ -38,8 +38,8 @@ export interface BaseSnapshot extends Revisions {
   partition: number;
   goals: Sizes;
   /** No pod is replaced. Scaling continues. */
-  isHeld: boolean;
-  /** Held until its Release admits it. */
+  isBlocked: boolean;
+  /** Blocked until its Release admits it. */
   isUnadmitted: boolean;
   isReached: boolean;
   /** A canary without pods proves nothing, so the rollout does not advance until the Deployment is scaled up. */

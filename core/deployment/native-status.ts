@@ -89,7 +89,15 @@ const settlesAtMs = ({ traffic }: Snapshot): number =>
 const attemptStartMs = ({ record }: Snapshot): number => record?.last?.view.movesSinceMs ?? 0;
 
 /** A canary that waits for a step, a user or a prewarm counts as paused, so that its deadline does not run. */
-function isWaiting({ deployment, record, rolloutSpec, isReached, isHeld, awaitsReplicas, problem }: Snapshot): boolean {
+function isWaiting({
+  deployment,
+  record,
+  rolloutSpec,
+  isReached,
+  isBlocked,
+  awaitsReplicas,
+  problem,
+}: Snapshot): boolean {
   const { phase, stepIndex = 0, stepCount = rolloutSpec.steps.length } = record?.last?.view ?? {};
   if (isPausedByUser(deployment)) return true;
   // Helm would otherwise time out on every upgrade of a Deployment that an autoscaler has parked.
@@ -97,7 +105,7 @@ function isWaiting({ deployment, record, rolloutSpec, isReached, isHeld, awaitsR
   // The old pods stay until the confirmation, and a route that is applied again does not end a pause.
   const { pause, release } = record?.last?.view ?? {};
   if (record?.traffic && problem === undefined && (pause !== undefined || release?.gate === 'Updated')) return true;
-  return phase !== 'Aborted' && problem === undefined && (isHeld || (isReached && stepIndex < stepCount));
+  return phase !== 'Aborted' && problem === undefined && (isBlocked || (isReached && stepIndex < stepCount));
 }
 
 function assessProgress(

@@ -75,12 +75,12 @@ function growStableFirst(snapshot: Snapshot, write: TrafficAction | undefined): 
 }
 
 function expectsChange(snapshot: Snapshot, { terminatingReplicas }: DeploymentStatus): boolean {
-  const { form, record, isHeld, isReached, awaitsReplicas } = snapshot;
+  const { form, record, isBlocked, isReached, awaitsReplicas } = snapshot;
   // Each pod that ends changes the status, and would otherwise start a workflow.
   if (form === 'replace' && (terminatingReplicas ?? 0) > 0) return true;
   const { pause, phase, release } = record?.last?.view ?? {};
   const isAtRest = record === undefined || pause !== undefined || phase === 'Aborted' || release?.gate === 'Updated';
-  return !(isHeld || isLeftToNative(snapshot) || (isReached && (awaitsReplicas || isAtRest)));
+  return !(isBlocked || isLeftToNative(snapshot) || (isReached && (awaitsReplicas || isAtRest)));
 }
 
 /** In the annotation form, the native controller runs a Deployment whose template is the first or the stable revision. */
@@ -214,8 +214,8 @@ function planSignal(snapshot: Snapshot): RolloutSignal | undefined {
     : undefined;
 }
 
-function mustAbortAtDeadline({ form, deployment, record, stable, isHeld, isReached }: Snapshot): boolean {
-  if (record?.last?.view.abortsAtDeadline !== true || stable === undefined || isHeld || isReached) return false;
+function mustAbortAtDeadline({ form, deployment, record, stable, isBlocked, isReached }: Snapshot): boolean {
+  if (record?.last?.view.abortsAtDeadline !== true || stable === undefined || isBlocked || isReached) return false;
   // In the paused form, `Progressing` belongs to the native controller, and may be about an earlier rollout.
   const type = form === 'paused' ? 'Stalled' : 'Progressing';
   return findCondition(conditionsOf(deployment), type)?.reason === 'ProgressDeadlineExceeded';

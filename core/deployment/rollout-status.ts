@@ -91,8 +91,8 @@ function findStall(snapshot: Snapshot, isLate: boolean): Problem | undefined {
 
 /** In the other forms, the `Progressing` condition holds the clock. */
 function findProgress(snapshot: Snapshot): PausedFormProgress {
-  const { input, form, record, target, sets, isHeld, isReached } = snapshot;
+  const { input, form, record, target, sets, isBlocked, isReached } = snapshot;
   const deadlineMs = deadlineMsOf(snapshot);
-  if (form !== 'paused' || deadlineMs === undefined || record === undefined || isHeld || isReached) return {};
+  if (form !== 'paused' || deadlineMs === undefined || record === undefined || isBlocked || isReached) return {};
   return trackProgress({ record, target, sets }, { deadlineMs, nowMs: input.nowMs });
 }

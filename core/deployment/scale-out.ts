@@ -51,8 +51,8 @@ function chooseReplicaSet(snapshot: Snapshot, record: RolloutRecord | undefined)
   }
   const stable = sets.find(({ metadata }) => metadata.name === record?.from);
   const isWaiting = record?.last?.view.release?.gate === 'Waiting' && snapshot.budget.isRolling;
-  const isHeldBack =
+  const isStableKept =
     isAborted(record) || isWaiting || Number.parseInt(String(record?.last?.allowance.partition), 10) !== 0;
-  if (stable !== undefined && (isActive(stable) || isHeldBack || !sets.some(isActive))) return stable;
+  if (stable !== undefined && (isActive(stable) || isStableKept || !sets.some(isActive))) return stable;
   return sets.toSorted((a, b) => sizeOf(a) - sizeOf(b) || lowestRevisionFirst(a, b)).at(-1);
 }

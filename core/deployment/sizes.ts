@@ -14,25 +14,26 @@ import type { DeploymentAction, ReplicaSetUpdate } from './types.ts';
 export function planSizes(snapshot: Snapshot): DeploymentAction | undefined {
   if (snapshot.traffic) return planTrafficGoals(snapshot);
   const scaling = needsScaling(snapshot) ? toUpdate(snapshot, scaleOnly(snapshot)) : undefined;
-  if (scaling !== undefined || snapshot.isHeld) return scaling;
+  if (scaling !== undefined || snapshot.isBlocked) return scaling;
   return snapshot.budget.isRolling ? planRollingUpdate(snapshot) : planRecreate(snapshot);
 }
 
 /** The goals need no budget, because the stable revision keeps all its pods. */
 function planTrafficGoals(snapshot: Snapshot): DeploymentAction | undefined {
-  const { goals, target, isHeld } = snapshot;
+  const { goals, target, isBlocked } = snapshot;
   const update = toUpdate(
     snapshot,
     new Map([...goals].filter(([set, size]) => exists(set) && (isActive(set) || size > 0))),
   );
   return (
-    update ?? (exists(target) || isHeld || !goals.has(target) ? undefined : toCreate(snapshot, goals.get(target) ?? 0))
+    update ??
+    (exists(target) || isBlocked || !goals.has(target) ? undefined : toCreate(snapshot, goals.get(target) ?? 0))
   );
 }
 
 /** A running canary follows its partition instead, once its ReplicaSet exists. */
-function needsScaling({ deployment, form, sets, budget, isHeld, partition, target }: Snapshot): boolean {
-  if (!isHeld) return (partition === 0 || !exists(target)) && isScalingEvent(sets, budget.replicas);
+function needsScaling({ deployment, form, sets, budget, isBlocked, partition, target }: Snapshot): boolean {
+  if (!isBlocked) return (partition === 0 || !exists(target)) && isScalingEvent(sets, budget.replicas);
   // Between scaling events, the native controller fills a paused rollout up to its surge. A paused canary is left alone.
   const isNativePause = form === 'replace' && isPausedByUser(deployment) && partition === 0;
   const total = sumOf(sets, sizeOf);

@@ -70,12 +70,12 @@ function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
     isPausedByBackgroundHook(view) ||
     view?.pause?.reason === 'PausedByLostRun' ||
     (allowance?.paused === true && view?.pause?.reason === 'PausedByUser');
-  const isHeld =
+  const isBlocked =
     [problem, prewarmHold, isUnadmitted].some(Boolean) ||
     (isPausedByUser(deployment) && !isAborted) ||
     isPausedByCommand ||
     (isAborted && stable === undefined);
-  const isReached = !isHeld && exists(target) && areGoalsReached(sets, goals, target);
+  const isReached = !isBlocked && exists(target) && areGoalsReached(sets, goals, target);
   const isCanary = form !== 'paused' && stable !== undefined && target === newSet && hasChecksLeft(record, rolloutSpec);
   const awaitsReplicas = budget.replicas === 0 && isCanary;
   const { partition } = split;
@@ -87,7 +87,7 @@ function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
     target,
     partition,
     goals,
-    isHeld,
+    isBlocked,
     isUnadmitted,
     isReached,
     awaitsReplicas,

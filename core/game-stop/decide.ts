@@ -25,7 +25,7 @@ export function decideStop(asked: Stop): StopDecision {
   // A plan asks about every old pod, and most workloads have nothing to wait for.
   if (!asksBeforeStop(workload, stop.cause) && !hasMatch(stop)) return allow('none');
   const server = readServerState(stop);
-  if (isHeldByClaim(stop, server)) return { next: 'claim' };
+  if (isBlockedByClaim(stop, server)) return { next: 'claim' };
   const hook = judgeHook(stop, server);
   if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
   const check = countsPlayers ? judgePlayers(stop, server, hook) : 'none';
@@ -49,7 +49,7 @@ export const asksBeforeStop = (workload: WorkloadOrGuard, cause: StopCause): boo
   (workload.spec.players ?? findStopHookType(workload, cause)) !== undefined;
 
 /** Only a matchmaker's claim counts. The check for players covers a pod that Holdfast has claimed for them. */
-function isHeldByClaim(stop: Stop, { process, players }: ServerState): boolean {
+function isBlockedByClaim(stop: Stop, { process, players }: ServerState): boolean {
   const { pod, workload, cause, nowMs } = stop;
   if (!hasMatch(stop)) return false;
   if (cause === 'eviction' ? process === 'lost' || players === 'none' : isListedForDeletion(pod, workload))

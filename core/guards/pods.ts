@@ -85,7 +85,7 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
     pod,
     {
       [GUARD_LABEL]: state.guard.metadata.name,
-      [HELD_LABEL]: isHeld(state, server) ? 'true' : null,
+      [HELD_LABEL]: blocksEviction(state, server) ? 'true' : null,
       [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
       ...(isNeverOccupied && { [PLAYERS_LABEL]: 'starting' }),
     },
@@ -129,7 +129,7 @@ function isAfterAnswer(guard: PlayerGuard, { metadata }: Pod): boolean {
   return hash === queryHashOf(guard) && isLater && isQueried(guard, []);
 }
 
-function isHeld({ guard, nowMs, maxDrainMs }: GuardState, { pod, node }: GuardedPod): boolean {
+function blocksEviction({ guard, nowMs, maxDrainMs }: GuardState, { pod, node }: GuardedPod): boolean {
   if (!mayHavePlayers(pod) || findDrainDeadline(node, maxDrainMs, nowMs)?.hasPassed) return false;
   const stop = toGuardedStop(pod, guard, { node, nowMs });
   return stop !== undefined && decideStop(stop).next !== 'stop';

@@ -27,14 +27,14 @@ const REQUIREMENTS: Record<string, Requirement[]> = {
 /** A namespace with a PlayerGuard always has this one, because on a small cluster the leader fails together with the webhook. */
 export const GUARD_BUDGET = 'holdfast-guards';
 
-export const isHeldByBudget = (pod: Pod): boolean => pod.metadata.labels?.[HELD_LABEL] === 'true' && isActive(pod);
+export const isInGuardBudget = (pod: Pod): boolean => pod.metadata.labels?.[HELD_LABEL] === 'true' && isActive(pod);
 
 /**
  * Unlike the others it is met, so it raises no alert while it stands. `maxUnavailable: 0` would count the replicas that the
  * owners want, and so allow an eviction for each pod that a scale-in waits for.
  */
 export const planGuardBudget = (pods: readonly Pod[]): { minAvailable: number; selector: LabelSelector } => ({
-  minAvailable: pods.filter(isHeldByBudget).length,
+  minAvailable: pods.filter(isInGuardBudget).length,
   selector: { matchLabels: { [HELD_LABEL]: 'true' } },
 });
 

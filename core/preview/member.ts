@@ -29,21 +29,24 @@ interface Outlook {
   rollout: RolloutPreview | undefined;
   power: VmPreview['power'] | undefined;
   /** It waits for its admission. */
-  isHeld: boolean;
+  isAwaitingAdmission: boolean;
   hasReplicas: boolean;
   /** Only for a member that the apply creates. */
   createdAtMs: number | undefined;
 }
 
 /** Adds the revisions that the controller has yet to report. Like the whole plan, it assumes that pods get ready. */
-export function expectMember(member: Member, { rollout, power, isHeld, hasReplicas, createdAtMs }: Outlook): Member {
+export function expectMember(
+  member: Member,
+  { rollout, power, isAwaitingAdmission, hasReplicas, createdAtMs }: Outlook,
+): Member {
   // A stopped VM counts as available.
   const isOn = power === 'start' || (power !== 'stop' && (member.isServing || !member.isAvailable));
   const expected = { ...member, isServing: member.kind === 'ComputeNode' ? isOn : hasReplicas };
   if (createdAtMs !== undefined) return { ...expected, createdAtMs, state: 'Current', template: 'new', stable: 'new' };
   if (rollout === undefined || member.state === 'Unmanaged') return expected;
   const revisions = { template: hashOfRevision(rollout.toRevision), stable: hashOfRevision(rollout.fromRevision) };
-  if (isHeld) return { ...expected, ...revisions, state: 'Waiting', gate: 'Waiting' };
+  if (isAwaitingAdmission) return { ...expected, ...revisions, state: 'Waiting', gate: 'Waiting' };
   const isEnded = rollout.state === 'rollsBack' && rollout.supersedes !== undefined;
   return { ...expected, ...revisions, ...(isEnded && { state: 'Current', gate: undefined }) };
 }

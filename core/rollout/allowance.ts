@@ -3,7 +3,7 @@
 import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
-import { isAwaitingAdmission, isHeld, isMemberReturn, isPaused, type RolloutState } from './state.ts';
+import { isAwaitingAdmission, isMemberReturn, isPaused, isPausedOutsideStep, type RolloutState } from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Allowance, Step } from './types.ts';
@@ -57,7 +57,10 @@ export function allowanceOf(state: RolloutState): Allowance {
 
 /** A Deployment replaces its canary pods during a pause too. */
 const isTimingCanary = (state: RolloutState): boolean =>
-  state.rulesVersion >= 11 && state.pause?.endsAtMs !== undefined && !isHeld(state) && hasSpecPartition(state);
+  state.rulesVersion >= 11 &&
+  state.pause?.endsAtMs !== undefined &&
+  !isPausedOutsideStep(state) &&
+  hasSpecPartition(state);
 
 /** A weight stays in effect for the following steps, and `canaryReplicas` until the next weight. */
 export function effectiveTraffic(steps: Step[], index: number): Allowance['traffic'] {

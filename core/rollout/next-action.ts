@@ -6,7 +6,7 @@ import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToCo
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isHeld, type RolloutState } from './state.ts';
+import { currentStep, isPausedOutsideStep, type RolloutState } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -64,7 +64,7 @@ function backgroundAction(state: RolloutState): RolloutAction | undefined {
 
 function createHookRunAction(state: RolloutState): RolloutAction | undefined {
   const template = currentStep(state)?.hook?.templateName;
-  if (state.hook?.status !== 'wanted' || isHeld(state) || template === undefined) return undefined;
+  if (state.hook?.status !== 'wanted' || isPausedOutsideStep(state) || template === undefined) return undefined;
   if (isHookWaitingForPods(state)) return undefined;
   const { stepIndex, stepsHash } = state;
   return { act: 'create-hook-run', stepIndex, attempt: state.hook.attempt, stepsHash, template };
@@ -95,7 +95,7 @@ const retryWait = (state: RolloutState, untilMs: number): Wait => ({
 export function stepWait(state: RolloutState): Wait | undefined {
   if (state.closed) return undefined;
   const key = `${state.stepIndex} ${state.part} ${state.partSinceMs} ${waitKind(state)}`;
-  const untilMs = isHeld(state) ? undefined : (state.pause?.endsAtMs ?? exceedsAtMs(state));
+  const untilMs = isPausedOutsideStep(state) ? undefined : (state.pause?.endsAtMs ?? exceedsAtMs(state));
   return { key, summary: timerSummary(state), ...(untilMs === undefined ? {} : { untilMs }) };
 }
 

@@ -198,12 +198,12 @@ export const currentStep = (state: RolloutState): Step | undefined => state.step
 export const skipsSteps = (state: Pick<RolloutState, 'rolledBack' | 'skipReason'>): boolean =>
   state.rolledBack || state.skipReason !== undefined;
 
-/** A pause that is independent of the current step: a hold, or a failed background hook. */
-export const isHeld = (state: RolloutState): boolean =>
+/** By `state.hold`, or by a failed background hook. */
+export const isPausedOutsideStep = (state: RolloutState): boolean =>
   state.hold !== undefined || state.background?.failure !== undefined;
 
 /** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
-export const isPaused = (state: RolloutState): boolean => isHeld(state) || state.pause !== undefined;
+export const isPaused = (state: RolloutState): boolean => isPausedOutsideStep(state) || state.pause !== undefined;
 
 export const isAwaitingAdmission = (state: RolloutState): boolean =>
   state.release?.gate === 'Waiting' && state.aborted === undefined;
@@ -219,7 +219,7 @@ export const isMemberReturn = ({
 
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>
-  isHeld(state) || isAwaitingAdmission(state) || state.aborted !== undefined || state.closed !== undefined;
+  isPausedOutsideStep(state) || isAwaitingAdmission(state) || state.aborted !== undefined || state.closed !== undefined;
 
 /** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -78,11 +78,11 @@ function recordLoweredPartition(
   basis: PlanBasis,
   { reached, partition, asked: inSpec }: ProgressObservation,
 ): boolean {
-  const isHeld = sent.partition !== 0 && sent.answered === reachedKey(basis, sent.partition);
+  const wasAtPartition = sent.partition !== 0 && sent.answered === reachedKey(basis, sent.partition);
   // A scale-in also lowers the resolved partition, so compare the value in the spec.
   const isEdited = sent.written !== inSpec?.partition;
   const isLowered = typeof sent.partition === 'string' || partition < sent.partition;
-  if (reached || !isHeld || !isEdited || !isLowered) return false;
+  if (reached || !wasAtPartition || !isEdited || !isLowered) return false;
   Object.assign(sent, { reached: '', answered: '' });
   return true;
 }

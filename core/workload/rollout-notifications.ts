@@ -114,7 +114,7 @@ export function collectRolloutSignals(
   if (rollout !== null && rollout.number !== basis.number) return {};
   const written = observation.asked?.partition;
   if (observation.partition > 0 && written !== undefined) sent.kept = keptPartitionKey(state, written);
-  const heldBy = partitionHeldAtZero(state, observation);
+  const heldBy = findPartitionScaledToZero(state, observation);
   const partition = heldBy ?? observation.partition;
   const isNewlyReached = observation.reached && (!isReachedSent(state, basis) || sent.partition !== partition);
   if (observation.reached) Object.assign(sent, { reached: keyOf(basis), partition, written });
@@ -167,7 +167,7 @@ const keptPartitionKey = ({ rollout }: WorkloadState, written: IntOrString): str
  * Returns the spec's partition if it resolves to 0 only because of a scale-in. It still keeps a rollout without steps
  * open, or a later scale-out would create only new pods. A percentage that never kept a pod does not count.
  */
-function partitionHeldAtZero(state: WorkloadState, observation: Partitions): IntOrString | undefined {
+function findPartitionScaledToZero(state: WorkloadState, observation: Partitions): IntOrString | undefined {
   const written = observation.asked?.partition;
   if (written === undefined || observation.partition > 0) return undefined;
   return typeof written === 'number' || state.sent.kept === keptPartitionKey(state, written) ? written : undefined;

@@ -132,11 +132,11 @@ class World {
       );
       const mayPlay =
         labels![STATE_LABEL] === 'claimed' || this.players.get(name) || this.keptOut.get(namespace) === 'all';
-      const isHeld = this.webhook !== 'open' && namespace !== UNCOVERED && mayPlay;
+      const blocksEviction = this.webhook !== 'open' && namespace !== UNCOVERED && mayPlay;
       return {
         name,
         is: selecting.length,
-        should: isHeld && annotations![ALLOW_REMOVAL_ANNOTATION] !== 'true' ? 1 : 0,
+        should: blocksEviction && annotations![ALLOW_REMOVAL_ANNOTATION] !== 'true' ? 1 : 0,
       };
     });
   }

@@ -56,7 +56,7 @@ export async function judgeStop(
   const { pod } = stop;
   const { signal } = review;
   const protection = getProtection(stop);
-  if (protection.isHeldByClaim) return await judgeClaim(ports, pod, review);
+  if (protection.isBlockedByClaim) return await judgeClaim(ports, pod, review);
   const failure = protection.mustRetire ? await retire(ports, stop, review, mayRetry) : undefined;
   if (failure !== undefined) return failure;
   const response = protection.mustAsk

@@ -6,7 +6,7 @@
 
 import {
   decideLastReplica,
-  describeHeldReplica,
+  describeBlockedEviction,
   isAdmissionServer,
   isAllocator,
   RECOVERY_MS,
@@ -51,7 +51,7 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
       recoveryMs,
       nowMs: clocks.earliestMs(),
     });
-    if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
+    if (decision === 'block') return { allowed: false, message: describeBlockedEviction(pod) };
     // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
     if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {
       await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });

@@ -43,10 +43,10 @@ export class DelayedFleets {
     this.#shortages = new Map();
     return this.#ports.stores.gameDeployments
       .list()
-      .filter((fleet) => this.#isHeld(fleet) || this.#isOverdue(fleet, previous.get(fleet.metadata.uid)));
+      .filter((fleet) => this.#isTakenOver(fleet) || this.#isOverdue(fleet, previous.get(fleet.metadata.uid)));
   }
 
-  #isHeld(fleet: GameWorkload): boolean {
+  #isTakenOver(fleet: GameWorkload): boolean {
     const { reason, lastTransitionTime } = findOutageCondition(fleet) ?? {};
     // Just after an outage, its workflow may need a replay and lose its first tasks. Taking the fleet a second time is slow.
     if (reason === OUTAGE_FINDING.reason) return expectsLeader(fleet);

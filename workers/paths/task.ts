@@ -4,7 +4,7 @@ import { listControlled, type Ports, type RecorderPorts } from '../../activities
 import { listCachedWorkloads, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { fleetOf } from '../../core/claims/claim.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
-import { isHeldByBudget } from '../../core/paths/fallback-budgets.ts';
+import { isInGuardBudget } from '../../core/paths/fallback-budgets.ts';
 import {
   type ClosedPath,
   describeAdmissionPath,
@@ -70,15 +70,15 @@ function protectWithoutWebhook(ports: PathPorts, check: WebhookCheck): () => voi
     isUrgent: true,
     watch: ({ add, interrupt }) => [
       check.start(() => interrupt(BUDGETS)),
-      ...(ports.guardStores ? watchHeldPods(ports.guardStores, () => add(BUDGETS)) : []),
+      ...(ports.guardStores ? watchGuardBudgetPods(ports.guardStores, () => add(BUDGETS)) : []),
     ],
     reconcile: (_, signal) => syncFallbackBudgets(ports, { failures: check.failures, covers }, signal),
   });
 }
 
-const watchHeldPods = ({ guards, pods }: GuardStores, onChange: () => void): Unsubscribe[] => [
+const watchGuardBudgetPods = ({ guards, pods }: GuardStores, onChange: () => void): Unsubscribe[] => [
   guards.onChange(({ kind }) => kind !== 'modified' && onChange()),
-  pods.onChange((change) => hasChanged(change, isHeldByBudget) && onChange()),
+  pods.onChange((change) => hasChanged(change, isInGuardBudget) && onChange()),
 ];
 
 function reportPaths(ports: PathPorts, check: WebhookCheck): () => void {

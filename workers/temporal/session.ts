@@ -136,7 +136,7 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
     if (config.trialVolumeSize !== '') await setTrialRetention(temporal, config.trialVolumeSize);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(target);
-    const close = () => Promise.all([closeUnlessHeld(connections.native), temporal.close()]).then(() => undefined);
+    const close = () => Promise.all([closeUnlessInUse(connections.native), temporal.close()]).then(() => undefined);
     const connections: Connections = { ...temporal, target, native, writeCheck, close };
     return connections;
   } catch (error) {
@@ -146,7 +146,7 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
 }
 
 /** A standby's workers have never run, and hold the connection until the process exits. */
-async function closeUnlessHeld(native: NativeConnection): Promise<void> {
+async function closeUnlessInUse(native: NativeConnection): Promise<void> {
   try {
     await native.close();
   } catch (error) {

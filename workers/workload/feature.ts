@@ -8,7 +8,7 @@ import { createRolloutActivities, type RolloutPorts } from '../../activities/rol
 import { createChangeReader, templatesOfRevisions } from '../../activities/rollout/read-change.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
-import { isHeldByEvictionWebhook } from '../../core/admission/eviction-webhook.ts';
+import { isCoveredByEvictionWebhook } from '../../core/admission/eviction-webhook.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import { CLAIM_POLICY } from '../../crds/api.ts';
@@ -49,7 +49,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const isTemporalUnavailable = (): boolean => isFallbackDue('gates');
   const evictionWaits = (pod: Pod): boolean =>
-    config.hasEvictionWebhook && isHeldByEvictionWebhook(pod, config.leaderElectionNamespace);
+    config.hasEvictionWebhook && isCoveredByEvictionWebhook(pod, config.leaderElectionNamespace);
   // The namespace is part of status messages, so the resync needs it to recompute the same status.
   const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
     ...withRejectedStatusEvents(ports),

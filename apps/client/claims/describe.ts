@@ -1,6 +1,6 @@
 /** What the CLI and the dashboard say about claimed pods. */
 import { isJoined, listHolderIds } from '../../../core/claims/joins.ts';
-import type { HeldClaim } from '../../../core/claims/matches.ts';
+import type { StoredClaim } from '../../../core/claims/matches.ts';
 import { type Address, addressOf } from '../../../core/pods/host-ports.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import { isAborted } from '../../../core/reasons.ts';
@@ -29,7 +29,7 @@ export interface Claim extends Address {
   heldBy?: string[];
 }
 
-export const toClaim = (pod: Pod, { id, atMs }: HeldClaim): Claim => ({
+export const toClaim = (pod: Pod, { id, atMs }: StoredClaim): Claim => ({
   id: id || undefined,
   pod: pod.metadata.name,
   node: pod.spec.nodeName,

@@ -26,10 +26,10 @@ const UNRECORDED_VERSION = '0.2.0 or older';
 export async function findLeader(context: DoctorContext): Promise<Lease | undefined> {
   const lease = await findLease(context);
   if (lease === undefined) return undefined;
-  const isHeld = Boolean(lease.spec?.holderIdentity);
-  if (isHeld && isRecent(lease, context.nowMs)) return lease;
+  const hasHolder = Boolean(lease.spec?.holderIdentity);
+  if (hasHolder && isRecent(lease, context.nowMs)) return lease;
   // In an upgrade, the Lease is free between the last old replica and the first new one.
-  if (!isHeld && !isRecent(lease, context.nowMs) && !isRollingOut(context.installation.controller)) return undefined;
+  if (!hasHolder && !isRecent(lease, context.nowMs) && !isRollingOut(context.installation.controller)) return undefined;
   // The clocks may differ, so only the lack of a renewal proves that the holder is gone.
   let latest = lease;
   const isRenewed = async (): Promise<boolean> => {

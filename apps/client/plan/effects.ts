@@ -173,8 +173,8 @@ async function addPreview({ plan, live, applied }: Draft, context: PreviewContex
   } else plan.vm = takeFindings(plan, previewComputeNode(context, edit as Edit<ComputeNode>));
   if (hasReleaseLabel(edit.applied))
     plan.blockers.push(...describeUnmanaged(await judgeMember(context, edit)).map(toFinding));
-  const isHeld = plan.workload?.steps.some(({ waitsFor }) => waitsFor?.includes('Release'));
-  if (isHeld || plan.vm?.machineChange?.appliesAt === 'release') await addAdmission(plan, edit, context);
+  const isAwaitingAdmission = plan.workload?.steps.some(({ waitsFor }) => waitsFor?.includes('Release'));
+  if (isAwaitingAdmission || plan.vm?.machineChange?.appliesAt === 'release') await addAdmission(plan, edit, context);
 }
 
 async function addConfigCauses(plan: DraftPlan, edit: Edit<GameWorkload>, context: PreviewContext): Promise<void> {

@@ -90,7 +90,7 @@ async function toExpectedMember({ live, applied, plan }: Partial<Draft>, context
   return expectMember(await judgeMember(context, { live, applied: object }), {
     rollout: plan?.workload?.rollout,
     power: plan?.vm?.power,
-    isHeld: plan?.admission !== undefined,
+    isAwaitingAdmission: plan?.admission !== undefined,
     hasReplicas: spec.replicas !== 0,
     createdAtMs: live === undefined ? context.nowMs : undefined,
   });

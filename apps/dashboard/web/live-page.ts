@@ -22,24 +22,24 @@ type Update = (change: (page: LivePage) => LivePage) => void;
 
 /** `query` selects the page. Undefined opens no stream. */
 export function useLivePage(query: string | undefined): LivePage {
-  const [held, setHeld] = useState<{ query?: string; page: LivePage }>({
+  const [current, setCurrent] = useState<{ query?: string; page: LivePage }>({
     page: { connection: { state: 'connecting' } },
   });
-  const pageFor = ({ query: heldQuery, page }: typeof held): LivePage =>
-    heldQuery === query ? page : { user: page.user, cluster: page.cluster, connection: { state: 'connecting' } };
+  const pageFor = ({ query: currentQuery, page }: typeof current): LivePage =>
+    currentQuery === query ? page : { user: page.user, cluster: page.cluster, connection: { state: 'connecting' } };
   const isVisible = useIsVisible();
   useEffect(() => {
     // A browser opens six connections to a server at most, so hidden tabs give theirs up.
     if (query === undefined || !isVisible) return undefined;
     const stop = new AbortController();
     const update: Update = (change) => {
-      if (!stop.signal.aborted) setHeld((before) => ({ query, page: change(pageFor(before)) }));
+      if (!stop.signal.aborted) setCurrent((before) => ({ query, page: change(pageFor(before)) }));
     };
     update((page) => ({ ...page, connection: { state: 'connecting' } }));
     void follow(query, stop.signal, update);
     return () => stop.abort();
   }, [query, isVisible]);
-  return pageFor(held);
+  return pageFor(current);
 }
 
 async function follow(query: string, signal: AbortSignal, update: Update): Promise<void> {

@@ -66,8 +66,8 @@ export function trackSettling(observed: Observation, { input, record }: BaseSnap
   const { clock, isQuiet } = runClock(observed, nowMs, settleMs);
   const { sinceMs } = clock;
   const patienceMs = Math.max(REPORT_AFTER_MS, problem ? 0 : SETTLES_WITHOUT_VERDICT * settleMs);
-  const isHeldUp = obstacle !== undefined && (canary !== undefined || (isCompleted(record) && !stableService));
-  const reportAtMs = isHeldUp ? sinceMs + patienceMs : Number.POSITIVE_INFINITY;
+  const isObstructed = obstacle !== undefined && (canary !== undefined || (isCompleted(record) && !stableService));
+  const reportAtMs = isObstructed ? sinceMs + patienceMs : Number.POSITIVE_INFINITY;
   const staleAtMs = areRoutesStale ? nowMs + STALE_RECHECK_MS : 0;
   const recheckAtMs = Math.min(...[sinceMs + settleMs, reportAtMs, staleAtMs].filter((atMs) => atMs > nowMs));
   return {

@@ -12,11 +12,11 @@ const arePinned = ({ stableService, canaryService }: Traffic): boolean =>
   pinOf(stableService) !== undefined && pinOf(canaryService) !== undefined;
 
 /** A canary shrinks only with `replicas`, because its pods may be serving. */
-function canarySize(traffic: Traffic, canary: ReplicaSet, { isHeld, record }: BaseSnapshot): number {
+function canarySize(traffic: Traffic, canary: ReplicaSet, { isBlocked, record }: BaseSnapshot): number {
   const { goal, next, problem, budget } = traffic;
   const kept = Math.min(sizeOf(canary), budget.replicas);
   if (!arePinned(traffic) || problem !== undefined) return kept;
-  if (!isHeld) return Math.max(kept, goal.pods);
+  if (!isBlocked) return Math.max(kept, goal.pods);
   // Scaling continues while the rollout is held.
   const hasOwnSize = record?.last?.allowance.traffic?.canaryReplicas !== undefined;
   return hasOwnSize ? kept : Math.max(kept, podsForWeight(next.weight, budget.replicas));
@@ -46,7 +46,7 @@ export const isBackAtRest = ({ isStableAlone, stableService, canaryService }: Tr
 
 export function isTrafficReached(traffic: Traffic, base: BaseSnapshot): boolean {
   const { phase, stable, canary, goal, next, pairs, isSettled, budget } = traffic;
-  if (base.isHeld) return false;
+  if (base.isBlocked) return false;
   if (canary === undefined) return isBackAtRest(traffic) && availableOf(stable) === budget.replicas;
   const hasItsWeight = next.weight === goal.weight && haveWeight(pairs, goal.weight);
   const isRouted = arePinned(traffic) && (phase === 'serving' || !isActive(canary)) && hasItsWeight && isSettled;

@@ -23,13 +23,13 @@ function fitToPods(grant: NonNullable<Share['grant']>, { selected }: Situation):
   return { weight: Math.ceil(grant.weight * share), grant };
 }
 
-export function chooseWeight(situation: Situation, { isHeld }: BaseSnapshot): Share {
+export function chooseWeight(situation: Situation, { isBlocked }: BaseSnapshot): Share {
   const { phase, stored, pairs, goal, isSettled } = situation;
   const current = stored?.weight ?? 0;
   const { grant = { weight: current, pods: 0 } } = stored ?? {};
   if (phase === 'handingOver') return fitToPods(grant, situation);
   if (phase !== 'serving') return { weight: 0 };
-  const mayRaise = isSettled && haveWeight(pairs, current) && !isHeld;
+  const mayRaise = isSettled && haveWeight(pairs, current) && !isBlocked;
   const isGranted = hasCanaryPods(situation) && (mayRaise || goal.weight <= grant.weight);
   return fitToPods(isGranted ? goal : { ...grant, weight: Math.min(grant.weight, goal.weight) }, situation);
 }

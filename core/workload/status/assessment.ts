@@ -69,7 +69,7 @@ export interface WorkloadAssessment {
   /** The same for host ports that the cluster has replaced. */
   staleVariable?: string;
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
-  isHeldByPartition: boolean;
+  isBlockedByPartition: boolean;
 }
 
 const CLOSED_PHASES = new Set<RolloutView['phase']>(['Completed', 'RolledBack', 'Superseded']);
@@ -116,7 +116,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
     failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
     staleVariable: workload.spec.hostPorts && describeStaleVariable(planInput.pods),
-    isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
+    isBlockedByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }
 

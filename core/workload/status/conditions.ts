@@ -72,13 +72,13 @@ export function toCondition(
 
 /** Returns the cause that a user would have to address first, or null if the workload is ready. */
 function findNotReadyCause(assessment: WorkloadAssessment): Finding | null {
-  const { plan, isOpen, pause, blockers, isHeldByPartition } = assessment;
+  const { plan, isOpen, pause, blockers, isBlockedByPartition } = assessment;
   const cause = assessment.invalid ?? assessment.suspended ?? describeAbort(assessment);
   if (cause !== null) return cause;
   if (isOpen && pause !== null) return pause;
   const worst = blockers.find(needsUserAction) ?? blockers[0];
   if (worst !== undefined) return worst;
-  if (isHeldByPartition) return partitionReached(assessment);
+  if (isBlockedByPartition) return partitionReached(assessment);
   if (isOpen) return rolloutInProgress(assessment);
   if (plan.counts.isRefilling) return null;
   const unreserved = plan.resolved.replicas - countReserved(plan);
@@ -133,7 +133,7 @@ function computeProgressing(assessment: WorkloadAssessment): ConditionResult {
   if (cause !== null) return { status: 'Unknown', ...cause, reason: 'RolloutPaused' };
   return {
     status: 'True',
-    ...(assessment.isHeldByPartition ? partitionReached(assessment) : rolloutInProgress(assessment)),
+    ...(assessment.isBlockedByPartition ? partitionReached(assessment) : rolloutInProgress(assessment)),
   };
 }
 

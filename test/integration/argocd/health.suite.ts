@@ -119,7 +119,7 @@ const inNamespace = (namespace: string, object: { metadata: object }) => ({
 });
 
 /** Compares the message too, because a status that is older than the spec is also Progressing. */
-async function isHeldByRelease(app: TestApplication, name: string) {
+async function isPausedByRelease(app: TestApplication, name: string) {
   await eventually(`Argo CD shows that ${name} waits for its Release`, async () => {
     const { conditions = [] } = (await app.get(`gamedeployment/${name}`)).status ?? {};
     const ready = (conditions as Condition[]).find(({ type }) => type === 'Ready');
@@ -161,7 +161,7 @@ function testReleases(argo: ArgoCdFixture) {
     const app = await createApplication(argo, `several-waves-${wave}`);
     await app.isHealthyAt(await app.commit(inWaves([], '1')));
     const stuck = await app.commit(inWaves([0, 1, 2], '2'));
-    await isHeldByRelease(app, 'test');
+    await isPausedByRelease(app, 'test');
     await app.hasSync(stuck, 'Running');
     expect((await app.get('release/shards')).spec.version).toBe('1');
     await app.isHealthyAt(await app.commit(inWaves([wave, wave, wave], '2')));
@@ -180,7 +180,7 @@ function testReleases(argo: ArgoCdFixture) {
     await applyRelease('1');
     await app.isHealthyAt(await commit('1'));
     const revision = await commit('2');
-    for (const member of ['test', 'live']) await isHeldByRelease(app, member);
+    for (const member of ['test', 'live']) await isPausedByRelease(app, member);
     await app.hasSync(revision, 'Running');
     expect(await announced(app)).toBe('1');
     await applyRelease('2');

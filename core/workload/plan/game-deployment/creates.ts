@@ -102,7 +102,7 @@ function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {
   const wanted = Math.min(needed, getCreateLimit(input));
   const atStable = Math.min(wanted, Math.max(0, countStableCreates(snapshot, missing) - (missing - needed)));
   const allocation = allocateIndexes(snapshot, wanted);
-  const count = wanted - (allocation?.heldBack ?? 0);
+  const count = wanted - (allocation?.waiting ?? 0);
   return generatePodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, position) => {
     const revision = position < atStable ? stable : target;
     return {
@@ -141,9 +141,9 @@ export function planCreates(snapshot: DeploymentSnapshot): PartialPlan {
 /** Reports the new pods that are waiting for a terminating pod to free its index. */
 export function reportIndexWait(snapshot: DeploymentSnapshot): Extras {
   const allocation = allocateIndexes(snapshot, Math.min(Math.max(0, countMissingPods(snapshot)), MAX_CREATES));
-  if (allocation === null || allocation.heldBack === 0) return NO_EXTRAS;
+  if (allocation === null || allocation.waiting === 0) return NO_EXTRAS;
   const pod = allocation.leaving?.name ?? '';
-  const waiting = allocation.heldBack === 1 ? '1 new pod waits' : `${allocation.heldBack} new pods wait`;
+  const waiting = allocation.waiting === 1 ? '1 new pod waits' : `${allocation.waiting} new pods wait`;
   const message = `${waiting} for an index; pod ${pod} has one until it is gone.`;
   return { ...NO_EXTRAS, blockers: [{ reason: 'WaitsForIndex', message, pod }], isWaiting: true };
 }

@@ -14,7 +14,7 @@ interface IndexAllocation {
   /** In ascending order. Shorter than requested if the range is exhausted. */
   indexes: number[];
   /** The number of new pods that must wait for the index of a terminating pod. */
-  heldBack: number;
+  waiting: number;
   /** One of those terminating pods, to name in the blocker. */
   leaving?: PodView;
 }
@@ -35,7 +35,7 @@ export function allocateIndexes(snapshot: DeploymentSnapshot, missing: number): 
   const leaving = [...views.filter(({ isTerminating }) => isTerminating), ...finished].filter(({ pod }) =>
     isInRange(getPodIndex(pod)),
   );
-  return { indexes, heldBack: Math.min(missing - indexes.length, leaving.length), leaving: leaving[0] };
+  return { indexes, waiting: Math.min(missing - indexes.length, leaving.length), leaving: leaving[0] };
 }
 
 export function getIndexAssignment(allocation: IndexAllocation | null, position: number): IndexAssignment {

@@ -58,7 +58,7 @@ interface Facts {
   /** The leader has had the time to label it, to remove its label, and to put it into the budget. */
   mustBeLabeled?: boolean;
   mayBeLabeled?: boolean;
-  mustBeHeld?: boolean;
+  mustBlockEviction?: boolean;
   /** Who wants it gone, and the state of its server. A change restarts the time limit. */
   progress?: string;
 }
@@ -101,7 +101,7 @@ export class Promises {
     const { world, pods } = this.#cluster;
     this.#hasAnswerSinceEdit = this.#isQueryProven = false;
     for (const pod of pods) {
-      Object.assign(this.#factsOf(pod), { isAfterProof: false, mustBeHeld: false });
+      Object.assign(this.#factsOf(pod), { isAfterProof: false, mustBlockEviction: false });
       const server = world.serverOf(pod);
       server.isWaived ||= this.#isOverdue(pod);
       for (const what of ['stop', 'label', 'held']) this.#since.delete(`${what} ${pod.metadata.uid}`);
@@ -182,7 +182,7 @@ export class Promises {
       sharedVolume: by === 'owner' && this.#runsBesideAnother(pod, true),
       sharedVolumeInOutage: isOwnerUnasked && this.#cluster.draw.owner === 'SharedVolume',
       evictedInOutage:
-        by === 'drain' && isAdmissionDown && !facts.mustBeHeld && !listMarks(pod).includes('holdfast.dev/held'),
+        by === 'drain' && isAdmissionDown && !facts.mustBlockEviction && !listMarks(pod).includes('holdfast.dev/held'),
       pendingInOutage: by === 'drain' && isAdmissionDown && pod.status?.phase === 'Pending',
     });
     return isExcused ? [] : broken;
@@ -250,8 +250,8 @@ export class Promises {
 
     const isCounted = world.serverOf(pod).players.some((player) => player.isCounted) && this.#mayPoll;
     const isHoldable = isPolled && !isAnnotated(pod) && !(isCordoned && draw.maxDrainSeconds);
-    const isHeldDue = this.#lasts(`held ${uid}`, isCounted && isHoldable, LIMITS.leader);
-    facts.mustBeHeld = isCounted && isHoldable && (isHeldDue || facts.mustBeHeld);
+    const isBlockDue = this.#lasts(`held ${uid}`, isCounted && isHoldable, LIMITS.leader);
+    facts.mustBlockEviction = isCounted && isHoldable && (isBlockDue || facts.mustBlockEviction);
   }
 
   /** After a rollback or an uncordon. Then the hook and the time of that wait count for no later one. */
