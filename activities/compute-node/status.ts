@@ -27,8 +27,7 @@ export async function writeStatus<S extends ComputeNodeStatus>(
   if (canonicalJson(status) === canonicalJson(vm.status)) return { ...vm, status };
   const written = await ports.client.replaceStatus(computeNodes, { ...vm, status });
   recordChanges(ports, vm, status);
-  // An outdated CRD drops the field, and `status` would then repeat the event with each write.
-  recordInterruption(ports, vm, written.status ?? {});
+  recordInterruption(ports, vm, status);
   ports.onStatusWritten(vm.status, status);
   return { ...written, status };
 }

@@ -22,7 +22,7 @@ export interface VmProgress {
     phases: MigrationPhase[];
   };
   next?: Step;
-  /** Absent if the VM is gone, and in the results of releases up to 0.5.0. */
+  /** Absent if the VM is gone. */
   facts?: VmFacts;
 }
 

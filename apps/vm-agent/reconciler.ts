@@ -1,5 +1,7 @@
 /** One step of the agent's loop: observe, decide, save, act. */
+
 import { existsSync } from 'node:fs';
+import { ANNOUNCEMENTS } from '../../core/compute-node/agent-protocol.ts';
 import { GUEST_FROZEN, isGuestFault } from '../../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import { usesTap } from '../../core/compute-node/pod-network.ts';
@@ -273,6 +275,7 @@ export class Reconciler {
     const previous = this.#status;
     const { rootSizeGiB, growthError, dataDiskGrowthError, dataDiskAwaitingBoot } = this.#machine.growthStatus;
     this.#status = {
+      ...ANNOUNCEMENTS.vmAgent,
       state,
       reason,
       message: message?.slice(0, MAX_MESSAGE_LENGTH),
@@ -289,15 +292,10 @@ export class Reconciler {
       dataDiskGrowthError: dataDiskGrowthError?.slice(0, MAX_MESSAGE_LENGTH),
       dataDiskAwaitingBoot,
       firmware: this.#machine.firmware ?? previous?.firmware,
-      canTransfer: true,
       liveBlocker: this.#machine.liveBlocker,
       transfer: this.#transfer.report,
-      canSnapshot: true,
       snapshot: this.#snapshots?.report,
       canProbe: this.#definition && this.#canProbe(this.#definition),
-      hasGuestAgentPort: this.#machine.hasGuestAgentPort ?? previous?.hasGuestAgentPort,
-      hardwareVersion: this.#machine.hardwareVersion ?? previous?.hardwareVersion,
-      canSkipFreeze: true,
       lastFreeze: settleFreeze(previous?.lastFreeze, this.#power ?? INITIAL_STATE),
       ...(boot && this.#machine.guestAgentOf(boot.id).report),
       cdrom: this.#machine.cdrom.report,

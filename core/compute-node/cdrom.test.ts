@@ -7,7 +7,6 @@ import { toMachineCdrom } from './cdrom.ts';
 import type { PowerCommandName } from './commands.ts';
 import { toDefinition } from './definition.ts';
 import { listChangedFields } from './machine-change.ts';
-import { forecastDrain } from './migration/drain-forecast.ts';
 import { findLiveBlocker, findObstacle } from './migration/eligibility.ts';
 import { DEFINITION_ANNOTATION } from './names.ts';
 import { planVm } from './plan.ts';
@@ -81,7 +80,7 @@ test('a guest that runs without its CD, or from an ISO as its root disk, is read
 
 test('a guest whose CD is still being fetched says so, without a Warning', () => {
   const conditionWith = (wanted: object | undefined, isInserted?: boolean) =>
-    withCd(CD, wanted, { agent: { cdrom: { isInserted, canMove: true } } }).condition('CdromUnavailable');
+    withCd(CD, wanted, { agent: { cdrom: { isInserted } } }).condition('CdromUnavailable');
   expect(conditionWith(OTHER, false)).toMatchObject({ status: 'True', reason: 'WaitingForCdrom' });
   expect(deservesWarningEvent(conditionWith(OTHER, false)!)).toBe(false);
   expect(conditionWith(OTHER, true)).toBeUndefined();
@@ -89,33 +88,17 @@ test('a guest whose CD is still being fetched says so, without a Warning', () =>
   expect(conditionWith(undefined, false), 'the CD was ejected').toBeUndefined();
 });
 
-const [OLD, NEW] = [{ isInserted: true }, { isInserted: true, canMove: true }];
-
-test.for<[string, object | undefined, object | undefined, drive?: object, blocker?: string, obstacle?: string]>([
-  ['inserted', CD, CD, NEW],
-  ['replaced', CD, OTHER, NEW],
-  ['inserted by an agent of 0.7', CD, CD, OLD, 'Cdrom'],
-  ['being downloaded by an agent of 0.7', CD, CD, { isInserted: false }, 'Cdrom'],
+test.for<[string, object | undefined, object | undefined, drive?: object, obstacle?: string]>([
+  ['inserted', CD, CD, { isInserted: true }],
+  ['replaced', CD, OTHER, { isInserted: true }],
   ['added', undefined, CD],
   // A drain that allows a reboot must not choose one in this moment.
-  ['being ejected', CD, undefined, OLD, undefined, 'WaitingForGuest'],
+  ['being ejected', CD, undefined, { isInserted: true }, 'WaitingForGuest'],
   ['ejected', CD, undefined, { isInserted: false }],
-])('a live move with a CD that is %s', ([, placed, wanted, cdrom, blocker, obstacle]) => {
+])('a live move with a CD that is %s', ([, placed, wanted, cdrom, obstacle]) => {
   const spec = { migration: { onCordon: 'Live' } };
-  const { vm, instance, status } = withCd(placed, wanted, { spec, agent: { cdrom } });
-  expect([findLiveBlocker(vm, instance)?.reason, findObstacle(vm, instance)?.reason]).toEqual([blocker, obstacle]);
-  const forecast = JSON.stringify(forecastDrain({ ...vm, status }, OPTIONS.nowMs));
-  expect(forecast.includes('spec.cdrom')).toBe(blocker !== undefined);
-});
-
-test('an agent of 0.7, which neither changes a CD nor boots it once, gets a Warning when it is asked to', () => {
-  const warn = (cdrom: object, wanted: object, cd = false) => {
-    const { vm, instance } = withCd(CD, wanted, { agent: { cdrom } });
-    vm.status.power = applyCommand(vm, { name: 'restart', cd, atMs: 1 }, 1) as Power;
-    return findCondition(planVm(vm, instance, OPTIONS).status.conditions, 'CdromUnavailable')?.reason;
-  };
-  expect([warn(OLD, OTHER), warn(OLD, CD, true)]).toEqual(['AgentOutdated', 'AgentOutdated']);
-  expect([warn(OLD, CD), warn(NEW, OTHER), warn(NEW, CD, true)]).toEqual([undefined, undefined, undefined]);
+  const { vm, instance } = withCd(placed, wanted, { spec, agent: { cdrom } });
+  expect([findLiveBlocker(vm, instance)?.reason, findObstacle(vm, instance)?.reason]).toEqual([undefined, obstacle]);
 });
 
 test('a guest that runs from its CD is ready, and its status names the screen and the probe that waits', () => {

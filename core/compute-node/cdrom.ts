@@ -28,16 +28,6 @@ export function toDefinedCdrom({ spec: { cdrom } }: ComputeNode, placed: Machine
   return url === undefined ? placed : { url, sha256, caBundle, proxy, bootFirst: placed.bootFirst };
 }
 
-export const AGENT_CANNOT_MOVE_CD: Cause = {
-  reason: 'Cdrom',
-  message:
-    "The VM's agent is too old to move a CD live. Upgrade the VM images, or remove spec.cdrom, which ejects it without a restart",
-};
-
-/** A CD that is still being downloaded counts too, because the agent can insert it at any moment. */
-export const hasCdInDrive = ({ spec }: Pick<ComputeNode, 'spec'>, placed: Machine['cdrom']): boolean =>
-  spec.cdrom !== undefined && placed !== undefined;
-
 export const WAITING_FOR_CDROM = 'WaitingForCdrom';
 
 /** `target` is that of a migration. */
@@ -66,27 +56,11 @@ const CD_NOT_FETCHED_YET: Cause = {
 
 export function explainMissingCd(vm: ComputeNode, { agent }: Instance): Cause | undefined {
   if (agent?.cdrom === undefined || vm.spec.cdrom === undefined) return undefined;
-  const { failure, isAwaited, isInserted, canMove } = agent.cdrom;
-  if (failure === undefined && !canMove) return explainOldAgent(vm);
+  const { failure, isAwaited, isInserted } = agent.cdrom;
   // The phase tells of a CD that holds up the boot.
   if (isAwaited) return undefined;
   if (failure === undefined) return isInserted === false ? CD_NOT_FETCHED_YET : undefined;
   return { ...failure, message: `The CD drive is empty. ${failure.message}. Correct or remove spec.cdrom` };
-}
-
-/** The agents before 0.8 pass over these requests without an error. */
-function explainOldAgent({ spec, status }: ComputeNode): Cause | undefined {
-  const tooOld = (action: string, remedy: string): Cause => ({
-    reason: 'AgentOutdated',
-    message: `The VM's agent is too old to ${action}. Upgrade the VM images${remedy}`,
-  });
-  const { power, placement } = status ?? {};
-  if (power?.restart?.cd && power.restart.sequence === power.sequence)
-    return tooOld('boot the CD once', ' and repeat the command, or set spec.cdrom.bootFirst');
-  const isChanged = spec.cdrom?.url !== undefined && spec.cdrom.sha256 !== placement?.machine?.cdrom?.sha256;
-  return isChanged
-    ? tooOld('change the CD of a running guest', '. Until then, a change applies at the next boot')
-    : undefined;
 }
 
 export const explainIsoImage = (_: ComputeNode, { agent }: Instance): Cause | undefined =>

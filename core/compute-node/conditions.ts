@@ -2,6 +2,7 @@
 
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
+import { findOutdatedAgent } from './agent-protocol.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { isGuestFault } from './guest-faults.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
@@ -11,19 +12,21 @@ import { liveMigratable } from './migration/summary.ts';
 import { type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
-import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
+import { hasOutdatedQemu, keepsReplacedAgent } from './pod-updates.ts';
 import { halted } from './restore/recover.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {
   const stored = (type: string): Condition | undefined => findCondition(vm.status.conditions, type);
   const isRuntimeKnown = observation.kind === 'instance' && observation.runtime !== undefined;
+  const isAgentKnown =
+    observation.kind === 'instance' && (isRuntimeKnown || findOutdatedAgent(observation) !== undefined);
   return [
     ready(summary),
     placed(vm),
     observation.kind === 'stale' ? stored('Reachable') : reachable(vm, observation),
     isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired'),
-    isRuntimeKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
+    isAgentKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
     addressMayChange(vm),
     halted(vm, observation),
     ...listWarnings(vm, observation),
@@ -81,7 +84,7 @@ function restartRequired(vm: Vm, instance: Instance): Condition | undefined {
       : `A change of ${fields} applies at the next start or restart, in a new pod`;
     return { ...required, reason: 'SpecChanged', message };
   }
-  if (hasOutdatedAgent(instance)) {
+  if (keepsReplacedAgent(instance)) {
     const message = `Kubelet ${instance.kubeletVersion} does not restart the agent for its new image. Stop the VM, delete pod ${instance.pod?.metadata.name}, then start the VM`;
     return { ...required, reason: 'AgentUpgrade', message };
   }

@@ -42,16 +42,11 @@ test.each([
   expect(listChangedFields(withoutChange(vm), placement)).toEqual([]);
 });
 
-function placeOn(hasGuestHardware: boolean, spec: object) {
-  const nodes = [{ ...nodeInventory('n1', [[4, 8192]]), hasGuestHardware }];
-  return place(placementInput(computeNode('vm', spec), { clusters: [clusterInventory('a', { nodes })] }));
-}
-
-test('only virtio may go to a node whose agents would ignore the fields', () => {
-  expect(placeOn(true, EMULATED)).toMatchObject({ allocation: { machine: MACHINE } });
-  expect(placeOn(false, VIRTIO)).toHaveProperty('allocation');
-  for (const spec of [{ diskBus: 'SATA' }, { network: EMULATED.network }])
-    expect(placeOn(false, spec)).toMatchObject({ message: expect.stringMatching(/0\.6 or earlier.*spec\.diskBus/) });
+test('a placement records the devices', () => {
+  const clusters = [clusterInventory('a', { nodes: [nodeInventory('n1', [[4, 8192]])] })];
+  expect(place(placementInput(computeNode('vm', EMULATED), { clusters }))).toMatchObject({
+    allocation: { machine: MACHINE },
+  });
 });
 
 test('a SATA disk that waits for a boot to grow says so', () => {

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { OPTIONS, scenario } from '../../test/support/fixtures/vm-scenario.ts';
 import { findCondition } from '../util/conditions.ts';
-import { findCopyObstacle } from './backup/active-copy.ts';
 import { listBackupEvents } from './backup/events.ts';
 import type { Backup } from './backup/observation.ts';
 import type { FreezeRecord } from './freeze.ts';
@@ -33,25 +32,6 @@ test('another disk does not end the suspension, and only the right acknowledgeme
   for (const acknowledgedHang of [EARLIER, '2099-01-01T00:00:00Z'])
     expect(plan(reporting('failed'), { acknowledgedHang }, HANG)).toEqual([HANG, 'FreezeNotEnded']);
   expect(plan(reporting('failed'), { acknowledgedHang: HANG }, HANG)).toEqual([undefined, undefined]);
-});
-
-test('a guest that an agent of 0.7 has left frozen counts', () => {
-  expect(plan({ reason: 'GuestFrozen', since: HANG })).toEqual([HANG, 'FreezeNotEnded']);
-});
-
-test('a backup waits for a new agent if that of 0.7 would freeze a guest that must not be', () => {
-  const obstacle = (freeze: object | undefined, agent: Partial<PowerStatus>): string | undefined => {
-    const { vm, instance } = scenario({
-      spec: { freeze },
-      agent: { canTransfer: true, hasGuestAgentPort: true, ...agent },
-    });
-    return findCopyObstacle({ ...vm, status: { ...vm.status, bootCount: 1 } }, instance, 'Source')?.reason;
-  };
-  expect(obstacle({ enabled: false }, {})).toBe('AgentOutdated');
-  expect(obstacle(undefined, { reason: 'GuestFrozen' })).toBe('AgentOutdated');
-  expect(obstacle(undefined, {})).toBeUndefined();
-  for (const agent of [{ canSkipFreeze: true }, { hasGuestAgentPort: false }, { state: 'stopped' as const }])
-    expect(obstacle({ enabled: false }, agent)).toBeUndefined();
 });
 
 test('a backup warns once of a freeze that was unanswered or suspended', () => {

@@ -64,21 +64,17 @@ test.each<[string, Situation, string]>([
 });
 
 test.each([
-  ['Bridge', 5, true, 'kubelet'],
-  ['Nat', 5, true, 'kubelet'],
-  ['Bridge', 6, true, 'agent'],
-  ['Nat', 3600, true, 'agent'],
-  ['Nat', 3600, undefined, 'kubelet'],
-  ['User', 5, undefined, 'agent'],
-])(
-  'in %s mode with a period of %d s and probesTapGuests %s, the %s probes',
-  (mode, periodSeconds, probesTapGuests, by) => {
-    const readinessProbe = { ...PROBE, periodSeconds };
-    const readyz = { httpGet: { port: AGENT_PORT }, periodSeconds: 1 };
-    const probe = qemuProbe({ ...definition(mode), readinessProbe }, { probesTapGuests });
-    expect(probe).toMatchObject(by === 'agent' ? readyz : readinessProbe);
-  },
-);
+  ['Bridge', 5, 'kubelet'],
+  ['Nat', 5, 'kubelet'],
+  ['Bridge', 6, 'agent'],
+  ['Nat', 3600, 'agent'],
+  ['User', 5, 'agent'],
+])('in %s mode with a period of %d s, the %s probes', (mode, periodSeconds, by) => {
+  const readinessProbe = { ...PROBE, periodSeconds };
+  const readyz = { httpGet: { port: AGENT_PORT }, periodSeconds: 1 };
+  const probe = qemuProbe({ ...definition(mode), readinessProbe });
+  expect(probe).toMatchObject(by === 'agent' ? readyz : readinessProbe);
+});
 
 test("the agent's ports cannot be probed", () => {
   const { first, last } = RESERVED_PORTS;

@@ -5,7 +5,7 @@ import { planVm } from './plan.ts';
 
 const livenessProbe = { tcpSocket: { port: 22 } };
 
-function plan(canProbe: boolean | undefined, restart?: object): (string | undefined)[] {
+function plan(canProbe: boolean, restart?: object): (string | undefined)[] {
   const { vm, instance } = scenario({ spec: { livenessProbe, restart }, agent: { canProbe } });
   const { status, step } = planVm(vm, instance, OPTIONS);
   const reasons = ['LivenessProbeInactive', 'RestartRequired'].map(
@@ -16,7 +16,6 @@ function plan(canProbe: boolean | undefined, restart?: object): (string | undefi
 
 test('a probe needs no restart, and the status says if the agent ignores it', () => {
   expect(plan(true)).toEqual([undefined, undefined, undefined]);
-  expect(plan(undefined)).toEqual(['AgentOutdated', undefined, undefined]);
   expect(plan(false)).toEqual(['NoRoute', 'SpecChanged', undefined]);
 });
 

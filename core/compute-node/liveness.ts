@@ -7,13 +7,8 @@ import type { Instance, Vm } from './observation.ts';
 export const needsPodForProbe = ({ spec }: Vm, { agent }: Instance): boolean =>
   spec.livenessProbe !== undefined && agent?.canProbe === false;
 
-export function explainInactiveProbe({ spec }: Vm, { agent }: Instance): Cause | undefined {
-  if (spec.livenessProbe === undefined || agent === undefined || agent.canProbe) return undefined;
-  if (agent.canProbe === undefined)
-    return {
-      reason: 'AgentOutdated',
-      message: "spec.livenessProbe is ignored until the VM's agent has been upgraded to Holdfast 0.7",
-    };
+export function explainInactiveProbe(vm: Vm, instance: Instance): Cause | undefined {
+  if (!needsPodForProbe(vm, instance)) return undefined;
   return {
     reason: 'NoRoute',
     message:

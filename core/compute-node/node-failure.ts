@@ -7,9 +7,10 @@ import { describeKill } from './container-kill.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import type { NodeRuntime } from './protocol.ts';
 
-/** A node agent whose container has failed. Its qemu image can still delete disks. */
+/** A node agent whose container has failed, or that is outdated. Its qemu image can still delete disks. */
 export interface FailedNodeAgent extends Pick<NodeRuntime, 'vmImage' | 'imagePullSecrets'> {
   message: string;
+  isOutdated?: boolean;
 }
 
 /** Leaves room in a placement message for several clusters. */

@@ -11,7 +11,7 @@ import { isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isReattaching } from './migration/record.ts';
 import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
 import { ownVmPod } from './pod/own-pod.ts';
-import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
+import { hasOutdatedQemu, keepsReplacedAgent } from './pod-updates.ts';
 import { wantedNodeOf } from './restore/overrides.ts';
 
 interface Situation {
@@ -112,7 +112,7 @@ function isRestarting({ status: { power } }: PlacedVm, pod: Pod): boolean {
  * pod, and with it their address.
  */
 function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
-  const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
+  const isOutdated = hasOutdatedQemu(instance) || keepsReplacedAgent(instance);
   const isMember = hasReleaseLabel(vm);
   return isMember && isOutdated && canCreatePod(vm, instance) && !isChangingNode(vm) && !needsSameAddress(vm);
 }

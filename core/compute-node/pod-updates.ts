@@ -131,8 +131,8 @@ function recordAgent(pod: Pod): string {
   return earlier?.startsWith(`${containerId} `) ? earlier : `${containerId} ${imageOf(pod, AGENT_CONTAINER)}`;
 }
 
-/** On an old kubelet, an agent must exit by itself to get its new image. Those of earlier releases, or in their pods, do not. */
-export function hasOutdatedAgent({ pod, kubeletVersion }: Instance): boolean {
+/** On an old kubelet, an agent must exit by itself to get its new image. True until it has. */
+export function keepsReplacedAgent({ pod, kubeletVersion }: Instance): boolean {
   if (pod === undefined || restartsSidecars(kubeletVersion)) return false;
   const [containerId, image] = (pod.metadata.annotations?.[REPLACED_AGENT_ANNOTATION] ?? '').split(' ');
   return (

@@ -1,8 +1,10 @@
 /** Merges spec changes and commands into one power request. The latest wins. */
+
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { Power, Restart } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { findCondition } from '../util/conditions.ts';
 import type { PowerCommand } from './commands.ts';
 import { deliveredSequence, type Instance, type Vm } from './observation.ts';
 import type { PowerRequest } from './protocol.ts';
@@ -62,6 +64,8 @@ export function applyCommand(vm: ComputeNode, command: PowerCommand, nowMs: numb
 function refuseCd({ spec, status }: ComputeNode, name: PowerCommand['name'], power: Power): string | undefined {
   if (name === 'stop') return 'cd applies only to start and restart';
   if (spec.cdrom === undefined) return 'The VM has no CD: set spec.cdrom first';
+  const outdated = findCondition(status?.conditions, 'AgentOutdated', 'True');
+  if (outdated !== undefined) return outdated.message;
   // A guest that has shut down or crashed leaves the request at Running.
   const isOn = power.state === 'Running' && status?.phase !== 'Stopped';
   return name === 'start' && isOn ? 'The VM has already been started: use restart' : undefined;

@@ -1,6 +1,6 @@
 /**
  * The messages between the controller and the agents. Each is one pod annotation with one writer. The two sides are
- * upgraded separately, so new fields must be optional and unknown fields are ignored.
+ * upgraded separately, so new fields must be optional and unknown fields are ignored. See also agent-protocol.ts.
  */
 
 import type { AttachedDisk } from '../../crds/compute/allocation.ts';
@@ -39,14 +39,13 @@ export interface VmDefinition {
   diskAliases?: string[];
   /** Absent if the disk decides. */
   firmware?: Firmware;
-  /** This and `network.model` are absent for virtio, and present only on a node that reports `hasGuestHardware`. */
+  /** This and `network.model` are absent for virtio. */
   diskBus?: DiskBus;
   dataDisks?: DataDisk[];
   /** Empty for a drive whose CD is ejected. It has no `url` while the spec has a containerDisk that the pod lacks. It applies immediately. */
   cdrom?: Cdrom;
   readinessProbe?: GuestProbe;
   livenessProbe?: LivenessProbe;
-  /** Agents before 0.7 ignore this. */
   sshKeys?: SshKeysRequest;
   freeze?: FreezePolicy;
   /** True once the VM has booted, or if it has no image to import. A missing disk is then reported, and never replaced by a new one. */
@@ -60,7 +59,7 @@ export interface VmDefinition {
 
 /** It is mounted at `dataDiskPath(name)`. */
 export interface DataDisk extends AttachedDisk {
-  /** Like `growToGiB`. For a block device, it is the capacity of the claim. Agents before 0.7 ignore it. */
+  /** Like `growToGiB`. For a block device, it is the capacity of the claim. */
   growToMiB?: number;
 }
 
@@ -95,6 +94,8 @@ export const AGENT_STATES = [
 
 /** Agent to controller. Written only when it changes. */
 export interface PowerStatus {
+  /** See agent-protocol.ts. */
+  protocol: number;
   /**
    * `stopped` means that there is no qemu process and none will start without a new request. `failed` means that the VM
    * should run but cannot, and `paused` that qemu holds the guest after an I/O error.
@@ -113,7 +114,7 @@ export interface PowerStatus {
   bootCount: number;
   /** Consecutive crashes. */
   crashCount: number;
-  /** Outlasts the next boot, which can begin before the controller sees any other state. Absent before 0.6. */
+  /** Outlasts the next boot, which can begin before the controller sees any other state. */
   lastInterruption?: { time: string; reason: string; message: string };
   configDriveSha256?: string;
   /** Rounded up. This and `firmware` are absent until qemu has run. */
@@ -125,28 +126,18 @@ export interface PowerStatus {
   /** The name of a data disk on SATA that is smaller than its `growToMiB`. It grows only before a boot. */
   dataDiskAwaitingBoot?: string;
   firmware?: Firmware;
-  /** Absent for the agents of 0.2, which ignore `PowerRequest.transfer`. */
-  canTransfer?: boolean;
   /** Why the running qemu process cannot migrate live, whatever the spec says. */
   liveBlocker?: { reason: string; message: string };
   transfer?: TransferReport;
-  /** Absent for the agents before 0.4, which ignore `PowerRequest.snapshot`. */
-  canSnapshot?: boolean;
   snapshot?: SnapshotReport;
-  /** Whether a probe of the agent reaches the guest. Absent for the agents before 0.7, which ignore `livenessProbe`. */
+  /** Whether a probe of the agent reaches the guest. Absent until the agent has a definition. */
   canProbe?: boolean;
-  /** The running guest has a device that the agents before 0.7 cannot give it on another node. */
-  hasGuestAgentPort?: boolean;
-  /** The `HARDWARE_VERSION` that a node needs to receive the running guest. 0 or absent if the agents of 0.7 can. */
-  hardwareVersion?: number;
-  /** Absent for the agents before 0.8, which ignore `VmDefinition.freeze`. */
-  canSkipFreeze?: boolean;
   lastFreeze?: FreezeRecord;
   /** Present while the guest runs qemu-guest-agent. */
   guestAddresses?: string[];
   sshKeys?: SshKeysReport;
   cdrom?: CdromReport;
-  /** The guest was started from its CD. The agents before 0.8 do not tell. */
+  /** The guest was started from its CD. */
   isFromCd?: boolean;
   /** The root disk was imported from an ISO file. */
   isRootIso?: boolean;
@@ -159,8 +150,6 @@ export interface CdromReport {
   isAwaited?: boolean;
   /** RFC 3339 time at which the target of a migration stopped waiting. */
   awaitedUntil?: string;
-  /** Absent for the agents before 0.8, which neither change a running guest's CD nor move it live. */
-  canMove?: boolean;
   failure?: { reason: string; message: string };
 }
 
@@ -199,7 +188,7 @@ export interface DiskOwner {
 export interface LocalDisk {
   /** The name of the directory: the instance ID of the VM that created it. */
   id: string;
-  /** Absent if only agents of 0.2 have used the disk. */
+  /** Absent if the directory has no valid `OWNER_FILE`. */
   owner?: DiskOwner;
   /** From `EXPIRY_LINK`, for the disk of a deleted VM. */
   expiresAt?: string;
@@ -221,41 +210,24 @@ export interface CpuSupport {
   models: Record<string, string>;
 }
 
-/**
- * Increases with each release whose guests can have hardware that an earlier agent cannot repeat in a live migration.
- * 1 is Holdfast 0.8.
- */
-export const HARDWARE_VERSION = 1;
-
 /** Node agent to controller, on the node agent's own pod. */
 export interface NodeReport {
+  /** See agent-protocol.ts. */
+  protocol: number;
   accelerator: 'kvm' | 'tcg';
   numaNodes: NumaNode[];
-  /** Absent for the agents of 0.2, which also ignore the firmware, data disks, existing disks, growth and probes. */
-  disks?: LocalDisk[];
+  disks: LocalDisk[];
   /** Equal on nodes with the same kind of CPU. Only with KVM. */
   cpuFingerprint?: string;
   /** With KVM, a guest sees its node's vendor, whatever its CPU model. */
   cpuVendor?: string;
-  /** Absent for the agents before 0.4, and if qemu did not answer the node check's query. */
+  /** Absent if qemu did not answer the node check's query. */
   cpuSupport?: CpuSupport;
   /** Why Bridge mode failed the node check. The node can still run VMs in User mode. */
   bridgeError?: string;
-  /** Absent for the agent images before 0.4. */
-  hasRestic?: boolean;
-  /** Absent for the agent images before 0.5, which know neither a workload identity nor a session token. */
-  knowsTemporaryKeys?: boolean;
-  /** Absent for the agent images before 0.7, which probe a guest only in User mode. */
-  probesTapGuests?: boolean;
-  /** Absent for the agent images before 0.7, which cannot receive a running guest with data disks. */
-  sharesDataDisks?: boolean;
-  /** Absent for the agent images before 0.7, which know no CD, no empty root disk, and no other disk bus or network card. */
-  hasGuestHardware?: boolean;
-  /** The `HARDWARE_VERSION` of the node's images. Absent before 0.8. */
-  hardwareVersion?: number;
-  /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
+  /** Whether expiring disks should give way. */
   isShortOfSpace?: boolean;
-  /** Whether disks that grow take space from the kubelet. Only `holdfast doctor` reads it. Absent before 0.5. */
+  /** Whether disks that grow take space from the kubelet. Only `holdfast doctor` reads it. */
   sharesKubeletFileSystem?: boolean;
 }
 

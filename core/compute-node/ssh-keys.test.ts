@@ -10,7 +10,7 @@ const NO_AGENT = { reason: 'NoGuestAgent', message: 'none' };
 
 /** A running VM that was created with `first`. */
 function follow(...first: string[]) {
-  const { vm, instance } = scenario({ spec: { sshKeys: first }, agent: { canProbe: true } });
+  const { vm, instance } = scenario({ spec: { sshKeys: first } });
   let status = { ...vm.status, sshKeys: undefined } as typeof vm.status;
   const step = (sshKeys: string[], report?: SshKeysReport) => {
     const edited = { ...vm, spec: { ...vm.spec, sshKeys }, status };
@@ -63,7 +63,7 @@ test.each([
 });
 
 test('after a restore, the keys count as applied only once the guest has confirmed them', () => {
-  const { vm, instance } = scenario({ spec: { sshKeys: [B] }, agent: { canProbe: true } });
+  const { vm, instance } = scenario({ spec: { sshKeys: [B] } });
   const sshKeys = { current: ['AAAAb'], applied: ['AAAAb'], removed: ['AAAAa'], revision: 1, users: ['debian'] };
   const recovery = { sequence: 1, cause: 'Restore', phase: 'Placed', node: 'n', lastCommandAt: '' } as const;
   const restored = { ...vm, status: { ...vm.status, sshKeys, recovery } };
@@ -74,9 +74,6 @@ test('after a restore, the keys count as applied only once the guest has confirm
   };
   expect(pendingWith({ revision: 1, ...NO_AGENT })).toBe('NoGuestAgent');
   expect(pendingWith({ revision: 1, users: ['debian'] })).toBeUndefined();
-  const outdated = { ...vm, status: { ...vm.status, sshKeys: { ...sshKeys, applied: [] } } };
-  const agent = { ...instance.agent!, canProbe: undefined };
-  expect(explainPendingSshKeys(outdated, { ...instance, agent })?.reason).toBe('AgentOutdated');
 });
 
 test('every ID fits in the status', () => {

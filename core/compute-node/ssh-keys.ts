@@ -74,8 +74,6 @@ export function explainPendingSshKeys(vm: Vm, { agent }: Instance): Cause | unde
   if (isTooLarge(spec.sshKeys)) return pending('KeysTooLarge', `The keys have over ${MAX_KEYS_BYTES / 1024} KiB`);
   if (bootsFromCd(vm, agent))
     return pending('WaitingForGuest', 'It applies once the VM boots from its disk, without spec.cdrom.bootFirst');
-  if (agent?.state === 'running' && agent.canProbe === undefined)
-    return pending('AgentOutdated', "The VM's node has the images of Holdfast 0.6 or earlier. Upgrade them");
   if (report?.reason !== undefined) return pending(report.reason, report.message);
   if (agent?.state !== 'running') return pending('WaitingForGuest', 'It applies once the guest runs qemu-guest-agent');
   return pending('WaitingForGuest', "The VM's agent has not reported it yet");

@@ -31,13 +31,13 @@ export interface TransferRequest {
    * it again, because a guest that resumed with its old caches would corrupt them.
    */
   isMemoryStale?: boolean;
-  /** If this live migration fails, the guest is rebooted, so a longer pause does less harm. Agents before 0.7 ignore this. */
+  /** If this live migration fails, the guest is rebooted, so a longer pause does less harm. */
   isLastLiveAttempt?: boolean;
   /** For the target: the source's node will not wait for long, so a download of the CD must not delay the move. */
   isUrgent?: boolean;
   /**
    * Only for the pod of a backup in a claim. As the target, it reads the disk back and reports its checksum. As the source,
-   * it checks the disk before it offers it. Agents before 0.5 ignore this.
+   * it checks the disk before it offers it.
    */
   check?: { checksum?: string };
   /** The latest report of the other agent, without its progress. */
@@ -73,7 +73,7 @@ export interface TransferReport {
   details?: string;
   /**
    * The public key with which the target began the attempt. The target keeps it with its disk, so another key means that
-   * its storage was lost. The source names the key of the target that it copies to. Absent for the agents before 0.8.
+   * its storage was lost. The source names the key of the target that it copies to.
    */
   targetKey?: string;
   /** Only the source. Each change costs a status write and events in a workflow history. */
@@ -82,7 +82,7 @@ export interface TransferReport {
   isChecking?: boolean;
   /** Only the target, once it has read the disk back. If that has failed, it reports a `reason` instead. */
   checksum?: string;
-  /** Only the source of a `Copy`, once all data has been sent. Absent for the agents before 0.7. */
+  /** Only the source of a `Copy`, once all data has been sent. */
   capture?: Consistency;
 }
 
@@ -95,6 +95,6 @@ export const TARGET_DISK_LOST = {
   message: "The target's storage has lost the disk that it received. Anything that the guest wrote to it there is gone",
 };
 
-/** False if either key is unknown, so that a migration with an agent before 0.8 still completes. */
+/** False if either key is unknown, as before the target has reported. */
 export const isOtherKey = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && b !== undefined && a !== b;

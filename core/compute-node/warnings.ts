@@ -4,6 +4,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
+import { findOutdatedAgent } from './agent-protocol.ts';
 import { explainIsoImage, explainMissingCd, WAITING_FOR_CDROM } from './cdrom.ts';
 import { explainDataDiskSize } from './disks/data-disk-size.ts';
 import { diskName, isNodeLocal, rootDiskOf } from './disks/disk.ts';
@@ -24,6 +25,7 @@ const MAX_NAMES = 3;
 const MAX_MESSAGE_LENGTH = 1024;
 
 const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | undefined> = {
+  AgentOutdated: (_, instance) => findOutdatedAgent(instance),
   ChangeBlocked: explainBlockedChange,
   DiskResizePending: (vm, instance) => explainSize(vm, instance) ?? explainDataDiskSize(vm, instance),
   DiskAtRisk: explainRisk,

@@ -1,6 +1,5 @@
 /** Previews an apply of a ComputeNode. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import { hasCdInDrive } from '../compute-node/cdrom.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
 import { hasReleaseLabel } from '../release-label.ts';
@@ -43,8 +42,8 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
 }
 
 function ejectsCd({ spec, status }: ComputeNode, { spec: { cdrom } }: ComputeNode): boolean {
-  if (status?.phase !== 'Running' || !hasCdInDrive({ spec }, status.placement?.machine?.cdrom)) return false;
-  return cdrom === undefined || (cdrom.url !== undefined && cdrom.sha256 !== spec.cdrom?.sha256);
+  if (status?.phase !== 'Running' || !spec.cdrom || !status.placement?.machine?.cdrom) return false;
+  return cdrom === undefined || (cdrom.url !== undefined && cdrom.sha256 !== spec.cdrom.sha256);
 }
 
 function findMoment(

@@ -257,16 +257,6 @@ export const computeNodeDefinition: KindDefinition = {
   rules: [
     ...restoredSpecRules,
     {
-      // A controller before 0.7 would not notice which keys are removed.
-      cel: [
-        '!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.sshKeys)',
-        '(has(self.spec.sshKeys) ? has(oldSelf.spec.sshKeys) && self.spec.sshKeys == oldSelf.spec.sshKeys : !has(oldSelf.spec.sshKeys))',
-      ].join(' || '),
-      message: 'The keys can change once a controller of Holdfast 0.7 or later has seen the VM.',
-      reason: 'FieldValueInvalid',
-      fieldPath: '.spec.sshKeys',
-    },
-    {
       // A size that the disk never reached can be taken back.
       cel: [
         '!has(oldSelf.spec.root.sizeGiB) || has(self.spec.root.sizeGiB) && self.spec.root.sizeGiB >= oldSelf.spec.root.sizeGiB',

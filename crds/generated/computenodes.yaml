@@ -69,10 +69,6 @@ spec:
               message: The field storageClassName is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.root.storageClassName
-            - rule: "!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.sshKeys) || (has(self.spec.sshKeys) ? has(oldSelf.spec.sshKeys) && self.spec.sshKeys == oldSelf.spec.sshKeys : !has(oldSelf.spec.sshKeys))"
-              message: The keys can change once a controller of Holdfast 0.7 or later has seen the VM.
-              reason: FieldValueInvalid
-              fieldPath: .spec.sshKeys
             - rule: "!has(oldSelf.spec.root.sizeGiB) || has(self.spec.root.sizeGiB) && self.spec.root.sizeGiB >= oldSelf.spec.root.sizeGiB || has(self.spec.root.sizeGiB) && has(oldSelf.status) && has(oldSelf.status.rootSizeGiB) && self.spec.root.sizeGiB >= oldSelf.status.rootSizeGiB"
               message: A disk cannot shrink, so sizeGiB cannot be lowered or removed.
               reason: FieldValueInvalid

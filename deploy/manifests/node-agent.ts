@@ -17,7 +17,7 @@ import {
   SYSTEM_NAMESPACE,
   VM_CONTAINER,
 } from '../../core/compute-node/names.ts';
-import { AGENT_COMMAND, VM_USER } from '../../core/compute-node/pod/layout.ts';
+import { VM_USER } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_INIT_CAPABILITIES } from '../../core/compute-node/pod-network.ts';
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { MESH_OPT_OUT } from '../../core/pods/mesh.ts';
@@ -52,7 +52,6 @@ const CONTAINER_DEFAULTS = {
 
 const CHECK_MOUNT = { name: 'check', mountPath: CHECK_DIRECTORY };
 const HOST_DEV_MOUNT = { name: 'host-dev', mountPath: HOST_DEV, readOnly: true };
-const IMAGE_CHECK_SCRIPT = `/opt/holdfast/vm-agent/scripts/${CHECK_SCRIPT}`;
 
 /** The objects that the DaemonSet refers to. */
 export function nodeAgentDependencies(): KubernetesObject[] {
@@ -112,8 +111,6 @@ function prepareContainer({ agentImage, accelerator = 'kvm' }: NodeAgentSettings
   return {
     name: 'prepare',
     image: agentImage,
-    // The images of 0.2 have no check.
-    command: ['sh', '-c', `[ ! -e ${IMAGE_CHECK_SCRIPT} ] || exec ${AGENT_COMMAND} "$@"`, 'sh'],
     args: ['prepare-check', '--accelerator', accelerator],
     ...CONTAINER_DEFAULTS,
     securityContext: hostContext([...NETWORK_INIT_CAPABILITIES, 'MKNOD']),
@@ -138,7 +135,7 @@ function checkContainer({ runtimeImage, accelerator = 'kvm' }: NodeAgentSettings
   return {
     name: VM_CONTAINER,
     image: runtimeImage,
-    command: ['sh', '-c', `qemu-system-x86_64 --version >/dev/null && if [ -e ${script} ]; then sh ${script}; fi`],
+    command: ['sh', '-c', `qemu-system-x86_64 --version >/dev/null && sh ${script}`],
     ...CONTAINER_DEFAULTS,
     resources: { ...CONTAINER_DEFAULTS.resources, limits: { memory: '256Mi' } },
     securityContext: {

@@ -41,7 +41,9 @@ const nodeAgent = (disks: LocalDisk[], ready: 'True' | 'False' = 'True'): Pod =>
     namespace: names.SYSTEM_NAMESPACE,
     name: 'agent',
     labels: { [names.NODE_AGENT_LABEL]: 'true' },
-    annotations: { [names.NODE_REPORT_ANNOTATION]: JSON.stringify({ accelerator: 'tcg', numaNodes: [], disks }) },
+    annotations: {
+      [names.NODE_REPORT_ANNOTATION]: JSON.stringify({ protocol: 2, accelerator: 'tcg', numaNodes: [], disks }),
+    },
   },
   spec: { nodeName: 'node-1', containers: ['agent', 'vm'].map((name) => ({ name, image: name })) },
   status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] },

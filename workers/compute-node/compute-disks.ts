@@ -131,7 +131,7 @@ async function send(
     case 'update': {
       const operations = [{ op: 'replace', path: '/spec', value: object.spec }] as const;
       const stored = await client.patch(computeDisks, object.metadata, { kind: 'json', operations }, { signal });
-      // An older CRD prunes fields. As a success, the write would be repeated without backoff.
+      // A mutating webhook can change fields. As a success, the write would be repeated without backoff.
       if (!hasSameSpec(stored, object)) throw new Error('the API server stored a different spec');
       return stored;
     }
@@ -203,11 +203,11 @@ function listUnlistedOfDeadNodes(cache: ClusterCache, listed: StoreReader<Comput
 function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnheldDisk | undefined {
   const { node } = object.spec;
   if (node === undefined) return undefined;
-  return recallDisk(object, toNodeState(cache.describeNode(node)), cache.runtimeOf(node)?.disks !== undefined);
+  return recallDisk(object, toNodeState(cache.describeNode(node)), cache.runtimeOf(node) !== undefined);
 }
 
 /** The disks of a node that was removed from its cluster are lost with it. */
 function canObserve(cache: ClusterCache, { spec: { node, state, lastUsedBy } }: ComputeDisk): boolean {
   if (node === undefined) return cache.storage.claims.in(lastUsedBy?.namespace).isFresh();
-  return state === 'Lost' || cache.runtimeOf(node)?.disks !== undefined || cache.describeNode(node).node === 'Missing';
+  return state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -22,7 +22,14 @@ function createFixture(overrides: object = {}) {
   client.hasKubelet = false;
   cache.storage.listDisks = () => [{ ...DISK, expiresAt: '2026-01-01T00:00:00Z' }];
   cache.describeNode = () => ({ node: 'Ready' });
-  cache.runtimeOf = () => ({ ...IMAGE, agentImage: 'agent', accelerator: 'tcg', numaNodes: [] });
+  cache.runtimeOf = () => ({
+    ...IMAGE,
+    agentImage: 'agent',
+    accelerator: 'tcg',
+    numaNodes: [],
+    protocol: 2,
+    disks: [],
+  });
   const empty = Object.assign(new ObjectStore(), { isFresh: () => true });
   const ports = {
     client,

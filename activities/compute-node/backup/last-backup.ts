@@ -2,7 +2,6 @@
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import type { VmPorts } from '../ports.ts';
 import { listBackupsOf } from './indexes.ts';
@@ -27,21 +26,11 @@ export async function readBackupsAtDeletion(ports: VmPorts, vm: ComputeNode): Pr
   // A fence serves only deletions that are in progress, and its namespace may never have another.
   for (const other of fences.keys()) if (!terminating.has(other)) fences.delete(other);
   const deleted = terminating.get(namespace) ?? [];
-  const backups = await listBackups(ports, namespace);
+  const { items: backups } = await ports.client.list(computeNodeBackups, { namespace });
   const versions = backups.map(({ metadata }) => BigInt(metadata.resourceVersion ?? 0));
   fences.set(namespace, {
     vmUids: new Set([uid, ...deleted.map(({ metadata }) => metadata.uid)]),
     version: versions.sort((a, b) => Number(b - a))[0] ?? 0n,
   });
   return backups.filter(({ spec }) => spec.computeNode === name);
-}
-
-async function listBackups({ client }: VmPorts, namespace: string | undefined): Promise<ComputeNodeBackup[]> {
-  try {
-    return (await client.list(computeNodeBackups, { namespace })).items;
-  } catch (error) {
-    // The installation of 0.2 has no backups.
-    if (isApiError(error, 'notFound', 'forbidden')) return [];
-    throw error;
-  }
 }

@@ -9,7 +9,6 @@ import type { BackupTask } from '../../../core/compute-node/restic/protocol.ts';
 import { MAX_MANIFEST_LENGTH } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { dnsName } from '../../../crds/compute/rules.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { computeBackupRepositories, computeNodeBackups, type ObjectRef } from '../../../kubernetes/resource-types.ts';
@@ -50,11 +49,7 @@ export function createRepositoryStore(ports: VmPorts, backup: ComputeNodeBackup,
 /** Before the pod is created, the result has every maintenance and backup that began before this backup's transfer. */
 async function readRepository(ports: VmPorts, backup: ComputeNodeBackup, ref: ObjectRef): Promise<ObservedRepository> {
   if (backup.status?.transfer?.stage === 'Creating') await whenCached(ports.backups, backup);
-  const object = await findObject(ports.client, computeBackupRepositories, ref).catch((error: unknown) => {
-    // An installation from an earlier release lacks the permission.
-    if (!isApiError(error, 'forbidden')) throw error;
-    return undefined;
-  });
+  const object = await findObject(ports.client, computeBackupRepositories, ref);
   return { object, isKnown: true, ...listTurns(ports, ref) };
 }
 

@@ -92,7 +92,7 @@ export class ClusterCache {
     });
   }
 
-  /** Ignores the claims and budgets, so that VMs keep working in a member cluster that has the RBAC of 0.2. */
+  /** Ignores the claims and budgets, so that a VM can be stopped while their watches fail. Their readers check them. */
   isFresh(): boolean {
     return this.nodes.isFresh() && this.pods.isFresh() && this.pods.in(SYSTEM_NAMESPACE).isFresh();
   }
@@ -176,10 +176,6 @@ export class ClusterCache {
         cpuVendor: runtime.cpuVendor,
         cpuFingerprint: runtime.cpuFingerprint,
         cpuSupport: runtime.cpuSupport,
-        hasOldAgents: runtime.disks === undefined,
-        sharesDataDisks: runtime.sharesDataDisks,
-        hasGuestHardware: runtime.hasGuestHardware,
-        hardwareVersion: runtime.hardwareVersion,
         bridgeError: runtime.bridgeError,
       };
     });

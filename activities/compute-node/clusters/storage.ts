@@ -96,7 +96,7 @@ export class StorageCache implements ClusterStorage {
     return (volume?.spec?.claimRef?.namespace ?? metadata.namespace) === metadata.namespace ? volume : undefined;
   }
 
-  /** A volume that was made by hand needs no StorageClass object. An installation of 0.4.0 may not list them. */
+  /** A volume that was made by hand needs no StorageClass object. */
   #findMissingClass({ spec }: PersistentVolumeClaim): string | undefined {
     const name = spec?.storageClassName;
     return name && !spec.volumeName && this.classes.isSynced && !this.classes.get({ name }) ? name : undefined;

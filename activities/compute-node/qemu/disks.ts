@@ -132,15 +132,15 @@ export class VmDisks {
   }
 
   /**
-   * A VM's pod cancels the expiry too, but it may never start, or have an agent before 0.5. Such a node agent does not
-   * report an expiry either. The leader erases no disk while this pod exists, and deletes the pod.
+   * A VM's pod cancels the expiry too, but it may never start. Without a ready node agent, nothing tells whether the disk
+   * has one. The leader erases no disk while this pod exists, and deletes the pod.
    */
   async #cancelExpiry(vm: PlacedVm, { runtime, failedNodeAgent }: Instance, diskId: string): Promise<void> {
     const image = runtime ?? failedNodeAgent;
     const mayExpire =
-      runtime?.isShortOfSpace === undefined
+      runtime === undefined
         ? usesExistingDisk(vm)
-        : runtime.disks?.some(({ id, expiresAt }) => id === diskId && expiresAt !== undefined);
+        : runtime.disks.some(({ id, expiresAt }) => id === diskId && expiresAt !== undefined);
     if (image !== undefined && mayExpire)
       await ensureCleanupPod(this.#client, renderRetainPod({ diskId, node: vm.status.placement.node }, image));
   }
@@ -149,10 +149,7 @@ export class VmDisks {
     const claim = await findObject(this.#client, persistentVolumeClaims, ref);
     if (claim?.metadata.labels?.[USED_BY_LABEL] !== instanceId) return;
     const patch = mergePatch(claim.metadata, { metadata: { labels: { [USED_BY_LABEL]: null } } });
-    await this.#client.patch(persistentVolumeClaims, ref, patch).catch((error: unknown) => {
-      // A member cluster with the installation of 0.2 allows no patch, and has no policy that reads the label.
-      if (this.#storage.isKnownIn(ref.namespace) || !isApiError(error, 'forbidden')) throw error;
-    });
+    await this.#client.patch(persistentVolumeClaims, ref, patch);
   }
 
   async #deleteLocalDisk(placement: Placement, instance: Instance, ref: ObjectRef, expiresAt?: string): Promise<void> {

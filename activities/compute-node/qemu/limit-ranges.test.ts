@@ -5,17 +5,17 @@ import { withLimitRanges } from './limit-ranges.ts';
 
 const forbidden = (message: string) => () =>
   Promise.reject(new ApiError(message, { reason: 'forbidden', status: 403, sent: true }));
-const oldMember = { list: forbidden('limitranges is forbidden') } as unknown as KubernetesClient;
+const client = { list: forbidden('limitranges is forbidden') } as unknown as KubernetesClient;
 
 test('without permission to list LimitRanges, the pod is created as if there were none', async () => {
   const createPod = vi.fn(async () => {});
-  await withLimitRanges(oldMember, 'team', createPod);
+  await withLimitRanges(client, 'team', createPod);
   expect(createPod).toHaveBeenCalledExactlyOnceWith([]);
 });
 
 test.each([
-  ['cpu max limit to request ratio per Container is 10, but provided ratio is 16', /LimitRange .* may not list/],
+  ['cpu max limit to request ratio per Container is 10, but provided ratio is 16', /does not fit a LimitRange/],
   ['exceeded quota: pods', /^exceeded quota/],
 ])('the refusal "%s" is then reported as %s', async (refusal, expected) => {
-  await expect(withLimitRanges(oldMember, 'team', forbidden(refusal))).rejects.toThrow(expected);
+  await expect(withLimitRanges(client, 'team', forbidden(refusal))).rejects.toThrow(expected);
 });

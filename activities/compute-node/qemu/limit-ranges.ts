@@ -19,14 +19,12 @@ export async function withLimitRanges<T>(
   createPod: (limitRanges: readonly LimitRange[]) => Promise<T>,
   subject = 'The pod for spec.resources',
 ): Promise<T> {
-  // A member cluster may still have the RBAC permissions of 0.2.
   const ranges = await readLimitRanges(client, namespace);
   try {
     return await createPod(ranges ?? []);
   } catch (error) {
     if (!isApiError(error, 'forbidden') || !isLimitRangeRefusal(error.message)) throw error;
-    const hint = ranges === undefined ? ', which the controller may not list; upgrade Holdfast in that cluster' : '';
-    const message = `${subject} does not fit a LimitRange of namespace ${namespace}${hint}: ${error.message}`;
+    const message = `${subject} does not fit a LimitRange of namespace ${namespace}: ${error.message}`;
     throw new StepError({ reason: 'RequestRejected', message });
   }
 }

@@ -1,6 +1,7 @@
 /** Parses the annotations that the agents write. An invalid one counts as absent. */
 
 import { z } from 'zod';
+import { AGENT_OUTDATED, isOutdated, protocolOf } from '../../../core/compute-node/agent-protocol.ts';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
 import { FREEZE_STATES } from '../../../core/compute-node/freeze.ts';
 import {
@@ -24,6 +25,7 @@ import {
 } from '../../../core/compute-node/protocol.ts';
 import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/transfer.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
+import { isFields } from '../../../core/util/plain-json.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import { consistencySchema, guestAddressesSchema, sshKeysStatusSchema } from '../../../crds/compute/guest-agent.ts';
 import { transferProgressSchema } from '../../../crds/compute/migration.ts';
@@ -59,11 +61,16 @@ const cdromSchema = z.object({
   isInserted: z.boolean().optional(),
   isAwaited: z.boolean().optional(),
   awaitedUntil: z.iso.datetime().optional(),
-  canMove: z.boolean().optional(),
   failure: z.object({ reason, message: shortText }).optional(),
 });
 
-const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
+const withProtocol =
+  (sender: Parameters<typeof protocolOf>[0]) =>
+  (report: unknown): unknown =>
+    isFields(report) ? { ...report, protocol: protocolOf(sender, report) } : report;
+
+const powerStatusFields = z.object({
+  protocol: count,
   state: z.enum(AGENT_STATES),
   reason: reason.optional(),
   message: z.string().optional(),
@@ -79,15 +86,10 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   dataDiskGrowthError: shortText.optional(),
   dataDiskAwaitingBoot: shortText.optional(),
   firmware: z.enum(['BIOS', 'UEFI']).optional(),
-  canTransfer: z.boolean().optional(),
   liveBlocker: z.object({ reason, message: shortText }).optional(),
   transfer: transferSchema.optional(),
-  canSnapshot: z.boolean().optional(),
   snapshot: snapshotSchema.optional(),
   canProbe: z.boolean().optional(),
-  hasGuestAgentPort: z.boolean().optional(),
-  hardwareVersion: count.optional(),
-  canSkipFreeze: z.boolean().optional(),
   lastFreeze: z
     .object({ startedAt: z.iso.datetime({ precision: 0 }), bootCount: count, state: z.enum(FREEZE_STATES) })
     .optional()
@@ -102,6 +104,8 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   isFromCd: z.boolean().optional(),
   isRootIso: z.boolean().optional(),
 });
+
+const powerStatusSchema: z.ZodType<PowerStatus> = z.preprocess(withProtocol('vmAgent'), powerStatusFields);
 
 /** The owner's fields end up in other objects. An invalid owner counts as absent, so that the node stays usable. */
 function readOwner(value: unknown): DiskOwner | undefined {
@@ -126,7 +130,8 @@ const cpuSupportSchema = z.object({
   models: z.record(z.string(), z.string().regex(/^[0-9a-f]{1,256}$/)),
 });
 
-const nodeReportSchema: z.ZodType<NodeReport> = z.object({
+const nodeReportFields = z.object({
+  protocol: count,
   accelerator: z.enum(['kvm', 'tcg']),
   numaNodes: z.array(z.object({ id: count, cpus: z.array(count), memoryMiB: count })),
   cpuVendor: z.string().max(128).optional(),
@@ -136,15 +141,11 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
     .string()
     .transform((text) => truncateText(text, MAX_FAILURE_LENGTH))
     .optional(),
-  disks: z.array(localDiskSchema).optional(),
-  hasRestic: z.boolean().optional(),
-  knowsTemporaryKeys: z.boolean().optional(),
-  probesTapGuests: z.boolean().optional(),
-  sharesDataDisks: z.boolean().optional(),
-  hasGuestHardware: z.boolean().optional(),
-  hardwareVersion: count.optional(),
+  disks: z.array(localDiskSchema).default([]),
   isShortOfSpace: z.boolean().optional(),
 });
+
+const nodeReportSchema: z.ZodType<NodeReport> = z.preprocess(withProtocol('nodeAgent'), nodeReportFields);
 
 export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {
   try {
@@ -160,22 +161,29 @@ export const readVolumeClaimOwner = (claim: KubernetesObject): DiskOwner | undef
 export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>
   parseAnnotation(pod, POWER_STATUS_ANNOTATION, powerStatusSchema);
 
-/** Returns undefined unless the node agent's pod is ready, which proves that both images work on its node. */
+const readNodeReport = (pod: Pod): NodeReport | undefined =>
+  parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema);
+
+/** Undefined unless the node agent's pod is ready, which proves that both images work on its node. */
+const readReadyReport = (pod: Pod): NodeReport | undefined =>
+  isTerminating(pod) || !isReady(ownVmPod(pod)) ? undefined : readNodeReport(pod);
+
 export function readNodeRuntime(pod: Pod): NodeRuntime | undefined {
-  if (isTerminating(pod) || !isReady(ownVmPod(pod))) return undefined;
-  const report = parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema);
+  const report = readReadyReport(pod);
+  if (report === undefined || isOutdated(report.protocol)) return undefined;
   const [agentImage, vmImage] = [imageOf(pod, AGENT_CONTAINER), imageOf(pod, VM_CONTAINER)];
-  if (report === undefined || agentImage === undefined || vmImage === undefined) return undefined;
+  if (agentImage === undefined || vmImage === undefined) return undefined;
   return { ...report, agentImage, vmImage, imagePullSecrets: pullSecretsOf(pod) };
 }
 
-export const readReportedDisks = (pod: Pod): NodeReport['disks'] =>
-  parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema)?.disks;
+export const readReportedDisks = (pod: Pod): NodeReport['disks'] | undefined => readNodeReport(pod)?.disks;
 
 export function readFailedNodeAgent(pod: Pod): FailedNodeAgent | undefined {
-  const [message, vmImage] = [nodeAgentFailure(pod), imageOf(pod, VM_CONTAINER)];
+  const report = readReadyReport(pod);
+  const isTooOld = report !== undefined && isOutdated(report.protocol);
+  const [message, vmImage] = [isTooOld ? AGENT_OUTDATED.message : nodeAgentFailure(pod), imageOf(pod, VM_CONTAINER)];
   if (message === undefined || vmImage === undefined) return undefined;
-  return { message, vmImage, imagePullSecrets: pullSecretsOf(pod) };
+  return { message, isOutdated: isTooOld, vmImage, imagePullSecrets: pullSecretsOf(pod) };
 }
 
 const pullSecretsOf = ({ spec }: Pod): string[] =>

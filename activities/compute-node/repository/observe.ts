@@ -6,7 +6,6 @@ import type {
 } from '../../../core/compute-node/repository/observation.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import {
   computeBackupSchedules,
   computeNodeBackups,
@@ -55,11 +54,7 @@ export async function observe(ports: VmPorts, ref: ObjectRef): Promise<Repositor
   const pods = await listPods(ports, ref);
   const [backups, schedules, vms] = await Promise.all([
     client.list(computeNodeBackups, { namespace }),
-    client.list(computeBackupSchedules, { namespace }).catch((error: unknown) => {
-      // The CRD may not be installed.
-      if (!isApiError(error, 'notFound')) throw error;
-      return { items: [] };
-    }),
+    client.list(computeBackupSchedules, { namespace }),
     client.list(computeNodes, { namespace }),
   ]);
   return {
@@ -103,6 +98,6 @@ function observeClusters(
 const listNodes = (cache: ClusterCache): ResticNode[] =>
   cache.listVmNodes().flatMap((name) => {
     const [node, runtime] = [cache.nodes.get({ name }), cache.runtimeOf(name)];
-    if (!runtime?.hasRestic || node === undefined || !isNodeReady(node) || node.spec?.unschedulable) return [];
+    if (runtime === undefined || node === undefined || !isNodeReady(node) || node.spec?.unschedulable) return [];
     return { name, runtime, taints: node.spec?.taints ?? [] };
   });

@@ -1,6 +1,6 @@
 /** Reads and writes the restic pods of one cluster, and their Secrets. Every write is idempotent. */
 
-import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
 import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import {
@@ -9,17 +9,11 @@ import {
   taskIdOf,
   taskSecretName,
 } from '../../../core/compute-node/restic/pod.ts';
-import {
-  REPOSITORY_LABEL,
-  SESSION_TOKEN_KEY,
-  secretKeysOf,
-  TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+import { REPOSITORY_LABEL, secretKeysOf, TASK_FILE } from '../../../core/compute-node/restic/protocol.ts';
 import { mayHaveStagedData, stageOf } from '../../../core/compute-node/restic/stage.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { ensure, remove, whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { type ObjectRef, persistentVolumeClaims, pods, secrets } from '../../../kubernetes/resource-types.ts';
@@ -48,25 +42,6 @@ export async function readCredentials(
     throw new StepError({ reason: 'SecretNotFound', message });
   }
   return Object.fromEntries([...required, ...optional].flatMap((key) => (data[key] ? [[key, data[key]]] : [])));
-}
-
-/** An older agent would blame the keys in the Secret. */
-function checkAgent({ repository: { metadata, spec }, runtime }: ResticPodInput, credentials: Credentials): void {
-  if (runtime.knowsTemporaryKeys || !(spec.workloadIdentity || SESSION_TOKEN_KEY in credentials)) return;
-  const feature = spec.workloadIdentity ? 'spec.workloadIdentity' : `${SESSION_TOKEN_KEY} in the Secret`;
-  const message = `${feature} of ComputeBackupRepository ${metadata.name} needs an agent image of 0.5.0 or later, but the node has ${runtime.agentImage}. Upgrade the node agent`;
-  throw new StepError({ reason: 'AgentOutdated', message });
-}
-
-/** An installation of 0.4.0 lacks the ClusterRole, and its admission policy would not limit the account. */
-async function prepareIdentity(client: KubernetesClient, namespace: string): Promise<void> {
-  try {
-    await prepareNamespace(client, namespace, RESTIC_ACCOUNT);
-  } catch (error) {
-    if (!isApiError(error, 'notFound')) throw error;
-    const message = `spec.workloadIdentity needs the ClusterRole ${RESTIC_ACCOUNT} in the cluster of the restic pod. Upgrade Holdfast's installation there`;
-    throw new StepError({ reason: 'AgentOutdated', message });
-  }
 }
 
 export class ResticPods {
@@ -111,8 +86,7 @@ export class ResticPods {
   async create(input: ResticPodInput, credentials: Credentials): Promise<void> {
     const { repository, task, name } = input;
     const { namespace = '' } = repository.metadata;
-    checkAgent(input, credentials);
-    await (repository.spec.workloadIdentity ? prepareIdentity : prepareNamespace)(this.#client, namespace);
+    await prepareNamespace(this.#client, namespace, repository.spec.workloadIdentity ? RESTIC_ACCOUNT : AGENT_ACCOUNT);
     await withLimitRanges(
       this.#client,
       namespace,

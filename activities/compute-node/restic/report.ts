@@ -36,7 +36,6 @@ const listingSchema = z
     missing: ids,
     forgotten: ids,
     damaged: ids.optional(),
-    knowsOwnRetention: z.boolean().optional(),
     maintenanceError: z.object({ reason, message }).optional(),
   })
   .transform(

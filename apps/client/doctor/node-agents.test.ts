@@ -4,7 +4,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { judgeNodeAgents } from './node-agents.ts';
 
 const agent = (nodeName: string, status: object, report: object = {}): Pod => ({
-  metadata: { name: nodeName, annotations: { [NODE_REPORT_ANNOTATION]: JSON.stringify(report) } },
+  metadata: { name: nodeName, annotations: { [NODE_REPORT_ANNOTATION]: JSON.stringify({ protocol: 2, ...report }) } },
   spec: { nodeName, containers: [] },
   status,
 });
@@ -14,6 +14,16 @@ const FAILED = { initContainerStatuses: [{ name: 'vm', state: { terminated: { ex
 test('an agent that is still starting is no failure', () => {
   expect(judgeNodeAgents([agent('a', READY), agent('b', {})])).toEqual([
     { status: 'ok', message: '1 of 2 node agents are ready, and none has failed' },
+  ]);
+});
+
+test('names the nodes whose agent is outdated', () => {
+  const agents = [
+    agent('a', READY, { protocol: undefined }),
+    agent('b', READY, { protocol: undefined, hardwareVersion: 1 }),
+  ];
+  expect(judgeNodeAgents(agents)).toMatchObject([
+    { message: expect.stringMatching(/^No VM can be placed on a: .* older than/) },
   ]);
 });
 

@@ -1,4 +1,5 @@
 /** Lists the nodes that failed the node agent's check, or whose VMs can fill the kubelet's file system. */
+import { AGENT_OUTDATED, isOutdated, protocolOf } from '../../../core/compute-node/agent-protocol.ts';
 import {
   DISK_ROOT,
   NODE_AGENT_LABEL,
@@ -28,6 +29,7 @@ export function judgeNodeAgents(agents: readonly Pod[]): Finding[] {
     );
   const findings = [
     ...warn(nodeAgentFailure, 'No VM can be placed', `Fix the nodes, ${EXCLUDE}`),
+    ...warn(explainOutdated, 'No VM can be placed', 'Upgrade Holdfast in this cluster, with its VM images.'),
     ...warn(
       (pod) => reportOf(pod).bridgeError,
       'Only VMs in User mode can be placed',
@@ -40,6 +42,9 @@ export function judgeNodeAgents(agents: readonly Pod[]): Finding[] {
     `${agents.filter(isReady).length} of ${agents.length} node agents are ready, and none has failed`,
   );
 }
+
+const explainOutdated = (pod: Pod): string | undefined =>
+  isReady(pod) && isOutdated(protocolOf('nodeAgent', reportOf(pod))) ? AGENT_OUTDATED.message : undefined;
 
 /** Only nodes that have a disk count, because a cluster whose VMs all use claims needs no further file system. */
 function judgeFileSystems(agents: readonly Pod[]): Finding[] {

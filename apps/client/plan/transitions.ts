@@ -58,9 +58,7 @@ function checkVm({ spec: before, status }: ComputeNode, { spec: after }: Compute
     (after.network.addressing === 'DHCP' && modes.every((mode) => mode === 'Bridge' || mode === 'Nat'));
   // A size that the disk never reached can be taken back.
   const minGiB = Math.min(before.root.sizeGiB ?? 0, status?.rootSizeGiB ?? Number.POSITIVE_INFINITY);
-  const areKeysAllowed = !differs(before.sshKeys, after.sshKeys) || !status?.placement || status.sshKeys !== undefined;
   return [
-    ...(areKeysAllowed ? [] : ['spec.sshKeys: They can change once a controller of 0.7 or later has seen the VM.']),
     ...(isModeAllowed ? [] : ['spec.network.mode: It can change only between Bridge and Nat, with addressing DHCP.']),
     ...((after.root.sizeGiB ?? 0) < minGiB ? ['spec.root.sizeGiB: A disk cannot shrink.'] : []),
   ];

@@ -1,5 +1,7 @@
 /** Keeps the CD's file, and the drive of a running guest, as the definition wants them. It also decides who waits for the file. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { CdromReport, PowerRequest, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { isBlank, readBootLayout } from '../disk/boot-layout.ts';
@@ -48,7 +50,15 @@ export class Cdrom {
     const failure = cause && { reason: cause.reason, message: cause.message ?? cause.reason };
     const isAwaited = this.#isAwaited;
     const awaitedUntil = isAwaited ? undefined : this.#awaitedUntil;
-    return this.#source && { isInserted: this.#applied?.isInserted, isAwaited, awaitedUntil, failure, canMove: true };
+    return (
+      this.#source && {
+        isInserted: this.#applied?.isInserted,
+        isAwaited,
+        awaitedUntil,
+        failure,
+        ...ANNOUNCEMENTS.cdrom,
+      }
+    );
   }
 
   /** Call it first in every step. The target of a migration then fetches the CD while the guest still runs on the source. */

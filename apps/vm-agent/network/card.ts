@@ -6,7 +6,7 @@ export interface Card {
   networkModel?: NetworkModel;
   mac: string;
   mtu: number;
-  /** Only for virtio. The agents of 0.3 neither set this nor turn the feature off. */
+  /** Only for virtio. */
   isQueueResetOff?: boolean;
 }
 

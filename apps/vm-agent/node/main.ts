@@ -1,9 +1,10 @@
 /** The entry point of the node agent, which runs on every node that offers VMs. */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { DISK_ROOT, NODE_REPORT_ANNOTATION } from '../../../core/compute-node/names.ts';
-import { HARDWARE_VERSION } from '../../../core/compute-node/protocol.ts';
 import { log } from '../log.ts';
 import { annotateOwnPod } from '../own-pod.ts';
 import { parseAccelerator } from './accelerator.ts';
@@ -31,6 +32,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
   const agent = new NodeAgent({
     plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
     readReport: () => ({
+      ...ANNOUNCEMENTS.nodeAgent,
       accelerator,
       numaNodes: readSharedTopology(),
       disks: listDisks(),
@@ -38,12 +40,6 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       cpuVendor: cpuinfo && cpuVendor(cpuinfo),
       cpuSupport,
       bridgeError,
-      hasRestic: true,
-      knowsTemporaryKeys: true,
-      probesTapGuests: true,
-      sharesDataDisks: true,
-      hasGuestHardware: true,
-      hardwareVersion: HARDWARE_VERSION,
       isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
       sharesKubeletFileSystem,
     }),

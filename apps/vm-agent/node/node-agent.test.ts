@@ -19,7 +19,7 @@ const EMPTY_FRAME = Buffer.alloc(5);
 
 function startAgent() {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-plugin-'));
-  const report: NodeReport = { accelerator: 'tcg', numaNodes: [] };
+  const report: NodeReport = { protocol: 2, accelerator: 'tcg', numaNodes: [], disks: [] };
   const writeReport = vi.fn(async (_json: string) => {});
   const log = vi.fn();
   const plugin = new DevicePlugin(directory, [{ containerPath: '/dev/net/tun', hostPath: '/copies/tun' }]);

@@ -11,7 +11,7 @@ import { findRootDisk, supportsDirectIo } from '../disk/root-disk.ts';
 import { type Cause, causeOf } from '../failure.ts';
 import type { FreezeMemory } from '../guest-agent/freeze-watch.ts';
 import { GuestAgent, type GuestReport } from '../guest-agent/guest-agent.ts';
-import { GUEST_AGENT_PORT, GuestPort, guestAgentArguments } from '../guest-agent/port.ts';
+import { GuestPort, guestAgentArguments } from '../guest-agent/port.ts';
 import { SignWatch, type WatchInput } from '../health/sign-watch.ts';
 import { readGuestData } from '../inputs.ts';
 import { networkArguments, newCard } from '../network/card.ts';
@@ -21,7 +21,6 @@ import { attemptProbe } from '../probe/attempt.ts';
 import { attemptLivenessProbe } from '../probe/liveness-attempt.ts';
 import { LivenessProber } from '../probe/liveness-prober.ts';
 import { Prober } from '../probe/prober.ts';
-import { hardwareVersionOf, readHardware } from '../transfer/hardware.ts';
 import {
   configDrivePath,
   controlArguments,
@@ -66,8 +65,6 @@ export class Machine {
   firmware?: Firmware;
   /** Of the current qemu process. */
   liveBlocker?: PowerStatus['liveBlocker'];
-  hasGuestAgentPort?: boolean;
-  hardwareVersion?: number;
   readonly #directories: VmDirectories;
   readonly #accelerator: NodeReport['accelerator'];
   readonly #bootLoader: BootLoaderWatch;
@@ -166,8 +163,6 @@ export class Machine {
       this.firmware = firmwareOf(qemuArguments);
       this.#isSata = diskBusOf(qemuArguments) === 'SATA';
       this.liveBlocker = findLiveBlocker(qemuArguments);
-      this.hasGuestAgentPort = qemuArguments.includes(GUEST_AGENT_PORT);
-      this.hardwareVersion = hardwareVersionOf(readHardware(qemuArguments));
     }
     // QMP is unavailable while qemu starts and exits.
     return this.#queryGuest(bootId, definition).catch(() => ({ state: 'unknown' }));

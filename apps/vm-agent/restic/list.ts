@@ -1,4 +1,5 @@
 /** The `List` task: compares the repository's snapshots with those that the cluster knows. */
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { type Listing, type ListTask, MAX_REPORT_BYTES } from '../../../core/compute-node/restic/protocol.ts';
 import { RECORD_FILE } from '../../../core/compute-node/restic/record.ts';
 import type { TaskContext } from './context.ts';
@@ -36,7 +37,7 @@ export async function list(task: ListTask, repositoryId: string, context: TaskCo
     missing: task.known.filter((id) => !ids.has(id) && !forgotten.has(id)),
     forgotten: [...forgotten],
     damaged: outcome?.damaged?.filter((id) => ids.has(id) && ours.has(id)),
-    knowsOwnRetention: task.maintenance?.ownRetention && true,
+    ...ANNOUNCEMENTS.listing,
     maintenanceError: outcome?.error,
   };
   const unknown = [...new Set([...firstOfEachVm(own), ...own])].filter(({ id }) => !known.has(id));

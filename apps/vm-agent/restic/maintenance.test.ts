@@ -27,7 +27,6 @@ async function keepLast(clusterUids: string[], known: string[], foreign: string[
   const rules = [{ namespace: 'games', schedule: 'nightly', uuids: ['u'], keep: { last: 1 } }];
   const maintenance = {
     forget: [],
-    retention: [],
     protect: [],
     verify: false,
     ownRetention: { rules, clusterUids, foreign },

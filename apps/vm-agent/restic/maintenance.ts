@@ -36,9 +36,9 @@ export async function maintain(
     if (maintenance.verify) outcome.damaged = await verify(context);
     let { damaged } = outcome;
     const removed = await forget(restic, maintenance.forget);
-    const retention = maintenance.ownRetention ?? { rules: maintenance.retention, clusterUids: [], foreign: [] };
-    const own = retention.rules.length === 0 ? [] : await listOwn(restic, retention, known);
-    const expired = findExpired(own, retention.rules, maintenance.protect);
+    const { ownRetention: retention } = maintenance;
+    const own = retention?.rules.length ? await listOwn(restic, retention, known) : [];
+    const expired = findExpired(own, retention?.rules ?? [], maintenance.protect);
     if (expired.length > 0) {
       // An expired snapshot may be the last good one of its VM.
       damaged ??= await checkStructure(context);

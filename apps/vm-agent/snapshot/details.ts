@@ -18,7 +18,7 @@ export interface SnapshotDetails {
   publicKey: string;
   port: number;
   takenAt: string;
-  /** Absent for the agents before 0.7. The controller validates it. */
+  /** The controller validates it. */
   capture?: Consistency;
   disks: ExportedDisk[];
 }

@@ -83,7 +83,13 @@ const offerWith = (hardware: object): string =>
     format: 'raw',
     bytes: { root: 512 },
     allocatedBytes: 0,
-    live: { hardware: { ...readHardware(current), ...hardware }, cpuFeatures: {}, uptimeMs: 0 },
+    live: {
+      hardware: { ...readHardware(current), ...hardware },
+      cpuFeatures: {},
+      cpuFlags: [],
+      uptimeMs: 0,
+      medium: {},
+    },
   });
 
 test('an offer keeps only known fields', () => {
@@ -96,7 +102,6 @@ test('a new guest has no queue reset, and a guest of 0.3 keeps it on the target'
     networkArguments(['user'], parseOffer(offerWith({ isQueueResetOff })).live!.hardware).at(-1);
   expect(cardFor(readHardware(own).isQueueResetOff)).toBe(`${CARD[1]},queue_reset=off`);
   expect(cardFor(readHardware(CARD).isQueueResetOff)).toBe(CARD[1]);
-  expect(cardFor(undefined)).toBe(CARD[1]);
 });
 
 test('the target repeats the SATA disks and the e1000 of a guest, whose MTU is known', () => {
@@ -120,6 +125,7 @@ test.each([
   { uuid: 'x' },
   { vcpus: '2,x' },
   { mtu: 0 },
+  { hasWatchdog: undefined },
   { videoMemoryMiB: '16,romfile=x' },
   { networkModel: 'rtl8139' },
   { diskBus: 'SCSI' },

@@ -42,13 +42,11 @@ export interface Offer {
   live?: {
     hardware: Hardware;
     cpuFeatures: CpuFeatures;
-    /** The agents of 0.3 send none. */
-    cpuFlags?: string[];
+    cpuFlags: string[];
     uptimeMs: number;
     /** The `cdromDirectoryName` of the CD in the drive. The target fetches that file itself. */
     cd?: string;
-    /** The agents before 0.8 send none. */
-    medium?: CarriedMedium;
+    medium: CarriedMedium;
   };
 }
 
@@ -60,8 +58,6 @@ export interface Endpoint {
   agentPort: number;
   nbdPort: number;
   migrationPort?: number;
-  /** Its `HARDWARE_VERSION`. Absent before 0.8. */
-  hardwareVersion?: number;
 }
 
 /** Returns the value without unknown fields. @throws VmError that names `path`. */
@@ -146,22 +142,22 @@ const OFFER = object({
         isUefi: flag,
         copiesScreenToSerial: flag,
         hasTablet: flag,
-        hasWatchdog: optional(flag),
-        hasGuestAgentPort: optional(flag),
-        videoMemoryMiB: optional(oneOf(4, 16)),
+        hasWatchdog: flag,
+        hasGuestAgentPort: flag,
+        videoMemoryMiB: oneOf(4, 16),
         hasCdromDrive: optional(flag),
         mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
         mtu: port,
-        isQueueResetOff: optional(flag),
+        isQueueResetOff: flag,
         networkModel: optional(oneOf('E1000')),
         diskBus: optional(oneOf('SATA')),
         dataDisks: optional(listOf(object({ name: check(isText), file: optional(check(isText)) }))),
       }),
       cpuFeatures: check((value) => isObject(value) && Object.values(value).every(isCount)),
-      cpuFlags: optional(texts),
+      cpuFlags: texts,
       uptimeMs: count,
       cd: optional(check(isText)),
-      medium: optional(object({ isFromCd: optional(flag), isMediumKnown: optional(flag) })),
+      medium: object({ isFromCd: optional(flag), isMediumKnown: optional(flag) }),
     }),
   ),
 });
@@ -172,7 +168,6 @@ const ENDPOINT = object({
   agentPort: port,
   nbdPort: port,
   migrationPort: optional(port),
-  hardwareVersion: optional(count),
 });
 
 export const parseOffer = (details: string | undefined): Offer => OFFER(parseJson(details), 'offer') as Offer;

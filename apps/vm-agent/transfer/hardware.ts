@@ -18,12 +18,9 @@ export interface Hardware extends Card {
   isUefi: boolean;
   copiesScreenToSerial: boolean;
   hasTablet: boolean;
-  /** The agents before 0.7 neither set this nor arm the watchdog. */
-  hasWatchdog?: boolean;
-  /** The agents before 0.7 neither set this nor add the port. */
-  hasGuestAgentPort?: boolean;
-  /** The agents before 0.8 do not set this, and always use `EARLIER_VIDEO_MEMORY_MIB`. */
-  videoMemoryMiB?: number;
+  hasWatchdog: boolean;
+  hasGuestAgentPort: boolean;
+  videoMemoryMiB: number;
   /** Absent for virtio. */
   diskBus?: 'SATA';
   hasCdromDrive?: boolean;
@@ -58,10 +55,6 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     dataDisks: dataDisks.length > 0 ? dataDisks : undefined,
   };
 }
-
-/** The `HARDWARE_VERSION` that a target needs. The agents of 0.7 count as 0, and would leave a CD drive empty. */
-export const hardwareVersionOf = ({ videoMemoryMiB = EARLIER_VIDEO_MEMORY_MIB, hasCdromDrive }: Hardware): number =>
-  videoMemoryMiB === EARLIER_VIDEO_MEMORY_MIB && !hasCdromDrive ? 0 : 1;
 
 interface FeatureWord {
   'cpuid-input-eax': number;

@@ -83,7 +83,6 @@ export interface VmFacts {
   recovery?: {
     sequence: number;
     cause: 'Restore' | 'Undo' | 'DeadNode';
-    /** Absent in the histories before 0.7, so its note needs no patch. */
     isAutomatic?: boolean;
     state: 'Open' | 'Completed' | 'Cancelled';
     node: string;

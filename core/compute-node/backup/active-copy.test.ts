@@ -12,7 +12,7 @@ const offer = backupWith({ transfer: transferAt('Offered') });
 const older = backupWith({ transfer: transferAt('Offered', { id: 'older', since: LONG_AGO }) }, { name: 'sunday' });
 
 function offered(offering = [offer], status: object = {}, changes: Changes = {}) {
-  const { vm, instance } = scenario({ ...changes, agent: { canTransfer: true, ...changes.agent } });
+  const { vm, instance } = scenario(changes);
   Object.assign(vm.status, status);
   const peer = backupObjects({ transfer: reportIn('preparing', { details: 'key' }) });
   return [vm, { ...instance, backups: { offering, peer } }] as const;

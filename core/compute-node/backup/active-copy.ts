@@ -2,13 +2,14 @@
  * The VM's side of a backup or a restore. A backup offers a copy in its own status once its pod is ready. The VM's
  * workflow admits one at a time as `status.activeCopy`, and keeps it until the backup withdraws the offer.
  */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { findOutdatedAgent } from '../agent-protocol.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
-import { wouldFreezeUnasked } from '../freeze-status.ts';
 import { activeMigration, hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
 import { deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
@@ -68,22 +69,15 @@ export function findCopyObstacle(
     return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
   if (activeCopy !== undefined)
     return { reason: 'WaitingForCopy', message: `${subject} is busy with ComputeNodeBackup ${activeCopy.backup}` };
+  const outdated = instance && findOutdatedAgent(instance);
+  if (outdated !== undefined) return { ...outdated, message: `${subject}: ${outdated.message}` };
   const isLeaving = isTerminating(vm) && !(backup !== undefined && precedesDeletion(backup, vm));
   if (instance === undefined || isLeaving || !isSettled(vm, instance, role))
     return {
       reason: 'ComputeNodeNotReady',
       message: `${subject} must be running or stopped, and is ${phase}${reason ? ` (${reason})` : ''}`,
     };
-  if (wouldFreezeUnasked(vm, instance))
-    return {
-      reason: 'AgentOutdated',
-      message: `${subject} must not be frozen, and has the agent of Holdfast 0.7, which would freeze it. Upgrade the node agent, and see the VM's condition RestartRequired`,
-    };
-  if (instance.agent?.canTransfer) return undefined;
-  return {
-    reason: 'AgentOutdated',
-    message: `${subject} has the agent of Holdfast 0.2, which cannot copy a disk. Upgrade the node agent, and see the VM's condition RestartRequired`,
-  };
+  return undefined;
 }
 
 /** A copy would make the migration miss its turn, and the cap on drains could then shut the guest down. */

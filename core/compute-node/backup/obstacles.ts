@@ -4,14 +4,14 @@ import type { Cause } from '../../cause.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import { isPodOfPlacement } from '../machine-change.ts';
 import { isAlive } from '../migration/peer.ts';
-import { type Instance, isPlaced } from '../observation.ts';
+import { isPlaced } from '../observation.ts';
 import { findCopyObstacle } from './active-copy.ts';
 import { precedesDeletion } from './last-backup.ts';
 import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
 import { isWaitingForTurn } from './queue.ts';
 import { hasLostVm } from './source-vm.ts';
 
-/** A VM that only an agent of 0.2 has run may not have reported a size. */
+/** A ready pod proves a boot, so a VM can have booted without a report of its size. */
 export const rootSizeOf = ({ spec, status }: ComputeNode): number | undefined =>
   status?.rootSizeGiB ?? spec.root.sizeGiB;
 
@@ -38,22 +38,8 @@ export function findExportObstacle(backup: Backup, source: ObservedVm | undefine
   // The record takes the disks from the placement, which can be that of an older status.
   if (isPlaced(vm) && instance.pod !== undefined && !isPodOfPlacement(vm, instance.pod))
     return { reason: 'ComputeNodeNotReady', message: `${subject} has a pod that differs from its status. Restart it` };
-  return findOldAgent(subject, instance);
-}
-
-function findOldAgent(subject: string, { runtime, agent }: Instance): Cause | undefined {
-  if (runtime === undefined)
-    return { reason: 'NodeAgentNotReady', message: `${subject} is on a node whose node agent is not ready` };
-  if (!runtime.hasRestic)
-    return {
-      reason: 'AgentOutdated',
-      message: `${subject} is on a node whose agent image has no restic. Upgrade the node agent`,
-    };
-  if (agent?.canSnapshot) return undefined;
-  return {
-    reason: 'AgentOutdated',
-    message: `${subject} has an agent from before Holdfast 0.4, which cannot export its disks. See the VM's condition RestartRequired`,
-  };
+  if (instance.runtime !== undefined) return undefined;
+  return { reason: 'NodeAgentNotReady', message: `${subject} is on a node whose node agent is not ready` };
 }
 
 /** The failure of a backup whose VM is gone, or whose VM's deletion must not wait any longer. Such a VM gets no new pod. */

@@ -17,9 +17,7 @@ const REPOSITORY = {
 function vmWith(uid: string, status: object = {}, creationTimestamp = LONG_AGO): ObservedVm {
   const { vm, instance } = scenario({
     metadata: { uid, creationTimestamp },
-    runtime: { hasRestic: true },
     instance: { claims: [] },
-    agent: { canTransfer: true, canSnapshot: true },
   });
   Object.assign(vm.status, { rootSizeGiB: 10 }, status);
   return { vm, instance };

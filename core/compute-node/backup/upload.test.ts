@@ -1,7 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { BackupStatus, BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
 import { backupObjects, backupWith, transferAt } from '../../../test/support/fixtures/backups.ts';
-import { type Changes, LONG_AGO, NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import {
+  type Changes,
+  LONG_AGO,
+  NOW,
+  OUTDATED_NODE,
+  OUTDATED_VM_AGENT,
+  scenario,
+} from '../../../test/support/fixtures/vm-scenario.ts';
 import { toCompletedStatus } from '../restic/listed.ts';
 import type { ListedSnapshot, ResticReport } from '../restic/protocol.ts';
 import { listBackupEvents } from './events.ts';
@@ -18,10 +25,8 @@ const UNREACHABLE = { kind: 'unreachable', reason: 'ClusterUnreachable', message
 function source(status: object = {}, changes: Changes = {}) {
   const { vm, instance } = scenario({
     podStatus: { podIP: '192.0.2.1' },
-    runtime: { hasRestic: true },
     instance: { claims: [] },
     ...changes,
-    agent: { canSnapshot: true, ...changes.agent },
   });
   Object.assign(vm.status, { rootSizeGiB: 10 }, status);
   return { vms: [{ vm, instance }] };
@@ -88,8 +93,8 @@ describe('a new backup', () => {
     ['RepositoryNotFound', 'Failed', NO_REPOSITORY],
     ['RepositoryReadOnly', 'Failed', repository({}, {}, { readOnly: true })],
     ['RepositoryNotListed', 'Failed', repository({ listedAt: undefined })],
-    ['AgentOutdated', 'Failed', source({}, { agent: { canSnapshot: undefined } })],
-    ['AgentOutdated', 'Failed', { ...source({}, { runtime: {} }), ...LOCKED }],
+    ['AgentOutdated', 'Failed', source({}, OUTDATED_VM_AGENT)],
+    ['AgentOutdated', 'Failed', { ...source({}, OUTDATED_NODE), ...LOCKED }],
     ['ComputeNodeNotReady', 'Failed', source({ restore: { id: 'r' } })],
     ['ClusterUnreachable', 'Failed', { cluster: UNREACHABLE }],
     ['ComputeNodeNotFound', 'Pending', { vms: [], ...NO_REPOSITORY }],

@@ -45,12 +45,9 @@ test('a VM that 0.6 has placed learns that its claim is shared, and keeps its po
   expect([condition('LiveMigratable')?.status, condition('RestartRequired')]).toEqual(['True', undefined]);
 });
 
-const OF_OLD_AGENT = { agent: { liveBlocker: { reason: 'DataDisks', message: 'cannot share' } } };
-
 test.for<[string, Parameters<typeof plan>, RegExp]>([
   ['a ReadWriteOnce claim', [{}], /^DataDisks .* db-data .* not ReadWriteMany/],
   ['a claim that was replaced by such a one', [{}, {}, { isShared: true }], /not ReadWriteMany/],
-  ['an old agent', [{ isShared: true }, OF_OLD_AGENT], /^DataDisks .*Upgrade the VM images/],
   ['claims that are not listed yet', [{}, { instance: { claims: undefined } }, { isShared: true }], /^LiveMigratable/],
 ])('LiveMigratable with %s', ([, input, expected]) => {
   const { reason, message } = plan(...input).condition('LiveMigratable')!;

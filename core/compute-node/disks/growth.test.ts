@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { toDefinition } from '../definition.ts';
-import { DEFINITION_ANNOTATION } from '../names.ts';
-import { planVm } from '../plan.ts';
 import { explainSize } from './growth.ts';
 
 function onClaim(sizeGiB: number, claimGiB: number, status: object) {
@@ -28,11 +26,4 @@ test.for([
   [10, 22, { rootSizeGiB: 20 }, [undefined, 10, 'CannotShrink']],
 ] as const)('%i GiB on a claim of %iGi, with the status %j', ([sizeGiB, claimGiB, status, expected]) => {
   expect(onClaim(sizeGiB, claimGiB, status)).toEqual(expected);
-});
-
-test('a VM with the agent of 0.2 keeps the size that it was created with, and says that it cannot grow', () => {
-  const { vm, pod, instance } = scenario({ spec: { root: { sizeGiB: 2000 } } });
-  pod.metadata.annotations![DEFINITION_ANNOTATION] = '{"sizeGiB":20}';
-  const { rootSizeGiB, conditions } = planVm(vm, instance, OPTIONS).status;
-  expect([rootSizeGiB, conditions?.at(-1)?.reason]).toEqual([20, 'AgentOutdated']);
 });

@@ -58,11 +58,6 @@ export function explainSize(vm: PlacedVm, instance: Instance): Cause | undefined
   const { rootSizeGiB, stepError } = vm.status;
   if (stepError?.step === 'expandVmClaim') return { reason: 'ClaimNotExpanded', message: stepError.message };
   if (sizeGiB === undefined || sizeGiB === rootSizeGiB) return undefined;
-  if (vm.status.bootCount > 0 && instance.runtime !== undefined && instance.runtime.disks === undefined)
-    return {
-      reason: 'AgentOutdated',
-      message: `${FIELD}: the node has the images of Holdfast 0.2, which cannot grow a disk`,
-    };
   if (rootSizeGiB === undefined) return undefined;
   if (sizeGiB < rootSizeGiB)
     return {

@@ -78,12 +78,6 @@ test.each(['placement', 'nextPlacement', 'proposedPlacement'])("a claim in anoth
   expect(place(inputOf(computeNode('vm', data('free')), [elsewhere]))).toHaveProperty('allocation');
 });
 
-test('a node with the agents of 0.2 gets only the VMs that they can run', () => {
-  const placeOnOld = (spec: object) => place(inputOf(computeNode('vm', spec), [], { hasOldAgents: true }));
-  expect(placeOnOld({})).toHaveProperty('allocation');
-  expect(placeOnOld({ firmware: 'UEFI' })).toMatchObject({ message: expect.stringContaining('Holdfast 0.2') });
-});
-
 test('a restored VM finds its disk on a node of another name, and never gets a new one', () => {
   const restore = (name: string) => {
     const vm = withPlacement(computeNode(name), { clusterUid: 'lost', node: 'gone' });

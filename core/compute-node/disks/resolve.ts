@@ -170,7 +170,7 @@ function resolveClaim(context: Context, field: string, claimName: string): Volum
 }
 
 export const CLAIMS_UNKNOWN =
-  "the controller has not listed the cluster's claims. If this lasts, upgrade Holdfast's installation in that cluster";
+  "the controller has not listed the cluster's claims. If this lasts, check its permissions in that cluster";
 
 function findUser({ vm, cluster, findHolder }: Context, subject: string, disk: DiskRef): DiskRejection | undefined {
   const holder = findHolder(cluster.uid, disk);

@@ -2,7 +2,7 @@
 import type { Allocation, AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { VolumeClaim } from './disk.ts';
 
-/** Records which claims are ReadWriteMany. A placement of 0.6 does not say, and a restore can replace a claim. */
+/** Records which claims are ReadWriteMany. A restore can replace a claim after the placement. */
 export function withSharing<T extends Allocation>(allocation: T, claims: readonly VolumeClaim[] = []): T {
   const { machine } = allocation;
   if (machine?.dataDisks === undefined) return allocation;

@@ -186,7 +186,7 @@ test.for<[string, MigrationChanges, object]>([
     'was commanded for an old agent that its kubelet keeps',
     {
       migration: WAITING,
-      agent: { canTransfer: undefined },
+      agent: { protocol: 0 },
       runtime: { disks: [] },
       instance: { kubeletVersion: 'v1.30.0' },
     },

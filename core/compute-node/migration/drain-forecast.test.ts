@@ -76,7 +76,7 @@ test.each<[object, RegExp]>([
 test.each([
   ['RestartRequired', /cannot migrate live.*from the agent/],
   ['NoDirectIo', /cannot migrate live.*from the agent/],
-  ['AgentOutdated', /Holdfast 0.2/],
+  ['AgentOutdated', /older than Holdfast 0.8/],
   ['NetworkMode', /^$/],
 ])('of LiveMigratable with the reason %s, it takes only what the spec does not tell', (reason, pattern) => {
   const { vm } = settled({ ...PORTABLE, ...LIVE });

@@ -1,8 +1,10 @@
 /** Tells from a ComputeNode alone whether it would hold up a drain until a person acts. It knows no nodes or volumes. */
+
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
+import { AGENT_OUTDATED } from '../agent-protocol.ts';
 import { isPlaced, type Vm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -20,7 +22,7 @@ export interface DrainBlocker {
 
 const ALLOW_MOVE = 'Set spec.migration.onCordon: LiveOrRestart';
 
-const AGENT_REASONS: readonly string[] = ['RestartRequired', 'NoDirectIo', 'DataDisks', 'Cdrom'];
+const AGENT_REASONS: readonly string[] = ['RestartRequired', 'NoDirectIo'];
 
 const PINNED: DrainBlocker = {
   problem: 'would block a drain, because spec.placement allows no other node',
@@ -28,7 +30,7 @@ const PINNED: DrainBlocker = {
 };
 
 const OLD_AGENT: DrainBlocker = {
-  problem: 'would block a drain, because the agent of Holdfast 0.2 cannot migrate',
+  problem: 'would block a drain, because an agent older than Holdfast 0.8 cannot migrate',
   fix: 'Upgrade the VM images, and follow the condition RestartRequired if the VM has it.',
 };
 
@@ -58,7 +60,7 @@ export function forecastDrain(stored: ComputeNode, nowMs: number, isBooting = fa
     ...(policy === 'Stay' ? [stays(whyNotLive)] : []),
     ...(policy === 'Live' && !isOff ? listLiveBlockers(running, whyNotLive) : []),
     ...(isPinned(vm) ? [PINNED] : []),
-    ...(reported?.reason === 'AgentOutdated' ? [OLD_AGENT] : []),
+    ...(reported?.reason === AGENT_OUTDATED.reason ? [OLD_AGENT] : []),
   ];
 }
 

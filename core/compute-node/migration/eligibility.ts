@@ -1,10 +1,12 @@
 /** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
+
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../cause.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
-import { AGENT_CANNOT_MOVE_CD, hasCdInDrive, isEjecting } from '../cdrom.ts';
+import { findOutdatedAgent } from '../agent-protocol.ts';
+import { isEjecting } from '../cdrom.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -13,15 +15,6 @@ import { restoreStateOf } from '../restore/state.ts';
 import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
-
-const DATA_DISKS = 'DataDisks';
-
-/** The agents before 0.7 give this reason for any data disk. */
-const AGENT_CANNOT_SHARE: Cause = {
-  reason: DATA_DISKS,
-  message:
-    "The VM's agent is too old to move spec.dataDisks live. Upgrade the VM images, and follow the condition RestartRequired if the VM has it",
-};
 
 export function cordonPolicyOf(
   vm: PlacedVm,
@@ -64,7 +57,7 @@ export function findMachineBlocker(
   const exclusive = dataDisks.find(({ isShared }) => !isShared);
   return (
     exclusive && {
-      reason: DATA_DISKS,
+      reason: 'DataDisks',
       message: `PersistentVolumeClaim ${exclusive.claimName} of spec.dataDisks is not ReadWriteMany, so two pods cannot both have it`,
     }
   );
@@ -74,15 +67,12 @@ export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undef
   const { machine, node } = vm.status.placement;
   const blocker = findMachineBlocker(vm, machine?.networkMode ?? vm.spec.network.mode, machine?.dataDisks);
   if (blocker !== undefined) return blocker;
-  const drive = instance.agent?.cdrom;
-  if (hasCdInDrive(vm, machine?.cdrom) && drive && !drive.canMove) return AGENT_CANNOT_MOVE_CD;
   if (instance.hasUniqueCpu && usesHostCpu(machine?.cpuModel))
     return {
       reason: 'HostCpu',
       message: `The guest uses the CPU of node ${node}, which no other node has. Set spec.cpuModel, and restart`,
     };
-  const ofAgent = instance.agent?.liveBlocker;
-  return ofAgent?.reason === DATA_DISKS ? AGENT_CANNOT_SHARE : ofAgent;
+  return instance.agent?.liveBlocker;
 }
 
 export interface Obstacle extends Cause {
@@ -97,14 +87,12 @@ export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undef
   const source = status.placement.node;
   if (node !== 'Ready')
     return { reason: 'NodeUnreachable', message: `Node ${source}, which has the disk, is not ready`, isLasting: true };
+  const outdated = findOutdatedAgent(instance);
+  // On a node with new images, the kubelet is about to replace the VM's agent.
+  if (outdated !== undefined)
+    return { ...outdated, isLasting: runtime === undefined || !restartsSidecars(instance.kubeletVersion) };
   if (runtime === undefined)
     return { reason: 'NodeAgentNotReady', message: `The node agent on ${source} is not ready` };
-  if (agent !== undefined && !agent.canTransfer)
-    return {
-      reason: 'AgentOutdated',
-      message: "The VM's pod still has the agent of Holdfast 0.2. See the condition RestartRequired, if there is one",
-      isLasting: runtime.disks === undefined || !restartsSidecars(instance.kubeletVersion),
-    };
   const { power, phase, activeCopy } = status;
   if (activeCopy !== undefined)
     return {

@@ -17,8 +17,7 @@ import { enterPhase, isReattaching, isUndecided, msInPhase } from './record.ts';
 
 const RESERVATION_LOST: Cause = {
   reason: 'ReservationLost',
-  message:
-    'status.migration.standby is missing or is for another cluster. Check that the ComputeNode CRD is up to date',
+  message: 'status.migration.standby is missing or is for another cluster',
 };
 
 const isOnTarget = ({ status }: PlacedVm): boolean => status.placement.node === status.migration?.targetNode;

@@ -36,7 +36,7 @@ export interface Reports {
   target?: TransferReport;
 }
 
-/** The key of the target that has the data. A source of 0.7.0 names none, and the CRDs of 0.7.0 store none. */
+/** The key of the target that has the data. The status remembers it for a source that has lost its pod. */
 export const expectedKey = (migration: Pick<Migration, 'targetKey'>, source?: TransferReport): string | undefined =>
   source?.targetKey ?? migration.targetKey;
 

@@ -1,10 +1,12 @@
 /** How a migration shows in the phase and the conditions of its VM. */
+
 import type { VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
+import { findOutdatedAgent } from '../agent-protocol.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
-import { findLiveBlocker, findMigrationBlocker, findObstacle } from './eligibility.ts';
+import { findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { isReceiver, isReplacingReceiver, reportOf } from './peer.ts';
 import { activeMigration, isUndecided, MIGRATION_IN_DOUBT } from './record.ts';
 
@@ -24,9 +26,7 @@ export function summarizeHandover(vm: PlacedVm, instance: Instance): ({ phase: V
 }
 
 export function liveMigratable(vm: PlacedVm, instance: Instance): Condition {
-  const obstacle = findObstacle(vm, instance);
-  const outdated = obstacle?.reason === 'AgentOutdated' ? obstacle : undefined;
-  const blocker = findMigrationBlocker(vm) ?? findLiveBlocker(vm, instance) ?? outdated;
+  const blocker = findMigrationBlocker(vm) ?? findOutdatedAgent(instance) ?? findLiveBlocker(vm, instance);
   const type = 'LiveMigratable';
   return blocker === undefined
     ? { type, status: 'True', reason: type }

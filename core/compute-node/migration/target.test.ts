@@ -76,9 +76,6 @@ const NAMED_ON_INTEL = { spec: { cpuModel: 'Westmere' }, runtime: { cpuVendor: '
 const SKYLAKE = { cpuSupport: { present: 'avx2', absent: 'avx512vnni', models: { Cascadelake: '1' } } };
 const CASCADE_LAKE = { cpuSupport: { present: 'avx2 avx512vnni', absent: '', models: { Cascadelake: '0' } } };
 const SHARED_DISK = { spec: { dataDisks: [{ name: 'data', claimName: 'data', isShared: true }] } };
-const NEW_GUEST = { agent: { hasGuestAgentPort: true } };
-const GUEST_OF_08 = { agent: { hasGuestAgentPort: true, hardwareVersion: 1 } };
-const NODE_OF_08 = { hasGuestHardware: true, hardwareVersion: 1 };
 const resized = (memoryMiB: number) => ({ spec: { resources: { vcpus: 1, memoryMiB } } });
 
 test.for<[string, Parameters<typeof choose>, string | RegExp]>([
@@ -91,25 +88,17 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
     ['Live', { ...OTHER_CPU, cpuVendor: 'GenuineIntel' }, NAMED_ON_INTEL],
     'Live to n2',
   ],
-  ['a node of 0.5, which reports no vendor', ['Live', OTHER_CPU, NAMED_ON_INTEL], 'Live to n2'],
+  ['a node that reports no vendor', ['Live', OTHER_CPU, NAMED_ON_INTEL], 'Live to n2'],
   ['another CPU, if a reboot is allowed', ['LiveOrRestart', OTHER_CPU], 'Restart to n2'],
   ['another CPU, when stopped', ['Live', OTHER_CPU, { agent: { state: 'stopped' } }], 'Stopped to n2'],
   ['another CPU, with the model host', ['Live', OTHER_CPU, { spec: { cpuModel: 'host' } }], /another CPU/],
   ['the same fingerprint and features', ['Live', SKYLAKE, { runtime: SKYLAKE }], 'Live to n2'],
   ['the same fingerprint with other features', ['Live', SKYLAKE, { runtime: CASCADE_LAKE }], /another CPU/],
-  ['a node of 0.3, from an upgraded one', ['LiveOrRestart', {}, { runtime: SKYLAKE }], 'Live to n2'],
-  ['an upgraded node, from one of 0.3', ['LiveOrRestart', SKYLAKE], 'Live to n2'],
+  ['a node that reports no features', ['LiveOrRestart', {}, { runtime: SKYLAKE }], 'Live to n2'],
+  ['a node, from one that reports no features', ['LiveOrRestart', SKYLAKE], 'Live to n2'],
   ['a node without the model', ['LiveOrRestart', SKYLAKE, { spec: { cpuModel: 'Cascadelake' } }], 'lacks avx512vnni'],
   ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
-  ['a node with old agents', ['Restart', { hasOldAgents: true }], /images of Holdfast 0.2/],
-  ['a node, with a shared data disk', ['LiveOrRestart', { sharesDataDisks: true }, SHARED_DISK], 'Live to n2'],
-  ['a node of 0.6, with a shared data disk', ['Live', {}, SHARED_DISK], /Holdfast 0.6 .*spec.dataDisks/],
-  ['a node of 0.6, for a guest of 0.7', ['Live', {}, NEW_GUEST], /Holdfast 0.6 .*later one has booted/],
-  ['a node of 0.7, for a guest of 0.7', ['Live', { hasGuestHardware: true }, NEW_GUEST], 'Live to n2'],
-  ['a node of 0.7, for a guest of 0.8', ['Live', { hasGuestHardware: true }, GUEST_OF_08], /earlier Holdfast release/],
-  ['a node of 0.7, if that guest may reboot', ['LiveOrRestart', { hasGuestHardware: true }, GUEST_OF_08], 'Restart to'],
-  ['a node of 0.8, for a guest of 0.8', ['Live', NODE_OF_08, GUEST_OF_08], 'Live to n2'],
-  ['a node of 0.8, for a guest of 0.7', ['Live', NODE_OF_08, NEW_GUEST], 'Live to n2'],
+  ['a node, with a shared data disk', ['LiveOrRestart', {}, SHARED_DISK], 'Live to n2'],
   ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],
   ['a busy node', ['LiveOrRestart', {}, { others: [moving('x', 'n2'), moving('n2', 'y')] }], 'TooManyMigrations'],
   ['a node, with a pending resize', ['Live', {}, resized(256)], 'Live to n2 with 128 MiB'],

@@ -43,10 +43,7 @@ function listAttempts(
     cpuVendor,
     ...(usesHostCpu(unchanged.spec.cpuModel) && { cpuFingerprint, cpuSupport }),
   };
-  const sharesDataDisks = vm.status.placement.machine?.dataDisks !== undefined;
-  const { hasGuestAgentPort, hardwareVersion } = instance.agent;
-  const constraints = { sourceNode, sameCpu, sharesDataDisks, hasGuestAgentPort, hardwareVersion };
-  const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints };
+  const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints: { sourceNode, sameCpu } };
   return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
 }
 

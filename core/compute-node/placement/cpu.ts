@@ -24,11 +24,8 @@ export function hasSameCpu(source: NodeCpu, target: NodeCpu): boolean {
 export function findCpuProblem(cpuModel: string | undefined, support: CpuSupport | undefined): string | undefined {
   if (cpuModel === undefined) return undefined;
   const [model = '', ...changes] = cpuModel.split(',');
-  // The agents of 0.3 cannot read a definition with features.
   if (support === undefined)
-    return changes.length === 0
-      ? undefined
-      : 'its node agent has reported no CPU features. Upgrade it, or read its log';
+    return changes.length === 0 ? undefined : 'its node agent has reported no CPU features. Read its log';
   if (!Object.hasOwn(support.models, model)) return `its qemu does not know the model ${model}`;
   const absent = support.absent.split(' ');
   // qemu would also take the name of any other option of a CPU, such as `enforce`.

@@ -3,8 +3,7 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
-import { DISK_REJECTIONS, usesExistingDisk } from '../disks/disk.ts';
-import { hasEmulatedDevices } from '../emulated-devices.ts';
+import { DISK_REJECTIONS } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
 import { wantedNodeOf } from '../restore/overrides.ts';
 import { findCpuProblem } from './cpu.ts';
@@ -67,21 +66,8 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
   if (node.bridgeError !== undefined && usesTap(vm.spec.network)) return 'bridge';
-  if (node.hasOldAgents && needsNewAgents(vm)) return 'oldAgents';
-  if (!node.hasGuestHardware && needsGuestHardware(vm)) return 'noGuestHardware';
   return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
-
-/** An old agent would ignore these fields, and boot the VM without them. */
-const needsNewAgents = (vm: ComputeNode): boolean =>
-  usesExistingDisk(vm) ||
-  ['Nat', 'Attached'].includes(vm.spec.network.mode) ||
-  vm.spec.image?.backup !== undefined ||
-  (vm.spec.firmware ?? vm.spec.cpuModel ?? vm.spec.readinessProbe ?? vm.spec.dataDisks?.[0]) !== undefined;
-
-/** The agents before 0.7 would ignore these fields. `image` is read only until the first boot. */
-const needsGuestHardware = ({ spec, status }: ComputeNode): boolean =>
-  hasEmulatedDevices(spec) || spec.cdrom !== undefined || (spec.image?.empty === true && !status?.bootCount);
 
 const tolerates = ({ spec }: ComputeNode, taint: { key: string; value?: string }): boolean =>
   (spec.placement?.tolerations ?? []).some(

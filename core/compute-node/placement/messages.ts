@@ -13,13 +13,6 @@ const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
   unschedulable: 'not ready or cordoned',
   taint: 'had a taint that is not in spec.placement.tolerations',
   bridge: 'passed the node check only for spec.network.mode User',
-  oldAgents: 'had the images of Holdfast 0.2, which lack a feature that the spec uses',
-  noGuestHardware:
-    'had the images of Holdfast 0.6 or earlier, which lack spec.cdrom, spec.image.empty, spec.diskBus and spec.network.model',
-  noGuestAgentPort:
-    'had the images of Holdfast 0.6 or earlier, which cannot receive a guest that a later one has booted',
-  olderHardware: "had the images of an earlier Holdfast release, which lack the running guest's virtual hardware",
-  noDiskSharing: 'had the images of Holdfast 0.6 or earlier, which cannot move a VM with spec.dataDisks live',
   cpuModel: 'could not run spec.cpuModel',
   otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
   migrations: 'had too many moves under way',

@@ -54,10 +54,6 @@ function filterTarget(
   node: NodeInventory,
   { migrations }: ClusterReservations,
 ): NodeRejection | undefined {
-  if (node.hasOldAgents) return 'oldAgents';
-  if (migration.sharesDataDisks && !node.sharesDataDisks) return 'noDiskSharing';
-  if (migration.hasGuestAgentPort && !node.hasGuestHardware) return 'noGuestAgentPort';
-  if ((migration.hardwareVersion ?? 0) > (node.hardwareVersion ?? 0)) return 'olderHardware';
   if (!hasSameCpu(migration.sameCpu ?? {}, node)) return 'otherCpu';
   const isBusy = [migration.sourceNode, node.name].some(
     (name) => (migrations.get(name) ?? 0) >= MAX_MIGRATIONS_PER_NODE,

@@ -37,8 +37,6 @@ test.each<[string, object, Partial<NodeInventory>]>([
   ['not ready or cordoned', { placement: { nodeName: 'n1' } }, { isSchedulable: false }],
   ['spec.placement.tolerations', {}, tainted('NoSchedule')],
   ['spec.placement.tolerations', {}, tainted('NoExecute')],
-  ['spec.cdrom', { cdrom: { containerDisk: 'rescue' } }, {}],
-  ['spec.image.empty', { image: { empty: true }, root: { sizeGiB: 1 } }, {}],
   ['fewer CPUs than spec.resources.vcpus', { resources: { vcpus: 9, memoryMiB: 128 } }, {}],
   ['insufficient CPU for spec.resources.vcpus', {}, using({ cpuMillis: 7751 })],
   ['spec.resources.memoryMiB', {}, using({ memoryMiB: 16_385 - MEMORY })],

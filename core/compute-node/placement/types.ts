@@ -27,14 +27,6 @@ export interface NodeInventory extends NodeCpu {
   /** Requests of the pods that no ComputeNode's placement accounts for. */
   otherPods: Resources;
   numaNodes: NumaNode[];
-  /** The node still has the agents of 0.2. */
-  hasOldAgents?: boolean;
-  /** Its agents can receive a running guest with data disks. */
-  sharesDataDisks?: boolean;
-  /** See `NodeReport`. */
-  hasGuestHardware?: boolean;
-  /** See `NodeReport`. */
-  hardwareVersion?: number;
   /** Why the TAP device failed the node agent's check. Every mode but User needs it. */
   bridgeError?: string;
 }
@@ -45,7 +37,7 @@ export interface NodeFailure {
 }
 
 export interface ClusterStorage {
-  /** False until the namespace's claims and the volumes are listed, which the RBAC of 0.2 forbids. */
+  /** False until the namespace's claims and the volumes are listed. */
   isKnownIn(namespace: string): boolean;
   findVolumeClaim(namespace: string, name: string): VolumeClaim | undefined;
   /** There are several if a user has copied the directory to another node. */
@@ -83,12 +75,6 @@ export interface MigrationConstraints {
   sourceNode: string;
   /** For a live migration: what the target must share with the source. */
   sameCpu?: NodeCpu;
-  /** For a live migration of a guest with data disks. */
-  sharesDataDisks?: boolean;
-  /** For a live migration of a guest that 0.7 or later has booted. */
-  hasGuestAgentPort?: boolean;
-  /** For a live migration: the least `hardwareVersion` of the target. */
-  hardwareVersion?: number;
   /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
   /** The nodes whose own storage has a backup of the VM. Others are preferred. */

@@ -124,7 +124,7 @@ export function vmContainer({ runtime, resources, definition }: ContainerInput):
     args: [MOUNTS.run.mountPath],
     ports: definition.network.ports?.map(({ port, protocol }) => ({ containerPort: port, protocol })),
     resources: qemuResources(resources, definition.vcpus, needsDevices),
-    readinessProbe: qemuProbe(definition, runtime),
+    readinessProbe: qemuProbe(definition),
     // The default seccomp profile allows mbind only with SYS_NICE. qemu is not root, so it gains no capability.
     securityContext: restrictedContext(definition.numa ? ['SYS_NICE'] : []),
     volumeMounts: [MOUNTS.state, MOUNTS.run, ...dataDiskMounts(definition)],

@@ -1,7 +1,7 @@
 /** The readiness probe of a VM's pod. See docs/adr/0062-who-probes-a-guest.md. */
 import type { GuestProbe } from '../../../crds/compute/readiness-probe.ts';
 import { AGENT_PORT, usesTap } from '../pod-network.ts';
-import type { NodeReport, VmDefinition } from '../protocol.ts';
+import type { VmDefinition } from '../protocol.ts';
 
 type ProbedVm = Pick<VmDefinition, 'network' | 'readinessProbe'>;
 
@@ -28,9 +28,9 @@ export const probeOfAgent = ({ network, readinessProbe }: ProbedVm): AgentProbe 
   !usesTap(network) || (readinessProbe?.periodSeconds ?? 0) > MAX_KUBELET_PERIOD_SECONDS ? readinessProbe : undefined;
 
 /** A probe on the agent's container would start as failed after each agent restart. One on qemu's keeps its result. */
-export function qemuProbe(vm: ProbedVm, { probesTapGuests }: Pick<NodeReport, 'probesTapGuests'>): GuestProbe {
+export function qemuProbe(vm: ProbedVm): GuestProbe {
   if (vm.readinessProbe === undefined || !usesTap(vm.network)) return READYZ_PROBE;
-  return probesTapGuests && probeOfAgent(vm) !== undefined
+  return probeOfAgent(vm) !== undefined
     ? { ...READYZ_PROBE, failureThreshold: TAP_FAILURE_THRESHOLD }
     : vm.readinessProbe;
 }

@@ -23,7 +23,9 @@ const PLACEMENT: Placement = {
 };
 const RUNTIME: NodeRuntime = {
   accelerator: 'tcg',
+  protocol: 2,
   numaNodes: [],
+  disks: [],
   agentImage: 'agent',
   vmImage: 'qemu',
   imagePullSecrets: [],

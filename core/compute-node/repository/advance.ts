@@ -33,12 +33,6 @@ const takesLock = ({ kind }: RepositoryTask): boolean => kind === 'Prune' || kin
 
 const incomplete = (message: string): Cause => ({ reason: 'IncompleteResult', message });
 
-const AGENT_OUTDATED: Cause = {
-  reason: 'AgentOutdated',
-  message:
-    "No backup expires, because the image of the node agent cannot tell this cluster's backups from others. Upgrade it",
-};
-
 export function advanceTask(
   repository: Repository,
   observation: RepositoryObservation,
@@ -159,6 +153,5 @@ function findOmission({ task, observation }: Attempt, listing: Listing): Cause |
     return incomplete('The restic pod has not read all data');
   const isStillAsked =
     task.kind === 'Prune' && task.request !== undefined && task.request === hashForgetRequests(observation);
-  if (isStillAsked) return incomplete('The restic pod has not forgotten the snapshots');
-  return task.retentionHash === undefined || listing.knowsOwnRetention ? undefined : AGENT_OUTDATED;
+  return isStillAsked ? incomplete('The restic pod has not forgotten the snapshots') : undefined;
 }

@@ -6,7 +6,7 @@ import type { RepositoryObservation, ResticNode } from './observation.ts';
 
 export const NO_NODE: Cause = {
   reason: 'NodeAgentNotReady',
-  message: 'No schedulable node has a ready node agent of release 0.4.0 or later, whose image has restic',
+  message: 'No schedulable node has a ready node agent of Holdfast 0.8 or later',
 };
 
 /** Limits the size of the pod's affinity. */

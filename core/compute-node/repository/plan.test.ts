@@ -335,7 +335,6 @@ describe('a second cluster', () => {
 
   test('keeps its backups, which do not stand in for the newest one of this cluster', () => {
     expect(sim.task?.maintenance).toMatchObject({
-      retention: [],
       ownRetention: { clusterUids: ['east'], foreign: ['00000004', '00000001'] },
       protect: [snapshotId(3)],
     });
@@ -352,13 +351,6 @@ describe('a second cluster', () => {
     sim.succeed().bucket = [ofWest(4), listedSnapshot(3)];
     sim.run(HOUR_MS).succeed();
     expect(problems()).toEqual({ 'db-2': 'SnapshotMissing', 'db-3': 'none', 'db-4': 'none' });
-  });
-
-  test('an agent of 0.4.0 expires nothing, which is reported until a later one has done it', () => {
-    sim.succeed({ knowsOwnRetention: undefined }).succeed();
-    expect(condition('Maintained')).toMatchObject({ status: 'False', reason: 'AgentOutdated' });
-    expect(sim.run(2 * MINUTE_MS).succeed({ forgotten: [snapshotId(2)] }).task).toBeUndefined();
-    expect(condition('Maintained')?.status).toBe('True');
   });
 });
 
@@ -457,7 +449,11 @@ describe('turns', () => {
       expect(sim.run().status.task?.kind).toBe('Prune');
       addBackup('waiting');
       expect(sim.kill().status.task).toMatchObject({ kind: 'Unlock', isExclusive: true, removesData: false });
-      expect(sim.task?.maintenance).toMatchObject({ endedHostPrefix: 'holdfast-uid-', retention: [], prune: false });
+      expect(sim.task?.maintenance).toMatchObject({
+        endedHostPrefix: 'holdfast-uid-',
+        ownRetention: { rules: [] },
+        prune: false,
+      });
       expect(sim.succeed().run(10 * MINUTE_MS).status).toMatchObject({ phase: 'Ready', task: undefined });
       sim.backups.pop();
     }

@@ -49,8 +49,7 @@ function describeMaintenance(
   return {
     endedHostPrefix: findEndedHosts(repository, observation),
     forget: prune ? listToForget(observation) : [],
-    retention: [],
-    ownRetention: prune ? describeRetention(repository, observation) : undefined,
+    ownRetention: prune ? describeRetention(repository, observation) : { rules: [], clusterUids: [], foreign: [] },
     protect: prune ? listProtected(withoutForeign(repository, observation)) : [],
     prune,
     verify: kind === 'Verify',

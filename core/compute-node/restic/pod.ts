@@ -39,7 +39,7 @@ export interface ResticPodInput {
   name: string;
   labels?: Record<string, string>;
   task: ResticTask;
-  runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets' | 'knowsTemporaryKeys'>;
+  runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets'>;
   affinity?: object;
   /** Bypasses the scheduler, and with it the taint of an autoscaler. */
   nodeName?: string;

@@ -126,8 +126,7 @@ export interface Maintenance {
   endedHostPrefix?: string;
   /** Snapshots that a user has asked to remove. */
   forget: string[];
-  /** Empty unless the controller is of 0.4.0. An agent of that release would apply these rules to every cluster's snapshots. */
-  retention: RetentionRule[];
+  /** Always sent, because a pod of 0.8.0 needs it. A controller of 0.8.0 sends it only to prune. */
   ownRetention?: OwnRetention;
   /** Snapshots that retention must keep. */
   protect: string[];
@@ -160,8 +159,6 @@ export interface Listing {
   forgotten: string[];
   /** Present if all data was read back: every snapshot that cannot be restored. */
   damaged?: string[];
-  /** True if the task had `ownRetention`, and the agent knows that field. */
-  knowsOwnRetention?: boolean;
   /** Why the maintenance did not finish. The listing is valid nevertheless. */
   maintenanceError?: { reason: string; message: string };
 }
@@ -177,7 +174,7 @@ export interface ResticReport {
   readerKey?: string;
   /** Only a `Backup`: true once it has failed to read data back, even if it has repaired that. */
   hasMetDamage?: boolean;
-  /** True once the task has removed what it wrote to its stage. Absent for the agents of 0.5 and before. */
+  /** True once the task has removed what it wrote to its stage. */
   isStageErased?: boolean;
   /** The result of a `Backup`. */
   snapshot?: ListedSnapshot;

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import { repositoryBackup } from '../../../test/support/fixtures/repository-backup.ts';
-import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import {
+  type Changes,
+  LONG_AGO,
+  NOW,
+  OPTIONS,
+  OUTDATED_NODE,
+  scenario,
+} from '../../../test/support/fixtures/vm-scenario.ts';
 import { findCopyObstacle } from '../backup/active-copy.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import { findObstacle } from '../migration/eligibility.ts';
@@ -30,7 +37,6 @@ const restorePod = (state: string, metadata: object = {}) => ({
 function restoring(restore: object, changes: Changes = {}) {
   const { vm, pod, instance } = scenario({
     agent: { state: 'provisioning', sequence: 0, bootCount: 0 },
-    runtime: { hasRestic: true },
     ...changes,
     instance: { source: { backup, repository: {} }, ...changes.instance },
   });
@@ -65,7 +71,7 @@ test.for<[string, object, Changes, string | undefined, string]>([
     undefined,
     'Damaged',
   ],
-  ['the node has no restic', {}, { runtime: {} }, undefined, 'AgentOutdated'],
+  ['the node is outdated', {}, OUTDATED_NODE, undefined, 'AgentOutdated'],
   ['the restic pod is lost', TASK, {}, undefined, 'RestoreFailed'],
   ['the backoff is over', failure(LONG_AGO), {}, 'restoreVmDisks', 'RestoreFailed'],
   ['a restic pod has no stored task', {}, { instance: restorePod('running') }, 'deleteVmRestorePod', 'RestoringBackup'],

@@ -5,6 +5,7 @@ import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { truncateText } from '../../util/truncate.ts';
+import { findOutdatedAgent } from '../agent-protocol.ts';
 import { backupToRestore, findBackupProblem } from '../backup/restored-vm.ts';
 import { isPodOutdated } from '../machine-change.ts';
 import type { Clock } from '../migration/abort.ts';
@@ -115,8 +116,9 @@ export function hasPreparedVolumes(vm: PlacedVm, { pod, agent }: Instance): bool
 /** Why no restic pod may start. A repair of the repository can end a snapshot's problem, so none of these is final. */
 export function findRestoreObstacle(
   restore: Restore,
-  { source, runtime }: Instance,
+  instance: Instance,
 ): (Cause & { isLasting?: boolean }) | undefined {
+  const { source, runtime } = instance;
   const problem = source?.backup?.status?.snapshot?.problem;
   if (problem !== undefined) {
     const message = `The snapshot is ${problem === 'Damaged' ? 'damaged' : 'not in the repository'}`;
@@ -127,7 +129,9 @@ export function findRestoreObstacle(
     return { reason: 'RepositoryNotFound', message: `${subject} does not exist`, isLasting: true };
   if (removesData(source.repository))
     return { reason: 'WaitingForRepository', message: `${subject} is removing old data` };
-  if (runtime === undefined) return { reason: 'NodeAgentNotReady', message: 'The node agent is not ready' };
-  if (runtime.hasRestic) return undefined;
-  return { reason: 'AgentOutdated', message: 'The image of the node agent has no restic. Upgrade it', isLasting: true };
+  if (runtime !== undefined) return undefined;
+  const outdated = findOutdatedAgent(instance);
+  return outdated
+    ? { ...outdated, isLasting: true }
+    : { reason: 'NodeAgentNotReady', message: 'The node agent is not ready' };
 }

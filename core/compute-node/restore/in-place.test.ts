@@ -43,7 +43,7 @@ function scenario({ status, ...changes }: Changes = {}) {
 
 function apply(changes: Changes, command: typeof RESTORE | typeof UNDO = RESTORE, backup = BACKUP) {
   const { vm, instance } = scenario(changes);
-  const runtime = { ...instance.runtime!, hasRestic: true };
+  const runtime = instance.runtime;
   const source = { backup, repository: { status: {} } as never };
   return applyRestoreCommand(vm, command, {
     instance: { ...instance, runtime },
@@ -139,7 +139,7 @@ test('a guest that had halted boots from the other disks', () => {
   expect(undone(completed(first)).status.power).toMatchObject({ state: 'Running', sequence: 3 });
 });
 
-test('the earlier disks are released by an activity that 0.4.0 has too, so that a downgrade does not block the VM', () => {
+test('the earlier disks are given up once the restore is complete', () => {
   const { vm, instance } = scenario();
   const done = completed(restored(vm, 'first'));
   const recovery = { ...done.status.recovery!, previous: undefined } as const;

@@ -122,7 +122,7 @@ export function isLeavingPlacement(vm: PlacedVm): boolean {
 /** On a node that works, a backup or a migration can end properly. */
 const isBusy = (vm: Vm): boolean => vm.status.activeCopy?.role === 'Source' || hasMigrationBegun(vm);
 
-/** This has no step of its own, because after a downgrade 0.4.0 would retry an unknown activity for ever. */
+/** The same step also gives up the placement that a recovery has left. */
 export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'replaceVmObjects' | undefined =>
   restoreStateOf(vm).stage === 'releasingOldDisks' && node === 'Ready' && runtime ? 'replaceVmObjects' : undefined;
 

@@ -39,11 +39,6 @@ kvm:
         initContainers:
           - name: prepare
             image: agentImage
-            command:
-              - sh
-              - -c
-              - '[ ! -e /opt/holdfast/vm-agent/scripts/check-guest.sh ] || exec /usr/local/bin/vm-agent "$@"'
-              - sh
             args:
               - prepare-check
               - --accelerator
@@ -79,7 +74,7 @@ kvm:
             command:
               - sh
               - -c
-              - qemu-system-x86_64 --version >/dev/null && if [ -e /check/check-guest.sh ]; then sh /check/check-guest.sh; fi
+              - qemu-system-x86_64 --version >/dev/null && sh /check/check-guest.sh
             imagePullPolicy: IfNotPresent
             terminationMessagePolicy: FallbackToLogsOnError
             resources:
@@ -225,11 +220,6 @@ tcg:
         initContainers:
           - name: prepare
             image: agentImage
-            command:
-              - sh
-              - -c
-              - '[ ! -e /opt/holdfast/vm-agent/scripts/check-guest.sh ] || exec /usr/local/bin/vm-agent "$@"'
-              - sh
             args:
               - prepare-check
               - --accelerator
@@ -265,7 +255,7 @@ tcg:
             command:
               - sh
               - -c
-              - qemu-system-x86_64 --version >/dev/null && if [ -e /check/check-guest.sh ]; then sh /check/check-guest.sh; fi
+              - qemu-system-x86_64 --version >/dev/null && sh /check/check-guest.sh
             imagePullPolicy: IfNotPresent
             terminationMessagePolicy: FallbackToLogsOnError
             resources:

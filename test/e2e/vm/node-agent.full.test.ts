@@ -69,6 +69,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       accelerator: 'tcg',
       numaNodes: readSharedTopology(),
       disks: [],
+      protocol: 2,
       hasRestic: true,
       knowsTemporaryKeys: true,
       probesTapGuests: true,

@@ -93,9 +93,8 @@ export function testNodeChecks(fixture: VmFixture): void {
     expect(readdirSync(directory)).toContain(EXPIRY_LINK);
   });
 
-  test('an agent image without the check gets ready, and the waiting VM starts', async () => {
-    const whiteout = 'opt/holdfast/apps/vm-agent/scripts/.wh.check-guest.sh';
-    await rollOut({ agent: await withFile(VM_IMAGES.agent, 'no-check', whiteout, '') });
+  test('with working images the node gets ready, and the waiting VM starts', async () => {
+    await rollOut({});
     const [{ metadata }] = (await fixture.get('pods', NAMESPACE)).items;
     expect(metadata.annotations[NODE_REPORT_ANNOTATION]).not.toContain('bridgeError');
     await new GuestVm(fixture.stack, 'waiting').waitForBoot();

@@ -1,5 +1,7 @@
 /** What backups say about a missing StorageClass and a dead node, and how their pods get an identity. The agents are simulated. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { NODE_REPORT_ANNOTATION, RESTIC_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
@@ -59,15 +61,15 @@ beforeAll(async () => {
 });
 afterAll(() => plane?.stop());
 
-test('a workload identity needs agents of 0.5, and then its pod gets no keys', async () => {
+test('no restic pod runs on an outdated node, and one with a workload identity gets no keys', async () => {
   const stringData = Object.fromEntries(REQUIRED_KEYS.map((key) => [key, 'unused']));
   await plane.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'offsite' }, stringData });
-  await changeNodeReports({ knowsTemporaryKeys: undefined });
+  await changeNodeReports({ protocol: undefined, hardwareVersion: undefined });
   await plane.apply({ ...offsite(), spec: { ...offsite().spec, workloadIdentity: true } });
   await expect
     .poll(readRepository)
-    .toMatchObject({ reason: 'AgentOutdated', message: containing('needs an agent image of 0.5.0') });
-  await changeNodeReports({ knowsTemporaryKeys: true });
+    .toMatchObject({ reason: 'NodeAgentNotReady', message: containing('Holdfast 0.8 or later') });
+  await changeNodeReports(ANNOUNCEMENTS.nodeAgent);
   await expect.poll(readRepository).toMatchObject({ task: { stage: 'Running' } });
   const pod = await eventually(
     'the repository is being listed',

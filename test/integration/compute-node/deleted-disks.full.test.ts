@@ -23,7 +23,7 @@ const PAST = '2020-01-01T00:00:00Z';
 const RUNNING = { phase: 'Running', bootCount: 1 };
 
 const disks = new NodeDisks();
-const node = { roomForDisks: Number.POSITIVE_INFINITY, hasOldAgent: false, heldPod: '' };
+const node = { roomForDisks: Number.POSITIVE_INFINITY, heldPod: '' };
 const stopped = new AbortController();
 let plane: ControlPlane;
 let reporting: Promise<void>;
@@ -39,9 +39,7 @@ async function report() {
   const { metadata } = await plane.client.get(pods, AGENT);
   const before = metadata.annotations?.[NODE_REPORT_ANNOTATION] ?? '';
   const found = disks.list();
-  const fields = node.hasOldAgent
-    ? { disks: found.map(({ id, owner }) => ({ id, owner })), isShortOfSpace: undefined }
-    : { disks: found, isShortOfSpace: found.length > node.roomForDisks };
+  const fields = { disks: found, isShortOfSpace: found.length > node.roomForDisks };
   const annotations = { [NODE_REPORT_ANNOTATION]: JSON.stringify({ ...JSON.parse(before), ...fields }) };
   if (annotations[NODE_REPORT_ANNOTATION] !== before)
     await plane.client.patch(pods, AGENT, mergePatch({}, { metadata: { annotations } }));
@@ -134,17 +132,6 @@ test('a VM is not placed on a disk while a late pod may still erase it', async (
   node.heldPod = '';
   await plane.whenStatus('late', { phase: 'Running' });
   expect(disks.find(id)).toBeDefined();
-});
-
-test('a node agent of 0.4.0 keeps the disk, and a VM that takes it cancels its expiry', async () => {
-  node.hasOldAgent = true;
-  const id = await boot('old');
-  await plane.deleteVms('old');
-  await plane.whenEvent('old', 'DiskExpiring');
-  expect(disks.find(id)?.expiresAt).toBeDefined();
-  await plane.createVm('old', from(id));
-  await expect.poll(() => disks.find(id)).toEqual({ id, owner: { namespace: 'default', name: 'old' } });
-  node.hasOldAgent = false;
 });
 
 test('both copies of a move that is undecided when its namespace is deleted are listed, and expire', async () => {

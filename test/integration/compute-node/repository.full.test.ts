@@ -13,7 +13,6 @@ import {
   TASK_FILE,
 } from '../../../core/compute-node/restic/protocol.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
-import { vmAccessObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeBackupRepositories, computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { listedSnapshot, listingOf, snapshotId } from '../../support/fixtures/repository-listings.ts';
@@ -146,21 +145,10 @@ test('a repository that is deleted while no controller runs leaves its backups, 
   expect(await listBackups()).toEqual(['db-2', 'db-3']);
 });
 
-test('a workload identity is that of the member cluster, once its installation limits the account', async () => {
-  // The permissions of 0.4.0.
-  const member = await west.get('clusterrole', 'holdfast-member');
-  const rules = member.rules.map((rule: { resourceNames?: string[] }) => ({
-    ...rule,
-    resourceNames: rule.resourceNames?.filter((name) => name !== RESTIC_ACCOUNT),
-  }));
-  await west.kubectl('patch', 'clusterrole/holdfast-member', '--type=merge', '-p', JSON.stringify({ rules }));
-  await west.kubectl('delete', 'clusterrole', RESTIC_ACCOUNT);
+test('a workload identity is that of the member cluster', async () => {
   await east.kubectl('create', 'secret', 'generic', 'password', '--from-literal=RESTIC_PASSWORD=password');
   const spec = { url: 's3:https://s3.example.com/vms', secretName: 'password', workloadIdentity: true };
   await apply('ComputeBackupRepository', 'offsite', spec);
-  const message = expect.stringContaining(`needs the ClusterRole ${RESTIC_ACCOUNT}`);
-  await expect.poll(readStatus).toMatchObject({ reason: 'AgentOutdated', message });
-  await west.apply({ apiVersion: 'v1', kind: 'List', items: vmAccessObjects() });
   const pod = await west.client.get(pods, podOf(await whenTask('List')));
   expect(pod.spec).toMatchObject({ serviceAccountName: RESTIC_ACCOUNT });
 });

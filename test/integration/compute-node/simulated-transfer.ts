@@ -16,7 +16,7 @@ export function simulateTransfer(request: TransferRequest, before?: TransferRepo
   const { id, role, mode, order, check, peer } = request;
   const state = before?.id === id ? before.state : 'preparing';
   if (before?.id === id && ['accepted', 'refused', 'rolledBack'].includes(state)) return before;
-  // Like one of 0.7.0, the source names no key.
+  // Like one that has lost its pod, the source names no key.
   const targetKey = role === 'Target' ? 'first' : undefined;
   const report = (next: TransferState): TransferReport => ({ id, state: next, targetKey });
   if (role === 'Target') {

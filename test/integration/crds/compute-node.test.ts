@@ -1,8 +1,4 @@
-/** The ComputeNode rules that zod lacks. invalid-compute.ts has those that it shares with an API server. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { admitLocally } from '../../../apps/client/plan/local-admission.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
@@ -68,14 +64,8 @@ test.each([IMAGE, ...OPTIONAL])('%s cannot be changed', async (field, value, oth
   expectRejection(await edit({ [field]: value }, { [field]: otherValue }), `spec.${field}`, 'is immutable');
 });
 
-test('sshKeys can change unless a controller before 0.7 runs the VM', async () => {
-  const [spec, patch] = [{ sshKeys: ['ssh-ed25519 A'] }, { sshKeys: ['ssh-ed25519 B'] }];
-  const manifests = readFileSync(join(import.meta.dirname, 'manifests/computenode.yaml'), 'utf8');
-  const { placement, sshKeys } = parseAllDocuments(manifests)[0]!.toJS().status;
-  expect(await edit(spec, patch)).toMatchObject({ status: 200 });
-  expect(await edit(spec, patch, { placement, sshKeys })).toMatchObject({ status: 200 });
-  expect(await edit(spec, { onCrash: 'Stop' }, { placement })).toMatchObject({ status: 200 });
-  expectRejection(await edit(spec, patch, { placement }), 'spec.sshKeys', 'Holdfast 0.7');
+test('sshKeys can change', async () => {
+  expect(await edit({ sshKeys: ['ssh-ed25519 A'] }, { sshKeys: ['ssh-ed25519 B'] })).toMatchObject({ status: 200 });
 });
 
 test.each(OPTIONAL)('%s cannot be added or removed', async (field, value) => {

@@ -1,4 +1,5 @@
 /** Damaged objects in the bucket: what a restore and a verification make of them. */
+
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -10,6 +11,7 @@ import {
   DISK_BYTES,
   isSameFile,
   RESTIC_PREREQUISITES,
+  retentionOf,
   succeeded,
   TestRepository,
   UUID,
@@ -43,7 +45,9 @@ describeWith(RESTIC_PREREQUISITES, 'a damaged repository', () => {
     expect(await repository.restore(newer, directories)).toMatchObject({ reason: 'Damaged' });
     expect(readdirSync(directories.state)).toEqual([]);
     const found = { damaged: [newer], forgotten: [], maintenanceError: undefined };
-    expect(await repository.maintain(known, { verify: true, retention: KEEP_ONE })).toMatchObject(found);
+    expect(await repository.maintain(known, { verify: true, ownRetention: retentionOf(KEEP_ONE) })).toMatchObject(
+      found,
+    );
     expect(await repository.maintain(known, { verify: true })).toMatchObject(found);
     known.push(await repository.backUp(files));
     expect(await repository.maintain(known, { verify: true })).toMatchObject({ ...found, damaged: [] });
@@ -55,13 +59,13 @@ describeWith(RESTIC_PREREQUISITES, 'a damaged repository', () => {
     const { repository, newer, pack, known } = await prepare();
     await repository.delete(pack);
     expect(await repository.restore(newer, createDirectories())).toMatchObject({ reason: 'Damaged' });
-    expect(await repository.maintain(known, { retention: KEEP_ONE })).toMatchObject({
+    expect(await repository.maintain(known, { ownRetention: retentionOf(KEEP_ONE) })).toMatchObject({
       total: 2,
       damaged: undefined,
       maintenanceError: undefined,
     });
     expect(await repository.maintain(known, { verify: true })).toMatchObject({ damaged: [newer] });
-    expect(await repository.maintain(known, { forget: [newer], retention: KEEP_ONE })).toMatchObject({
+    expect(await repository.maintain(known, { forget: [newer], ownRetention: retentionOf(KEEP_ONE) })).toMatchObject({
       forgotten: [newer],
       maintenanceError: undefined,
     });
@@ -94,7 +98,11 @@ describeWith(RESTIC_PREREQUISITES, 'a damaged repository', () => {
     const program = wrapRestic(
       `case "$*" in *--read-data*) echo '{"num_errors":1}'; exit 1 ;; esac; exec "$restic" "$@"`,
     );
-    const listing = await repository.maintain(known, { verify: true, retention: KEEP_ONE }, { program });
+    const listing = await repository.maintain(
+      known,
+      { verify: true, ownRetention: retentionOf(KEEP_ONE) },
+      { program },
+    );
     expect(listing).toMatchObject({ total: 2, damaged: undefined, maintenanceError: { reason: 'VerificationFailed' } });
   });
 });

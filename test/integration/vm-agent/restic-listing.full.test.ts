@@ -1,7 +1,8 @@
 /** Listings in batches, and retention. */
+
 import { expect, test } from 'vitest';
 import { describeWith } from '../../support/prerequisites.ts';
-import { createFile, RESTIC_PREREQUISITES, TestRepository, UUID, useRestic } from './restic-repository.ts';
+import { createFile, RESTIC_PREREQUISITES, retentionOf, TestRepository, UUID, useRestic } from './restic-repository.ts';
 
 describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
   useRestic();
@@ -43,12 +44,14 @@ describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
       keep,
     });
     const [objects, packs] = [repository.objects(), repository.objects('data')];
-    const idle = await repository.maintain(known, { retention: [rule({}), rule({ last: 1 }, 'unused')] });
+    const idle = await repository.maintain(known, {
+      ownRetention: retentionOf([rule({}), rule({ last: 1 }, 'unused')]),
+    });
     expect(idle.maintenanceError).toBeUndefined();
     expect(repository.objects()).toEqual(objects);
     const gone = 'a'.repeat(64);
     const listing = await repository.maintain(known, {
-      retention: [rule({ daily: 1 })],
+      ownRetention: retentionOf([rule({ daily: 1 })]),
       protect: [beingRestored],
       forget: [gone],
     });

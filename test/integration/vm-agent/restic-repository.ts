@@ -1,4 +1,5 @@
 /** A repository on a real S3 server, and restic tasks that run on the host. Prepared files take the place of a VM. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { beforeAll, expect, onTestFinished } from 'vitest';
 import { TIME_LIMITS } from '../../../apps/vm-agent/restic/stall.ts';
 import { runTask, type TaskOptions } from '../../../apps/vm-agent/restic/task.ts';
+import type { OwnRetention, RetentionRule } from '../../../core/compute-node/restic/protocol.ts';
 import {
   type Maintenance,
   type ResticDirectories,
@@ -113,10 +115,7 @@ export class TestRepository {
   }
 
   maintain(known: string[], maintenance: Partial<Maintenance>, options?: RunOptions) {
-    return this.list(
-      { known, maintenance: { forget: [], retention: [], protect: [], verify: false, ...maintenance } },
-      options,
-    );
+    return this.list({ known, maintenance: { forget: [], protect: [], verify: false, ...maintenance } }, options);
   }
 
   /** `files` maps names in the snapshot to paths. */
@@ -205,3 +204,6 @@ export function succeeded(report: ResticReport) {
 }
 
 export const isSameFile = (a: string, b: string) => readFileSync(a).equals(readFileSync(b));
+
+/** For the snapshots that name no cluster. */
+export const retentionOf = (rules: RetentionRule[]): OwnRetention => ({ rules, clusterUids: [], foreign: [] });

@@ -33,7 +33,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT, OVMF], 'a snapshot', () => {
     pod.define({ growToGiB: 2 });
     await pod.stop('agent');
     await pod.start();
-    const status = await pod.expectStatus({ state: 'running', canSnapshot: true, rootSizeGiB: 1, snapshot: report });
+    const status = await pod.expectStatus({ state: 'running', rootSizeGiB: 1, snapshot: report });
     expect(status.growthError).toBeUndefined();
     const { files } = await first.read();
     const variables = readFileSync(inState(pod, VARIABLES_FILE));

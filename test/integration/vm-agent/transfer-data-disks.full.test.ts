@@ -124,7 +124,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     await run('qemu-img', ['check', join(claims.qcow, 'root.qcow2')]);
   });
 
-  test('that 0.6.0 has booted moves live with the new agent, and survives a target that has the old one', async () => {
+  test('that 0.6.0 has booted moves live with the new agent', async () => {
     const agentScript = join(await checkOut(releaseOf('0.6.0')), 'test/integration/vm-agent/agent-process.ts');
     const claims = { data: createDirectory() };
     const source = await bootWriter(claims, { agentScript });
@@ -134,9 +134,6 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     source.agentScript = target.agentScript;
     await source.start();
 
-    const toOldAgent = new Relay(source, await startPod(claims, { agentScript }), LIVE);
-    await toOldAgent.expectReport('Source', { state: 'rolledBack' });
-    toOldAgent.stop();
     await waitForWrites(source);
     await new Relay(source, target, LIVE).complete();
     await waitForWrites(target);

@@ -1,8 +1,7 @@
-/** A yield is for one target. A node that returns with empty storage is another, and an agent of 0.7.0 names none. */
+/** A yield is for one target. A node that returns with empty storage is another. */
 import { globSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { expectedKey } from '../../../core/compute-node/migration/record.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { acknowledged, bootWriter, expectWritesOn, waitForWrites } from './console-writer.ts';
 import { waitForShell } from './guest-shell.ts';
@@ -17,7 +16,7 @@ const STOPPED = { mode: 'Stopped', state: 'Stopped' } as const;
 const COPY = { mode: 'Copy', state: 'Running', targetState: 'Stopped' } as const;
 
 /** After the offer, the target hears nothing until it has lost its storage, and listens with a new disk. */
-async function expectRefusalAfterWipe(source: HostPod, options: RelayOptions, isNamedByController = false) {
+async function expectRefusalAfterWipe(source: HostPod, options: RelayOptions) {
   const target = await startTarget();
   const intercept: RelayOptions['intercept'] = (report, role) => (role === 'Source' ? undefined : report);
   const relay = await Relay.untilInDoubt(source, target, { ...options, intercept });
@@ -27,8 +26,7 @@ async function expectRefusalAfterWipe(source: HostPod, options: RelayOptions, is
   mkdirSync(target.directories.state);
   await target.reboot();
   await relay.expectReport('Target', { state: 'copying', details: expect.not.stringContaining(first.details!) });
-  relay.options.intercept = (report) =>
-    isNamedByController ? { ...report, targetKey: expectedKey(first, report) } : report;
+  relay.options.intercept = undefined;
   await expect.poll(() => relay.report('Source')?.state).not.toBe('yielded');
   expect(relay.report('Source')?.state).toBe('rolledBack');
   await relay.expectReport('Target', { state: 'refused', reason: 'TargetDiskLost' });
@@ -100,9 +98,8 @@ describeWith(HOST_POD_PREREQUISITES, 'a target that has lost its storage', () =>
   });
 });
 
-describeWith(HOST_POD_PREREQUISITES, 'an agent of 0.7.0', () => {
+describeWith(HOST_POD_PREREQUISITES, 'an agent of the latest release', () => {
   test('takes and gives a guest in every mode, and keeps it if its new target is wiped', async () => {
-    // It can take a running guest only with the video memory that it gives a guest itself.
     const pods = [await bootOldWriter()];
     const moveOn = async (options: RelayOptions): Promise<HostPod> => {
       const target = await (pods.length % 2 === 0 ? startOldPod() : startTarget());
@@ -116,7 +113,7 @@ describeWith(HOST_POD_PREREQUISITES, 'an agent of 0.7.0', () => {
     await waitForShell(await moveOn(RESTART), 1);
     await waitForShell(await moveOn(RESTART), 1);
     await stop(pods.at(-1)!);
-    await expectRefusalAfterWipe(await moveOn(STOPPED), STOPPED, true);
+    await expectRefusalAfterWipe(await moveOn(STOPPED), STOPPED);
     const last = await moveOn(STOPPED);
     last.request('Running');
     await waitForShell(last, 1);

@@ -20,7 +20,7 @@ const LIVE = { mode: 'Live', state: 'Running' } as const;
 describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
   test("moves it live twice, with its own hardware and the target's pinning, and grows the disk afterwards", async () => {
     const first = await bootWriter({ cpuModel: 'qemu64,+popcnt,-svm' });
-    const { configDriveSha256 } = await first.expectStatus({ canTransfer: true });
+    const { configDriveSha256 } = await first.expectStatus({ state: 'running' });
     const [{ id: node, cpus } = { id: 0, cpus: [] }] = readTopology();
     const second = await startTarget({ numa: { node, pinnedCPUs: cpus.slice(-1) }, memoryMiB: 256, growToGiB: 2 });
     expect(await second.isReady()).toBe(false);
@@ -83,7 +83,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
     await expectWritesOn(restored, before);
   });
 
-  test('is refused if the CPUs differ only outside CPUID, and accepted with the offer of 0.3', async () => {
+  test('is refused if the CPUs differ only outside CPUID', async () => {
     const source = await HostPod.boot();
     const offering = (change: (live: NonNullable<Offer['live']>) => object) => ({
       ...LIVE,
@@ -94,16 +94,6 @@ describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
     await relay.expectReport('Target', { reason: 'CpuMismatch', message: expect.stringContaining('(mds-no)') });
     await relay.expectReport('Source', { state: 'rolledBack' });
     relay.stop();
-
-    const ofRelease03 = offering(({ hardware, cpuFeatures, uptimeMs }) => ({
-      hardware: { ...hardware, isQueueResetOff: undefined },
-      cpuFeatures,
-      uptimeMs,
-    }));
-    const target = await startTarget();
-    await new Relay(source, target, ofRelease03).complete();
-    await target.expectStatus({ state: 'running', bootCount: 1 });
-    expect(new Launcher(target.directories.run).readArguments(1).join()).not.toContain('queue_reset');
   });
 
   test('is refused by a target with another CPU, and a CPU model that cannot run is named', async () => {

@@ -47,13 +47,13 @@ describeWith(HOST_POD_PREREQUISITES, "a guest's watchdog", () => {
     await second.expectStatus({ state: 'stopped', ...WATCHDOG_EXPIRED, bootCount: 2, crashCount: 2 });
   });
 
-  test('is armed only at the next boot if an agent of 0.6 offers the guest', async () => {
+  test('is armed only at the next boot if the guest arrives without one', async () => {
     const first = await HostPod.boot();
     await waitForShell(first, 1);
     const second = await startTarget();
     const intercept = changeDetails('Source', (offer) => {
       const { live } = offer as unknown as Offer;
-      return { live: { ...live, hardware: { ...live?.hardware, hasWatchdog: undefined } } };
+      return { live: { ...live, hardware: { ...live?.hardware, hasWatchdog: false } } };
     });
     await new Relay(first, second, { ...LIVE, intercept }).complete();
     const launcher = new Launcher(second.directories.run);

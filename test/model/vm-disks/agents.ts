@@ -1,4 +1,5 @@
 /** What runs on a node: the node agent, the agents of VMs, and the pods that erase a disk or set its expiry. */
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import {
@@ -19,7 +20,7 @@ import {
 } from '../../integration/compute-node/simulated-transfer.ts';
 import type { Cluster, Machine } from './cluster.ts';
 import { recordPower } from './fences.ts';
-import { checkBoot, checkCd, checkDevices, destroy } from './invariants.ts';
+import { checkBoot, checkDevices, destroy } from './invariants.ts';
 import type { Volume, World } from './world.ts';
 
 export const readAnnotation = <T>({ metadata }: Pod, key: string): T | undefined =>
@@ -45,8 +46,7 @@ export function reportNode(cluster: Cluster, machine: Machine) {
       }),
     );
   const numaNodes = [{ id: 0, cpus: [0, 1, 2, 3], memoryMiB: 32_768 }];
-  const abilities = { hasRestic: true, sharesDataDisks: true, hasGuestHardware: true };
-  const report: NodeReport = { accelerator: 'tcg', numaNodes, ...abilities, isShortOfSpace, disks };
+  const report: NodeReport = { accelerator: 'tcg', numaNodes, ...ANNOUNCEMENTS.nodeAgent, isShortOfSpace, disks };
   const pod = cluster.api.get(pods, { namespace: names.SYSTEM_NAMESPACE, name });
   annotate(cluster, pod, names.NODE_REPORT_ANNOTATION, report);
 }
@@ -112,9 +112,6 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     world.sent.set(request.snapshot.id, { data, bootCount, at: new Date().toISOString() });
   // Like the real agent, this one leaves the drive alone during a transfer.
   const isInserted = isRunning && (request.transfer ? before?.cdrom?.isInserted : cdrom?.sha256 !== undefined);
-  // One VM keeps the agent of 0.7.
-  const canMove = name !== 'db' || undefined;
-  checkCd(world, request.transfer, isInserted, canMove);
   const isMissing = !hasDisk && !request.transfer && requireDisk;
   const state = isMissing ? 'failed' : isRunning ? 'running' : 'stopped';
   annotate(cluster, pod, names.POWER_STATUS_ANNOTATION, {
@@ -125,9 +122,8 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     bootCount,
     crashCount: 0,
     rootSizeGiB: 1,
-    cdrom: cdrom && { isInserted, canMove },
-    canTransfer: true,
-    canSnapshot: true,
+    cdrom: cdrom && { isInserted },
+    ...ANNOUNCEMENTS.vmAgent,
     transfer: request.transfer && volume.transfer,
     snapshot: request.snapshot && simulateSnapshot(request.snapshot),
   } satisfies PowerStatus);
@@ -141,7 +137,7 @@ export function runBackupAgent(cluster: Cluster, pod: Pod) {
   const before = readAnnotation<PowerStatus>(pod, names.POWER_STATUS_ANNOTATION);
   annotate(cluster, pod, names.POWER_STATUS_ANNOTATION, {
     ...{ state: 'stopped', since: pod.metadata.creationTimestamp!, sequence, bootCount: 0, crashCount: 0 },
-    canTransfer: true,
+    ...ANNOUNCEMENTS.vmAgent,
     transfer: request && simulateTransfer(request, before?.transfer),
   } satisfies PowerStatus);
 }

@@ -3,7 +3,6 @@ import { hasNoDiskYet } from '../../../core/compute-node/disks/disk.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
 import { erasePodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
@@ -115,10 +114,6 @@ export function checkBoot(world: World, guest: Guest, volume: Volume) {
   if (promised) world.seen.push('a guest got its replaced disk back');
   if (isAskedFor) returnsTo.clear();
   guest.promised = undefined;
-}
-
-export function checkCd(world: World, transfer: TransferRequest | undefined, isInserted?: boolean, canMove?: boolean) {
-  if (isInserted && transfer?.mode === 'Live' && !canMove) world.violate('an agent of 0.7 moves a CD live');
 }
 
 export function checkRecovery(world: World, { data, returnsTo, promised }: Guest, snapshot: Snapshot) {

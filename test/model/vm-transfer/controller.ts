@@ -29,10 +29,8 @@ export class Controller {
   }
 
   /** Updates the status, and returns the next request for one pod. */
-  reconcile(role: TransferRequest['role'], published: Reports): TransferRequest {
-    const reports = { source: this.#parse(published.source), target: this.#parse(published.target) };
+  reconcile(role: TransferRequest['role'], reports: Reports): TransferRequest {
     const { source, target } = reports;
-    if (this.#setup.outdated?.includes('crds')) this.#status.targetKey = undefined;
     if (!this.isAdopted) this.#advance(reports);
     const request = { id: 'id', role, mode: this.#setup.mode };
     const toPeer = (report?: TransferReport) => report && { ...report, address: '' };
@@ -56,10 +54,5 @@ export class Controller {
     }
     if (this.isForced || reports.source?.state === 'rolledBack' || reports.target?.state === 'refused')
       this.order = 'TakeBack';
-  }
-
-  /** The controller of 0.7.0 drops the fields that it does not know. */
-  #parse(report: TransferReport | undefined): TransferReport | undefined {
-    return report && this.#setup.outdated?.includes('controller') ? { ...report, targetKey: undefined } : report;
   }
 }

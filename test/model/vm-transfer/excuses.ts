@@ -20,10 +20,6 @@ const TABLE = {
     sentence:
       'If the target loses its storage after it has accepted the disk, and the controller learns only of the acceptance, the VM has lost its disk as on any other node.',
   },
-  storageLostDuringUpgrade: {
-    page,
-    sentence: 'During an upgrade from 0.7.0, a target that has lost its storage can still accept an empty disk.',
-  },
 };
 
 export type Excuse = keyof typeof TABLE;

@@ -26,7 +26,7 @@ function simulate(mode: MigrationMode, seed: number, faultRate: number): Move {
   return move;
 }
 
-test.each(MODES)('a %s move without a fault completes, with any components of 0.7.0', (mode) => {
+test.each(MODES)('a %s move without a fault completes', (mode) => {
   const outcomes = listSeeds(1, 200).map((seed) => simulate(mode, seed, 0).outcome);
   expect(new Set(outcomes)).toEqual(new Set(['accepted accepted']));
 });

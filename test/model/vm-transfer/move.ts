@@ -4,7 +4,7 @@ import type { Random } from '../random.ts';
 import { Controller } from './controller.ts';
 import { SharedDataDisk } from './data-disk.ts';
 import type { Excuse } from './excuses.ts';
-import { noticesLostStorage, type Setup } from './setup.ts';
+import type { Setup } from './setup.ts';
 import { SourcePod } from './source.ts';
 import { TARGET_PARTS, type TargetPart, TargetPod } from './target.ts';
 
@@ -33,11 +33,9 @@ export class Move {
   #rebootExcuse?: Excuse;
 
   constructor(setup: Setup, random: Random) {
-    const { mode, load = 'idle', outdated = [] } = setup;
+    const { mode, load = 'idle' } = setup;
     this.source = new SourcePod(mode !== 'Stopped', this.target);
     this.source.load = load;
-    this.source.isOutdated = outdated.includes('source');
-    this.target.isOutdated = outdated.includes('target');
     this.target.isReachable = setup.isTargetReachable ?? false;
     this.controller = new Controller(setup);
     if (setup.hasDataDisk) this.dataDisk = new SharedDataDisk(this.source, this.target);
@@ -161,7 +159,6 @@ export class Move {
     const random = this.#random;
     if (this.controller.isForced) return;
     if (random.chance(0.3)) this.#fenceTarget();
-    else if (!noticesLostStorage(this.#setup)) this.excuses.add('storageLostDuringUpgrade');
     else this.loseTargetParts(random.chance(0.5) ? TARGET_PARTS : TARGET_PARTS.filter(() => random.chance(0.5)));
   }
 

@@ -3,8 +3,6 @@ import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Random } from '../random.ts';
 import type { GuestLoad } from './source.ts';
 
-const COMPONENTS = ['source', 'target', 'controller', 'crds'] as const;
-
 export interface Setup {
   mode: MigrationMode;
   load?: GuestLoad;
@@ -12,8 +10,6 @@ export interface Setup {
   /** The controller learns of a commit only once the faults have ended, so the guest can run long on a target in doubt. */
   losesController?: boolean;
   isTargetReachable?: boolean;
-  /** What is still of 0.7.0, during an upgrade. */
-  outdated?: readonly (typeof COMPONENTS)[number][];
 }
 
 /** Without a fault, each of these guests must move. */
@@ -29,11 +25,4 @@ export const drawSetup = (mode: MigrationMode, random: Random): Setup => ({
   hasDataDisk: mode === 'Live' && random.chance(0.5),
   losesController: random.chance(0.5),
   isTargetReachable: random.chance(0.5),
-  outdated: random.chance(0.4) ? COMPONENTS.filter(() => random.chance(0.35)) : [],
 });
-
-/** The target checks the key, the controller passes it on, and the source or the status must remember it. */
-export const noticesLostStorage = ({ outdated = [] }: Setup): boolean =>
-  !outdated.includes('target') &&
-  !outdated.includes('controller') &&
-  !(outdated.includes('source') && outdated.includes('crds'));

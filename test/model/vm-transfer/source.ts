@@ -34,8 +34,6 @@ export class SourcePod {
   /** The number of writes on the disk. */
   writes = 0;
   load: GuestLoad = 'idle';
-  /** An agent of 0.7.0 decides alike, but does not name its target. */
-  isOutdated = false;
   qemu?: Qemu;
   /** Stored with the disk. */
   report?: TransferReport;
@@ -89,8 +87,7 @@ export class SourcePod {
     const result = action && !isMeeting ? this.#perform(action, attempt, nowMs) : met;
     if (!this.#survives(isKilled)) return;
     this.#attempt = result;
-    const { id, details, peerKey } = result;
-    const targetKey = this.isOutdated ? undefined : peerKey;
+    const { id, details, peerKey: targetKey } = result;
     this.report = { id, state: sourceState(result, this.disk, request.order), details, targetKey };
     if (this.disk === 'present' && !holdWhileSwitching(result)) this.#boot();
   }

@@ -19,8 +19,6 @@ export type TargetPart = (typeof TARGET_PARTS)[number];
 
 export class TargetPod {
   disk?: 'incoming' | 'refused' | 'root';
-  /** An agent of 0.7.0 decides alike while it has its files, but neither has a key nor checks one. */
-  isOutdated = false;
   /** The number of writes on the disk. */
   writes = -1;
   qemu?: 'queued' | 'waiting' | 'arrived' | 'running';
@@ -103,8 +101,7 @@ export class TargetPod {
   #begin(request: TransferRequest, nowMs: number): TargetAttempt {
     const key = `key-${++this.#keys}`;
     const input = { request, previous: this.#stored, record: this.record, privateKey: key, publicKey: key, nowMs };
-    const attempt = beginAttempt(input) as TargetAttempt;
-    return this.isOutdated ? { ...attempt, targetKey: undefined } : attempt;
+    return beginAttempt(input) as TargetAttempt;
   }
 
   /** TLS and the signature of a call work only with the key that the source has met. */

@@ -62,9 +62,9 @@ function script(setup: Setup) {
 
 const LIVE = { mode: 'Live', hasDataDisk: true } as const;
 
-describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of 0.7.0', (outdated) => {
+describe('a target that loses all its storage', () => {
   test.each(['Stopped', 'Restart', 'Live'] as const)('a %s move refuses the new disk of a wiped target', (mode) => {
-    const { yieldDisk, wipe, expectRollBack, move, target } = script({ mode, outdated });
+    const { yieldDisk, wipe, expectRollBack, move, target } = script({ mode });
     yieldDisk();
     wipe();
     move.relayTo('Target');
@@ -73,7 +73,7 @@ describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of
   });
 
   test('a wiped target hears of the yield while it prepares its new disk', () => {
-    const { yieldDisk, expectRollBack, runUntil, move, target } = script({ mode: 'Stopped', outdated });
+    const { yieldDisk, expectRollBack, runUntil, move, target } = script({ mode: 'Stopped' });
     yieldDisk();
     // The request is late, so the controller has not seen the new key.
     move.loseTargetParts();
@@ -86,7 +86,7 @@ describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of
   });
 
   test('the target is wiped between the end of the copy and the yield', () => {
-    const { runAloneUntil, yieldDisk, wipe, expectRollBack, source } = script({ mode: 'Restart', outdated });
+    const { runAloneUntil, yieldDisk, wipe, expectRollBack, source } = script({ mode: 'Restart' });
     runAloneUntil(() => source.qemu?.jobs[0]?.state === 'concluded');
     wipe();
     yieldDisk();
@@ -94,7 +94,7 @@ describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of
   });
 
   test('the new disk is refused although the source has lost its pod too', () => {
-    const { yieldDisk, wipe, expectRollBack, move, source } = script({ mode: 'Stopped', outdated });
+    const { yieldDisk, wipe, expectRollBack, move, source } = script({ mode: 'Stopped' });
     yieldDisk();
     source.losePod();
     move.stepAgent('Source');
@@ -103,14 +103,14 @@ describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of
   });
 
   test('the source keeps its disk if the target is wiped after it has answered the call', () => {
-    const { runAloneUntil, wipe, expectRollBack, source } = script({ ...LIVE, outdated, isTargetReachable: true });
+    const { runAloneUntil, wipe, expectRollBack, source } = script({ ...LIVE, isTargetReachable: true });
     runAloneUntil(() => source.report?.state === 'accepted');
     wipe();
     expectRollBack();
   });
 
   test('a guest that wrote to a data disk there boots again, although the target refuses because of an abort', () => {
-    const { commitUnheard, wipe, expectRollBack, move, source, target } = script({ ...LIVE, outdated });
+    const { commitUnheard, wipe, expectRollBack, move, source, target } = script(LIVE);
     commitUnheard();
     wipe();
     move.abort();
@@ -119,7 +119,7 @@ describe.each<Setup['outdated'][]>([[[]], [['source']], [['crds']]])('with %j of
   });
 
   test('a guest with a data disk keeps its memory if the target has lost only its pod', () => {
-    const { yieldDisk, expectRollBack, source, target } = script({ ...LIVE, outdated });
+    const { yieldDisk, expectRollBack, source, target } = script(LIVE);
     yieldDisk();
     target.losePod();
     expectRollBack();

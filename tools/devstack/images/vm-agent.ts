@@ -49,7 +49,7 @@ export const vmAgentImage: ImageDefinition = {
     const compile = ['node_modules/.bin/tsc', '-p', 'apps/vm-agent/tsconfig.build.json', '--outDir', code];
     await run(process.execPath, compile, { cwd: CHECKOUT, signal });
     for (const file of SCRIPTS) cpSync(join(CHECKOUT, file), join(code, file));
-    // The node agent's DaemonSet looks for a script below this path, in the images of all releases.
+    // The node agent's DaemonSet of 0.8.0 runs the check only if it finds its script below this path.
     symlinkSync('apps/vm-agent', join(code, 'vm-agent'));
     writeFileSync(join(code, 'package.json'), '{"type":"module"}\n');
     writeFileSync(join(root, AGENT_COMMAND), ENTRYPOINT_SCRIPT, { mode: 0o755 });

@@ -11,7 +11,7 @@ import { VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { findLiveBlocker } from '../../qemu/live-blocker.ts';
 import { QmpRefusal } from '../../qemu/qmp.ts';
 import { DRIVES, drivesOf, type Offer, parseEndpoint } from '../details.ts';
-import { hardwareVersionOf, queryCpuFeatures, queryCpuFlags, readHardware } from '../hardware.ts';
+import { queryCpuFeatures, queryCpuFlags, readHardware } from '../hardware.ts';
 import { HELPER_ID, helperArguments, ignoreRefusal } from '../helper.ts';
 import { isSigned, publicKeyOf, writeTlsCredentials } from '../keys.ts';
 import { isNbdServerAlive } from '../peer-call.ts';
@@ -88,7 +88,7 @@ async function describeGuest(bootId: number, { machine, power }: Context): Promi
 }
 
 /** Remembers the target, once it has shown that it has this attempt's keys. */
-export function meetTarget(attempt: SourceAttempt, { request, machine }: Context): SourceAttempt {
+export function meetTarget(attempt: SourceAttempt, { request }: Context): SourceAttempt {
   const { details, address = '' } = request?.transfer?.peer ?? {};
   if (!isIP(address)) throw new VmError('InvalidPeer', "The target's pod has no IP address");
   const target = { ...parseEndpoint(details), address };
@@ -97,13 +97,6 @@ export function meetTarget(attempt: SourceAttempt, { request, machine }: Context
     throw new VmError(
       'KeyMismatch',
       'The target has other keys than the source, as after a restart of a node. Try again',
-    );
-  const hardware = attempt.mode === 'Live' && readHardware(machine.launcher.readArguments(attempt.processId!));
-  // An older target ignores what it does not know of the offer, and qemu would notice only after the copy of the disk.
-  if (hardware && hardwareVersionOf(hardware) > (target.hardwareVersion ?? 0))
-    throw new VmError(
-      'MachineMismatch',
-      "The target has the images of an earlier Holdfast release, which lack the guest's virtual hardware. Upgrade them, or move the VM with a restart",
     );
   return enter(met, 'offered', Date.now());
 }

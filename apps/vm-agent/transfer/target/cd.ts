@@ -17,7 +17,7 @@ export function observeCd(context: Context): DiskObservation {
     return machine.cdrom.observeArrival({ isNeeded: true }, Date.now());
   const live = mode === 'Live' ? readLive(peer?.details) : undefined;
   return keepsCd(live, context)
-    ? machine.cdrom.observeArrival({ isNeeded: live?.medium?.isFromCd, isUrgent }, Date.now())
+    ? machine.cdrom.observeArrival({ isNeeded: live?.medium.isFromCd, isUrgent }, Date.now())
     : { state: 'ready' };
 }
 

@@ -17,7 +17,7 @@ export interface TargetAttempt extends TransferAttempt {
   role: 'Target';
   /** Only a pod that finds the commit in its files begins as `accepted`. */
   stage: 'new' | 'launched' | 'listening' | 'refusing' | 'accepted';
-  /** As in `TransferReport`. Absent if an agent before 0.8 has begun the attempt. */
+  /** As in `TransferReport`. */
   targetKey?: string;
   offer?: Offer;
   /** When the target learned that the source has yielded. */

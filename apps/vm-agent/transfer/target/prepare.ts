@@ -12,7 +12,6 @@ import { INITIAL_STATE } from '../../power/types.ts';
 import {
   configDrivePath,
   controlArguments,
-  EARLIER_VIDEO_MEMORY_MIB,
   machineArguments,
   TABLET,
   vncArguments,
@@ -98,7 +97,7 @@ async function guestArguments(
     useDirectIo: supportsDirectIo(disk),
     configDrive: configDrivePath(directories.run),
     networkArguments: networkArguments(network.netdev(), hardware),
-    videoMemoryMiB: hardware.videoMemoryMiB ?? EARLIER_VIDEO_MEMORY_MIB,
+    videoMemoryMiB: hardware.videoMemoryMiB,
   });
   return [
     devices,

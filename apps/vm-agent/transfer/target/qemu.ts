@@ -1,8 +1,8 @@
 /** The QMP commands of the target. Each function can be repeated after it was cut short. */
 
 import { randomInt } from 'node:crypto';
+import { ANNOUNCEMENTS } from '../../../../core/compute-node/agent-protocol.ts';
 import { AGENT_PORT, RESERVED_PORTS } from '../../../../core/compute-node/pod-network.ts';
-import { HARDWARE_VERSION } from '../../../../core/compute-node/protocol.ts';
 import { messageOf, VmError } from '../../failure.ts';
 import { configDrivePath } from '../../qemu/arguments.ts';
 import type { QmpClient } from '../../qemu/qmp.ts';
@@ -54,7 +54,7 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
     await qmp.execute('block-export-add', { type: 'nbd', id: drive, name: drive, 'node-name': node, writable: true });
   }
   const endpoint: Endpoint = {
-    hardwareVersion: HARDWARE_VERSION,
+    ...ANNOUNCEMENTS.endpoint,
     publicKey: publicKeyOf(attempt.privateKey),
     signature: sign(attempt, 'listening'),
     agentPort: context.listen.port,
@@ -65,7 +65,7 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
 }
 
 async function compareCpus({ cpuFeatures, cpuFlags }: NonNullable<Offer['live']>, qmp: QmpClient): Promise<void> {
-  const flags = cpuFlags ? differingFlags(cpuFlags, await queryCpuFlags(qmp)) : [];
+  const flags = differingFlags(cpuFlags, await queryCpuFlags(qmp));
   const words = differingFeatures(cpuFeatures, await queryCpuFeatures(qmp));
   if (flags.length + words.length === 0) return;
   const names = flags.length > 0 ? flags.join(', ') : `CPUID ${words.join(', ')}`;

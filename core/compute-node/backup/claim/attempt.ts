@@ -64,7 +64,7 @@ function listReports({ backup, transfer, own, other }: BackupAttempt): TransferR
   return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
 }
 
-/** The claim has the disk, so the VM no longer matters. An agent before 0.5 reports no checksum. */
+/** The claim has the disk, so the VM no longer matters. */
 function awaitChecksum(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own } = attempt;
   const report = reportOf(own, transfer.id);
@@ -85,8 +85,7 @@ const restartWait = ({ transfer, options }: BackupAttempt): BackupTransfer => ({
 function awaitAgent(attempt: BackupAttempt): Outcome {
   const { agent } = attempt.own;
   if (agent?.state !== 'stopped') return wait(attempt, explainStart(attempt), attempt.transfer.since);
-  if (agent.canTransfer) return enter(attempt, 'Offered');
-  return failed('AgentOutdated', "The VM's node has the images of Holdfast 0.2, which cannot copy a disk");
+  return enter(attempt, 'Offered');
 }
 
 function explainStart(attempt: BackupAttempt): Cause {

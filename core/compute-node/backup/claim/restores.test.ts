@@ -29,7 +29,7 @@ function target(name = 'db', status: object = {}, changes: Changes = {}) {
     spec: { image, ...changes.spec },
     metadata: { name, uid: `uid-${name}` },
     podStatus: { conditions: [] },
-    agent: { state: 'failed', reason: 'DiskMissing', bootCount: 0, canTransfer: true, ...changes.agent },
+    agent: { state: 'failed', reason: 'DiskMissing', bootCount: 0, ...changes.agent },
   });
   Object.assign(vm.status, { bootCount: 0 }, status);
   return { vm, instance };
@@ -147,7 +147,7 @@ describe('a VM from a backup', () => {
     expect(findBackupProblem(computeNode('db', { image, root: { sizeGiB } }), backup)?.reason).toBe(reason);
   });
 
-  test("is placed only in the backup's cluster, and not on a node with old agents", () => {
+  test("is placed only in the backup's cluster", () => {
     const placeOn = (node: NodeInventory) => {
       const clusters = [clusterInventory('a', { weight: 100 }), clusterInventory('b', { nodes: [node] })];
       return place(placementInput(computeNode('db', { image }), { clusters, backupClusterUid: 'uid-b' }));
@@ -155,9 +155,6 @@ describe('a VM from a backup', () => {
     expect(placeOn(nodeInventory('n1'))).toMatchObject({
       allocation: { cluster: 'b' },
       candidates: [{ reason: 'Selected' }, { reason: 'BackupElsewhere' }],
-    });
-    expect(placeOn({ ...nodeInventory('n1'), hasOldAgents: true })).toMatchObject({
-      message: expect.stringContaining('Holdfast 0.2'),
     });
   });
 

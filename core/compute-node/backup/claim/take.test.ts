@@ -11,7 +11,13 @@ import {
   STARTED,
   transferAt,
 } from '../../../../test/support/fixtures/backups.ts';
-import { type Changes, LONG_AGO, NOW, scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
+import {
+  type Changes,
+  LONG_AGO,
+  NOW,
+  OUTDATED_VM_AGENT,
+  scenario,
+} from '../../../../test/support/fixtures/vm-scenario.ts';
 import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../../names.ts';
 import type { Vm } from '../../observation.ts';
 import { recordActiveCopy } from '../active-copy.ts';
@@ -29,7 +35,6 @@ function source(status: object = {}, changes: Changes = {}): ObservedVm[] {
   const { vm, instance } = scenario({
     podStatus: { podIP: '192.0.2.1' },
     ...changes,
-    agent: { canTransfer: true, ...changes.agent },
     instance: { claims: [], ...changes.instance },
   });
   Object.assign(vm.status, { rootSizeGiB: 10, firmware: 'UEFI' }, status);
@@ -62,7 +67,7 @@ describe('a new backup', () => {
   test.each([
     ['ComputeNodeNotFound', []],
     ['NeverBooted', source({ bootCount: 0 })],
-    ['AgentOutdated', source({}, { agent: { canTransfer: undefined } })],
+    ['AgentOutdated', source({}, OUTDATED_VM_AGENT)],
     ['ComputeNodeNotReady', source({}, { agent: { state: 'paused' } })],
     ['ComputeNodeNotReady', source({}, { agent: { sequence: 0 } })],
     ['WaitingForCopy', source(ACTIVE)],
