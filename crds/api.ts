@@ -193,15 +193,10 @@ export const COMPONENT_LABEL = 'app.kubernetes.io/component';
 export const podSelectorOf = (component: string): string =>
   `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL}=${component}`;
 
-/** The chart's ConfigMap that remembers whether the installation has the safe defaults. */
-export const DEFAULTS_CONFIG_MAP = 'holdfast-defaults';
-/** On the controller's pods, from the chart of 0.5 on. */
-export const KNOWS_DEFAULTS_LABEL = 'holdfast.dev/knows-safe-defaults';
-
 export const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
-/** On the webhook configuration, from the chart of 0.5 on: `all`, `drains` or `stored`. */
+/** On the webhook configuration: `all` or `drains`. */
 export const REMOVAL_SCOPE_ANNOTATION = 'holdfast.dev/removal-scope';
-/** On the webhook configuration, from the chart of 0.6 on: the name of the Secret, if the chart generates the certificate. */
+/** On the webhook configuration: the name of the Secret, if the chart generates the certificate. */
 export const CERTIFICATE_SECRET_ANNOTATION = 'holdfast.dev/certificate-secret';
 
 /** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */

@@ -1,10 +1,9 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { formatErrorLine } from '../../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption } from './options.ts';
 
 interface SetupFlags extends NamespaceFlags {
-  safeDefaults?: 'true' | 'false';
   temporalCertificates?: boolean;
   admissionCertificate?: string;
 }
@@ -13,10 +12,7 @@ interface SetupFlags extends NamespaceFlags {
 export function addSetupCommand(program: Command): void {
   const command = program
     .command('setup', { hidden: true })
-    .description("Stores what the chart's pods need to start. The chart runs this.")
-    .addOption(
-      new Option('--safe-defaults <choice>', "the chart's value safeDefaults, if it is set").choices(['true', 'false']),
-    )
+    .description("Creates the certificates that the chart's pods need to start. The chart runs this.")
     .option('--temporal-certificates', "create the certificates of the chart's Temporal, unless they exist")
     .option(
       '--admission-certificate <job>',
@@ -24,13 +20,9 @@ export function addSetupCommand(program: Command): void {
     );
   addNamespaceOption(addClusterOptions(command)).action((flags: SetupFlags) =>
     withCluster(flags, async (client, namespace) => {
-      const { storeSafeDefaults } = await import('../../workers/safe-defaults.ts');
       const { keepCertificates } = await import('../../workers/temporal/built-in/certificates.ts');
       if (flags.temporalCertificates) await keepCertificates(client, namespace, Date.now());
-      const chosen = flags.safeDefaults === undefined ? undefined : flags.safeDefaults === 'true';
-      process.stdout.write(`safeDefaults is ${await storeSafeDefaults(client, namespace, chosen)}.\n`);
       if (flags.admissionCertificate === undefined) return;
-      // Last, because it reads the choice of defaults.
       const { KEPT_SECRET, keepCertificate } = await import('../../workers/admission/keep-certificate.ts');
       await keepCertificate(client, { namespace, name: KEPT_SECRET }, flags.admissionCertificate);
     }),

@@ -65,7 +65,7 @@ test.each<[string, State[], boolean, string]>([
   ['controller', ['unready', 'long pending'], false, 'release'],
 ])('the first %s pod of %j, while a drain waits: %s, gets %s', (component, states, isDrainWaiting, expected) => {
   const replicas = states.map((state, index) => aReplica(component, state, String(index)));
-  const input = { pod: replicas[0]!, replicas, isDrainWaiting, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  const input = { pod: replicas[0]!, replicas, isDrainWaiting, nowMs: NOW };
   expect(decideLastReplica(input)).toBe(expected);
 });
 
@@ -83,9 +83,7 @@ test.each([
     containerStatuses: [...other.status!.containerStatuses!, ...sidecars],
   } as Pod['status'];
   const nowMs = NOW + seconds * 1_000;
-  expect(
-    decideLastReplica({ pod, replicas: [pod, other], isDrainWaiting: false, recoveryMs: RECOVERY_MS, nowMs }),
-  ).toBe(expected);
+  expect(decideLastReplica({ pod, replicas: [pod, other], isDrainWaiting: false, nowMs })).toBe(expected);
 });
 
 test.each([
@@ -94,13 +92,13 @@ test.each([
 ] as const)('a controller cannot take over if %s', (_, state, name, startedMs) => {
   const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', state, 'b')];
   other.status = { containerStatuses: [{ name, state: { running: { startedAt: iso(startedMs) } } }] } as Pod['status'];
-  const input = { replicas: [pod, other], isDrainWaiting: true, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  const input = { replicas: [pod, other], isDrainWaiting: true, nowMs: NOW };
   expect(decideLastReplica({ ...input, pod })).toBe('block');
 });
 
 test('a pod in which only a proxy runs is not held as the last controller', () => {
   const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', 'pending', 'b')];
   pod.status!.containerStatuses![0]!.name = 'proxy';
-  const input = { pod, replicas: [pod, other], isDrainWaiting: true, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  const input = { pod, replicas: [pod, other], isDrainWaiting: true, nowMs: NOW };
   expect(decideLastReplica(input)).toBe('budget');
 });

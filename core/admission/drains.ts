@@ -20,8 +20,6 @@ interface ReplicaInput {
   replicas: readonly Pod[];
   /** Whether an eviction of a game server is being repeated, or may be under way. */
   isDrainWaiting: boolean;
-  /** How long a replacement may take to start. */
-  recoveryMs: number;
   nowMs: number;
 }
 
@@ -31,12 +29,12 @@ interface ReplicaInput {
  * - `release`: the drain would otherwise never end.
  */
 export function decideLastReplica(input: ReplicaInput): 'budget' | 'block' | 'release' {
-  const { pod, replicas, isDrainWaiting, recoveryMs, nowMs } = input;
+  const { pod, replicas, isDrainWaiting, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
   // An only replica gets no replacement until it is evicted. But until then, nothing would stand in for an admission server.
   const isReplaceable = others.length === 0 && !isAdmissionServer(pod);
   if (!isWorking(pod) || isReplaceable || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
-  const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < recoveryMs;
+  const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < RECOVERY_MS;
   return isDrainWaiting || others.some(mayStart) ? 'block' : 'release';
 }
 

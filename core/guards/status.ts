@@ -108,7 +108,7 @@ function listGaps({ guard, servers }: GuardState, around: GuardSurroundings): Fi
   if (!around.isEnforced)
     add(
       'NotEnforced',
-      "Nothing waits, because Holdfast's webhooks do not cover this namespace. Install the chart with safeDefaults=true, and check its value admission.namespaceSelector.",
+      "Nothing waits, because Holdfast's webhooks do not cover this namespace. Install the chart, and check its values admission.podRemoval.enabled and admission.namespaceSelector.",
     );
   const sharing = servers.find(findSharedVolume);
   if (sharing?.deployment !== undefined) {

@@ -9,10 +9,6 @@ image:
 # For example: [{name: registry-login}]
 imagePullSecrets: []
 
-# With true, the trial Temporal admits only client certificates, and drains wait for matches and pre-delete hooks.
-# If unset, a new installation gets true, and one from before 0.5 keeps false. The last choice is remembered.
-safeDefaults: null
-
 # The only namespaces that Holdfast serves, and has permissions in. They must exist. If empty, it serves the whole cluster.
 # See docs/installing.md#only-some-namespaces.
 namespaces: []

@@ -16,7 +16,7 @@ const [CA, SERVER, CLIENT] = ['holdfast-temporal-ca', 'holdfast-temporal-server'
 const ADMISSION = 'holdfast-admission';
 
 describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'a release that loses its certificates', () => {
-  const cluster = useChart(1, { vm: { enabled: false }, safeDefaults: true });
+  const cluster = useChart(1, { vm: { enabled: false } });
   let database: Awaited<ReturnType<typeof startDatabase>>;
   let matches: Awaited<ReturnType<typeof readMatches>>;
 

@@ -1,11 +1,12 @@
-/** The chart as Argo CD or `helm template` renders it, whose pods learn the defaults from the setup Job. The tests depend on their order. */
+/** The chart as Argo CD or `helm template` renders it, whose Temporal gets its certificates from the setup Job. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { startDevstack } from '../../tools/devstack/stack.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
-import { checkOutBeforeSafeDefaults } from '../integration/install/chart-files.ts';
 import { listOf } from '../integration/release/fixture.ts';
+import { checkOut } from '../integration/upgrade/release.ts';
+import { releaseOf } from '../replay/releases.ts';
 import { commandsFor } from '../support/commands.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { type ChartFixture, runWorkflowCommand, SYSTEM } from './chart.ts';
@@ -14,7 +15,7 @@ import { tryTemporalPorts } from './temporal.ts';
 
 const WORKFLOW = 'holdfast/doorbell';
 
-describeWith(VM_PREREQUISITES, 'an installation of 0.4.0 that is rendered without lookup', () => {
+describeWith(VM_PREREQUISITES, 'an open installation of 0.8.0 that is rendered without lookup', () => {
   const cluster = {} as ChartFixture;
   let runId: string;
 
@@ -39,23 +40,14 @@ describeWith(VM_PREREQUISITES, 'an installation of 0.4.0 that is rendered withou
     const stack = await startDevstack({ realNodes: 1, components: [] });
     Object.assign(cluster, { stack }, commandsFor(stack.env));
     await Promise.all([publishChartImages(stack), cluster.kubectl('create', 'namespace', 'holdfast-system')]);
-    await sync(join(await checkOutBeforeSafeDefaults(), 'deploy/chart'));
+    await sync(join(await checkOut(releaseOf('0.8.0')), 'deploy/chart'), { safeDefaults: false });
     runId = await readRunIdWithoutCertificate();
   });
   afterAll(() => cluster.stack?.stop());
 
-  test('stays open to its clients after the upgrade', async () => {
+  test('is closed after the upgrade, and has its workflows', async () => {
     await sync('deploy/chart');
-    expect(await readRunIdWithoutCertificate()).toBe(runId);
-    expect(await tryTemporalPorts(cluster)).toMatchObject([{ 7233: 'has no TLS', 7243: 'has no TLS' }]);
+    expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
+    expect(toRunId(await runWorkflowCommand(cluster, WORKFLOW, 'describe', '--output=json'))).toBe(runId);
   });
-
-  test.for([{ safeDefaults: true }, {}])(
-    'is closed after the opt-in, with %j, and has its workflows',
-    async (values) => {
-      await sync('deploy/chart', values);
-      expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
-      expect(toRunId(await runWorkflowCommand(cluster, WORKFLOW, 'describe', '--output=json'))).toBe(runId);
-    },
-  );
 });

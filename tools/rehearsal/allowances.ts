@@ -81,7 +81,6 @@ const NOTHING: Allowance = {};
 
 export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
   upgrade: NOTHING,
-  'opt-in': NOTHING,
   'good-version': {
     shardDowntime: {
       shards: 'all',

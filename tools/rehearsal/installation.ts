@@ -16,17 +16,16 @@ export async function publishHoldfast({ stack }: Cluster, log: Log, signal: Abor
 }
 
 /** Installs this checkout, or upgrades to it. */
-export async function installCheckout({ admin }: Cluster, values: object = {}): Promise<void> {
+export async function installCheckout({ admin }: Cluster): Promise<void> {
   const args = ['upgrade', '--install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', ...WAIT];
-  await admin.helm(args, { ...VALUES, ...values });
+  await admin.helm(args, VALUES);
 }
 
-/** Without the safe defaults, like an installation from before 0.5, so that the event `opt-in` changes something. */
 export async function installLatestRelease({ stack, admin }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
   const chart = await publishLatestRelease(stack, log, signal);
   const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
   const args = ['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT];
-  await admin.helm(args, { ...RELEASE_VALUES, image: releasedImage('holdfast'), vm, safeDefaults: false });
+  await admin.helm(args, { ...RELEASE_VALUES, image: releasedImage('holdfast'), vm });
 }
 
 async function readLastRevision({ admin }: Cluster): Promise<{ revision: number; status: string }> {

@@ -67,7 +67,7 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   const guests = new Guests(cluster, ledger);
   onStarted(guests);
   await Promise.all([guests.start(), startApplications(applications, url)]);
-  if (!isBeforeUpgrade) await addGuard(cluster);
+  await addGuard(cluster);
   log('taking the first backup');
   await startBackups(cluster, s3, guests);
 

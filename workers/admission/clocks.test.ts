@@ -43,7 +43,7 @@ function aDrain({ node = 0, server = 0, controller = 0 }, spec: object = HOOK) {
     () => NOW + elapsedMs + node,
     () => elapsedMs,
   );
-  const ports = { client, clocks, removalScope: 'drains', isEnforcing: true, resultValidMs: 60_000 };
+  const ports = { client, clocks, removalScope: 'drains', resultValidMs: 60_000 };
   const plugin = createPodRemovalPlugin(ports as never);
   return {
     pod,

@@ -1,7 +1,7 @@
 /** The controller's settings for the admission server. */
 import { z } from 'zod';
 import { REMOVAL_RUN_TTL_SECONDS } from '../../core/admission/removal-run.ts';
-import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
+import { integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
 
 const PLUGIN_NAMES = ['pod-removal', 'hook-templates', 'canary-annotation', 'last-replica'] as const;
 export type PluginName = (typeof PLUGIN_NAMES)[number];
@@ -18,8 +18,6 @@ export interface AdmissionConfig {
   failurePolicy: (typeof FAILURE_POLICIES)[number];
   resultValidMs: number;
   removalScope: (typeof REMOVAL_SCOPES)[number];
-  /** False in an installation that has not opted in. Only the cluster knows that if Argo CD renders the chart. */
-  isEnforcing: boolean;
   maxDrainMs?: number;
 }
 
@@ -59,13 +57,6 @@ const REMOVAL_SCOPE = setting(
   z.enum(REMOVAL_SCOPES, { error: 'must be all or drains' }),
   'which pod removals wait for the pre-delete hook: `all`, or `drains` for only the evictions from a node that is cordoned or marked for removal',
 );
-const ENFORCE = setting(
-  '--admission-enforce',
-  'boolean',
-  'true',
-  booleanValue,
-  'if false, no eviction or deletion waits; the chart sets it from the ConfigMap holdfast-defaults',
-);
 export const MAX_DRAIN_SECONDS = 30 * 86_400;
 const MAX_DRAIN = setting(
   '--max-drain-seconds',
@@ -80,7 +71,7 @@ export const readMaxDrainMs = (read: <T>(definition: Setting) => T): number | un
 
 export const ADMISSION_SETTINGS: readonly Setting[] = [
   ...[PLUGINS, LISTEN, CERT_DIR, FAILURE_POLICY],
-  ...[RESULT_SECONDS, REMOVAL_SCOPE, ENFORCE, MAX_DRAIN],
+  ...[RESULT_SECONDS, REMOVAL_SCOPE, MAX_DRAIN],
 ];
 
 /** Returns undefined if no plugin is enabled. The other settings are validated either way. */
@@ -92,7 +83,6 @@ export function readAdmissionConfig(read: <T>(definition: Setting) => T): Admiss
     failurePolicy: read(FAILURE_POLICY),
     resultValidMs: read<number>(RESULT_SECONDS) * 1000,
     removalScope: read(REMOVAL_SCOPE),
-    isEnforcing: read(ENFORCE),
     maxDrainMs: readMaxDrainMs(read),
   };
   return config.plugins.length > 0 ? config : undefined;

@@ -33,7 +33,7 @@ import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface PodRemovalPorts
   extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
-    Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'isEnforcing' | 'maxDrainMs'> {
+    Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'maxDrainMs'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
   ownNamespace: string;
   clocks: Clocks;

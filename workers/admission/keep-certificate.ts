@@ -4,25 +4,24 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../crds/api.ts';
+import { EVICTION_WEBHOOK } from '../../crds/api.ts';
 import type { Secret } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { strategicPatch } from '../../kubernetes/patches.ts';
 import { type ObjectRef, secrets } from '../../kubernetes/resource-types.ts';
-import { hasSafeDefaults } from '../safe-defaults.ts';
 import { CONFIGURATION, issueAdmissionCertificate, readAuthority, webhookConfigurations } from './certificate.ts';
 
 const KEYS = ['ca.crt', 'tls.crt', 'tls.key'];
 const JOB_ANNOTATION = 'holdfast.dev/certificate-job';
-/** Until its owner opts in, evictions must not even call the server: behind a firewall, each would wait for the timeout. */
-const NO_OBJECT = { matchLabels: { 'holdfast.dev/waits-for-safe-defaults': 'true' } };
+/** The Job of 0.8.0 may have turned these off with an objectSelector, which applying the chart does not remove. */
+const WITHOUT_SELECTOR = [EVICTION_WEBHOOK, PROBE_WEBHOOK.name];
 /** The Secret of a Helm release, or of any installation before 0.4.0. */
 const EARLIER_SECRET = 'holdfast-admission';
 export const KEPT_SECRET = 'holdfast-admission-kept';
 
 /**
- * Creates the Secret unless it exists, makes Holdfast's webhooks trust its CA, and turns the eviction webhook on or off.
+ * Creates the Secret unless it exists, and makes Holdfast's webhooks trust its CA.
  * The charts of 0.4 and 0.5 offer a certificate in `dir`.
  */
 export async function keepCertificate(
@@ -37,12 +36,12 @@ export async function keepCertificate(
   // `kubectl apply` creates the Job first, and could add a webhook after this patch. The Job's pod restarts.
   if (metadata.annotations?.[JOB_ANNOTATION] !== job)
     throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
-  const isOff =
-    metadata.annotations[REMOVAL_SCOPE_ANNOTATION] === 'stored' && !(await hasSafeDefaults(client, ref.namespace));
-  const selectorOf = (name: string) =>
-    isOff && [EVICTION_WEBHOOK, PROBE_WEBHOOK.name].includes(name) ? NO_OBJECT : null;
   const body = {
-    webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle }, objectSelector: selectorOf(name) })),
+    webhooks: webhooks.map(({ name }) => ({
+      name,
+      clientConfig: { caBundle },
+      ...(WITHOUT_SELECTOR.includes(name) && { objectSelector: null }),
+    })),
   };
   await client.patch(webhookConfigurations, metadata, strategicPatch(metadata, body));
 }

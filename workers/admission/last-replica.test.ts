@@ -36,7 +36,6 @@ test.each([
       client,
       removalScope,
       ownNamespace: namespace,
-      isEnforcing: true,
       resultValidMs: 60_000,
       clocks: createClocks(
         () => nowMs,
@@ -73,7 +72,7 @@ test('the last allocator outlasts a waiting drain, and is deleted before the las
     delete: async (_: unknown, { name }: { name: string }) => deleted.push(name),
   };
   let nowMs = NOW;
-  const ports = { client, removalScope: 'drains', ownNamespace: namespace, isEnforcing: true, resultValidMs: 60_000 };
+  const ports = { client, removalScope: 'drains', ownNamespace: namespace, resultValidMs: 60_000 };
   const lastMatchEndsMs = NOW + 120_000;
   const clocks = createClocks(
     () => nowMs,
@@ -104,7 +103,7 @@ test('an only controller that serves the webhooks outlasts a waiting drain', asy
     delete: vi.fn(),
   };
   let nowMs = NOW;
-  const ports = { client, removalScope: 'drains', ownNamespace: namespace, isEnforcing: true, resultValidMs: 60_000 };
+  const ports = { client, removalScope: 'drains', ownNamespace: namespace, resultValidMs: 60_000 };
   const lastPlayerLeavesMs = NOW + 2 * RECOVERY_MS;
   const clocks = createClocks(
     () => nowMs,

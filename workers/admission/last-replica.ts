@@ -9,7 +9,6 @@ import {
   describeBlockedEviction,
   isAdmissionServer,
   isAllocator,
-  RECOVERY_MS,
 } from '../../core/admission/drains.ts';
 import { COMPONENT_LABEL, podSelectorOf } from '../../crds/api.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
@@ -20,7 +19,7 @@ import { type AdmissionPlugin, ALLOWED, isEviction, readTarget } from './plugin.
 const COMPONENTS = ['admission', 'controller', 'allocator'];
 
 export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
-  const { client, ownNamespace, isEnforcing, clocks, resultValidMs, removalScope } = ports;
+  const { client, ownNamespace, clocks, resultValidMs, removalScope } = ports;
   const { monotonicMs } = clocks;
   /** For each component, when the current series of requests began, and its latest. */
   const asked = new Map<string, { sinceMs: number; lastMs: number }>();
@@ -34,13 +33,11 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     const labelSelector = podSelectorOf(component);
     const { items: replicas } = await client.list(pods, { namespace: ownNamespace, labelSelector, signal });
     if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
-    // A server that protects nothing must not keep a drain waiting either.
-    const recoveryMs = isEnforcing ? RECOVERY_MS : Number.NEGATIVE_INFINITY;
     const earlier = asked.get(component);
     const sinceMs = earlier && monotonicMs() - earlier.lastMs < resultValidMs ? earlier.sinceMs : monotonicMs();
     asked.set(component, { sinceMs, lastMs: monotonicMs() });
     // A drain sends all its evictions at once, so those of its game servers may not have been refused yet.
-    const mayWait = isDrainWaiting() || (isEnforcing && monotonicMs() - sinceMs < resultValidMs);
+    const mayWait = isDrainWaiting() || monotonicMs() - sinceMs < resultValidMs;
     // Only an admission server can let the last allocator go, so it must not leave first.
     const allocatorAskedMs = asked.get('allocator')?.lastMs ?? Number.NEGATIVE_INFINITY;
     const isNeeded = mayWait || (isAdmissionServer(pod) && monotonicMs() - allocatorAskedMs < resultValidMs);
@@ -48,7 +45,6 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
       pod,
       replicas,
       isDrainWaiting: isNeeded,
-      recoveryMs,
       nowMs: clocks.earliestMs(),
     });
     if (decision === 'block') return { allowed: false, message: describeBlockedEviction(pod) };

@@ -27,7 +27,6 @@ function pluginWith(
     nowMs: () => Date.now(),
     clocks: createClocks(() => Date.now()),
     removalScope: 'all',
-    isEnforcing: true,
     ...settings,
   };
   const plugin = createPodRemovalPlugin(ports as unknown as PodRemovalPorts);

@@ -45,7 +45,7 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
   };
   return async (request) => {
     const isByOwner = isOwnerDeletion(request);
-    if (!ports.isEnforcing || (ports.removalScope === 'drains' && !isEviction(request) && !isByOwner)) return ALLOWED;
+    if (ports.removalScope === 'drains' && !isEviction(request) && !isByOwner) return ALLOWED;
     const target = { ...readTarget(request), cause: describeRemoval(request), isByOwner };
     try {
       const response = await runWithTimeout((signal) => decide(ports, target, signal), DECISION_MS);

@@ -37,7 +37,6 @@ async function evictAfterStart(onFirstRequest: () => Promise<unknown>, namespace
       failurePolicy: 'Fail',
       resultValidMs: 60_000,
       removalScope: 'all',
-      isEnforcing: true,
     },
     { ...ports, namespaces },
     registry,

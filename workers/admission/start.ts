@@ -41,8 +41,8 @@ export async function startAdmission(
   clocks: Clocks = createClocks(ports.nowMs),
 ): Promise<AdmissionServer> {
   if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
-  const { resultValidMs, removalScope, isEnforcing, maxDrainMs } = config;
-  const settings = { resultValidMs, removalScope, isEnforcing, maxDrainMs };
+  const { resultValidMs, removalScope, maxDrainMs } = config;
+  const settings = { resultValidMs, removalScope, maxDrainMs };
   const removalPorts = { ...ports, clocks, nowMs: clocks.serverMs, ...settings };
   const reviewRemoval = createPodRemovalPlugin(removalPorts);
   let refusedAtMs = Number.NEGATIVE_INFINITY;

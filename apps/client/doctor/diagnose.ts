@@ -7,7 +7,7 @@ import { checkArgoCdSync } from './argo-cd-sync.ts';
 import { checkBackups } from './backups.ts';
 import { checkConfigCache } from './config-cache.ts';
 import type { DoctorContext } from './context.ts';
-import { checkController, checkVersions, findLeader, versionOf } from './controller.ts';
+import { checkController, checkVersions, findLeader } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
 import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
@@ -62,8 +62,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     if ((await endpoints.catch(ignoreForbidden))?.some(({ status }) => status === 'problem')) return [];
     const readable = await configuration.then((found) => ({ found })).catch(ignoreForbidden);
     if (readable === undefined) return await checkOwnNamespace(context);
-    const lease = await leader.catch(ignoreForbidden);
-    return await checkWebhookCall(context, readable.found, lease && versionOf(lease));
+    return await checkWebhookCall(context, readable.found);
   };
   return await runChecks({
     crds: async () => checkCrds(context, await crds),

@@ -5,7 +5,6 @@ import {
   anObject,
   doctorContext,
   linesOf,
-  storedDefaults,
   webhookConfiguration,
 } from '../../../test/support/fixtures/doctor.ts';
 import { checkDrains } from './drains.ts';
@@ -23,12 +22,14 @@ async function check(objects: KubernetesObject[], options = {}): Promise<string[
 }
 
 test.each([
-  ['no webhook', [], `^warning: .* of ${HURT} Fix: .*safeDefaults=true`],
-  ['the webhook of 0.4.0', [webhookConfiguration(undefined)], '^ok: .* all evictions'],
+  ['no webhook', [], `^warning: .* of ${HURT} Fix: .*admission.podRemoval.enabled=true`],
   ['the default', [webhookConfiguration('drains')], '^ok: .* cordoned'],
-  ['a stored opt-in', [webhookConfiguration('stored'), storedDefaults(true)], '^ok: .* cordoned'],
-  ['no stored opt-in', [webhookConfiguration('stored'), storedDefaults(false)], '^warning: .*safeDefaults=true'],
-  ['a disabled plugin', [storedDefaults(true)], '^warning: .*admission.podRemoval.enabled=true'],
+  ['admission.enabled', [webhookConfiguration('all')], '^ok: .* all evictions'],
+  [
+    'a selector of labels',
+    [webhookConfiguration('drains', { objectSelector: { matchLabels: { a: 'b' } } })],
+    '^warning',
+  ],
   ['only other webhooks', [webhookConfiguration(undefined, { name: 'other' })], '^warning: .*podRemoval.enabled'],
 ])('%s', async (_, objects, pattern) => {
   expect(await check([...WORKLOADS, ...objects])).toEqual([expect.stringMatching(pattern)]);

@@ -7,7 +7,7 @@ import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import type { WorkloadOrGuard } from '../../../crds/game-workload.ts';
 import type { LabelSelector } from '../../../crds/kubernetes.ts';
 import { gameDeployments, gameStatefulSets, namespaces } from '../../../kubernetes/resource-types.ts';
-import { describeSafeDefaults, describeSetValues, readSafeDefaults } from './chart-values.ts';
+import { describeSetValues } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, limitWarnings, listSome, ok, orOk, skipped, warning } from './findings.ts';
 import { listGuardedWorkloads, listReadableGuards } from './guards.ts';
@@ -24,7 +24,9 @@ export async function checkDrains(
   context: DoctorContext,
   configuration: Promise<Configuration | undefined>,
 ): Promise<Finding[]> {
-  const protection = await configuration.then((found) => readProtection(context, found)).catch(ignoreForbidden);
+  const protection = await configuration
+    .then((found) => readProtection(context.installation, found))
+    .catch(ignoreForbidden);
   return await checkVisible(context, async (list) => {
     // The check `namespaces` names the others.
     const workloads = (await listVulnerable(list)).filter(
@@ -60,19 +62,12 @@ async function checkWebhook(
   return [warning(`Drains do not wait, so they end the matches and skip the hooks of ${names}`, protection.fix)];
 }
 
-async function readProtection(context: DoctorContext, configuration: Configuration | undefined): Promise<Protection> {
-  const { installation } = context;
+function readProtection(installation: Installation, configuration: Configuration | undefined): Protection {
   const webhook = evictionWebhookOf(configuration);
-  const scope = removalScopeOf(configuration) ?? 'all';
-  if (webhook !== undefined && (scope !== 'stored' || (await readSafeDefaults(context)))) {
-    const covers = scope === 'all' ? 'all evictions' : 'evictions from cordoned or marked nodes';
-    return { isOn: true, covers, selector: webhook.namespaceSelector ?? {} };
-  }
-  const safeDefaults = await readSafeDefaults(context);
-  // With the safe defaults, or with other webhooks, only this value removes the eviction webhook.
-  if (webhook === undefined && (safeDefaults || configuration?.webhooks?.length))
+  if (webhook === undefined)
     return { isOn: false, fix: describeSetValues(installation, 'admission.podRemoval.enabled=true') };
-  return { isOn: false, fix: describeSafeDefaults(installation, safeDefaults) };
+  const covers = removalScopeOf(configuration) === 'all' ? 'all evictions' : 'evictions from cordoned or marked nodes';
+  return { isOn: true, covers, selector: webhook.namespaceSelector ?? {} };
 }
 
 async function listVulnerable(list: List): Promise<WorkloadOrGuard[]> {

@@ -1,30 +1,26 @@
 import { expect, test } from 'vitest';
-import { aNamespace, anObject, doctorContext, linesOf, storedDefaults } from '../../../test/support/fixtures/doctor.ts';
+import { aNamespace, anObject, doctorContext, linesOf } from '../../../test/support/fixtures/doctor.ts';
 import { checkTemporalAuth } from './temporal-auth.ts';
 
-const TRIAL = anObject('StatefulSet', 'operators/holdfast-temporal');
-const UPGRADE = 'helm upgrade games CHART --namespace operators --reset-then-reuse-values --set safeDefaults=true';
+const trialWith = (flag: string) =>
+  anObject('StatefulSet', 'operators/holdfast-temporal', {
+    spec: { template: { spec: { containers: [{ args: [flag] }] } } },
+  });
+const TRIAL = trialWith('--ip=127.0.0.1');
 
 test.each([
-  ['a trial server from before 0.5', [TRIAL], `^warning: .*${UPGRADE}\`. That needs the chart of 0.5`],
-  ['a trial server that has not opted in', [TRIAL, storedDefaults(false)], `^warning: .*${UPGRADE}\`.$`],
-  ['a trial server with the safe defaults', [TRIAL, storedDefaults(true)], '^ok'],
-  ['the production server', [anObject('Deployment', 'operators/holdfast-temporal'), storedDefaults(false)], '^ok'],
+  ['the trial server', [TRIAL], '^ok'],
+  ['a trial server on the network', [trialWith('--ip=0.0.0.0')], '^warning: .* any pod'],
+  ['the production server', [anObject('Deployment', 'operators/holdfast-temporal')], '^ok'],
   ['a controller outside the cluster', [], '^skipped'],
 ])('%s', async (_, objects, pattern) => {
   expect(linesOf(await checkTemporalAuth(doctorContext(objects)))).toEqual([expect.stringMatching(pattern)]);
 });
 
-test('ignores the stored choice after a downgrade', async () => {
-  const controller = anObject('Deployment', 'operators/holdfast', { spec: { template: { metadata: { labels: {} } } } });
-  const context = doctorContext([TRIAL, storedDefaults(true)], { installation: { controller } });
-  expect(linesOf(await checkTemporalAuth(context))).toEqual([expect.stringMatching(/^warning: .* chart of 0.5/)]);
-});
-
 test('judges the Temporal in use, and names a trial server that a move has left behind', async () => {
   const template = { metadata: { labels: { 'holdfast.dev/temporal': 'external' } }, spec: { containers: [{}] } };
   const controller = anObject('Deployment', 'operators/holdfast', { spec: { template } });
-  const context = doctorContext([TRIAL, storedDefaults(true)], { installation: { controller } });
+  const context = doctorContext([TRIAL], { installation: { controller } });
   expect(linesOf(await checkTemporalAuth(context))).toEqual([
     expect.stringMatching(/^warning: .* with neither/),
     expect.stringMatching(/^warning: .*kubectl delete statefulset holdfast-temporal/),

@@ -1,17 +1,27 @@
 /** Checks that Temporal asks its callers for credentials. It judges by objects, and calls no address. */
+import type { StatefulSet } from '../../../crds/deployment.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { deployments, namespaces, type ObjectRef, statefulSets } from '../../../kubernetes/resource-types.ts';
-import { describeSafeDefaults, describeSetValues, readSafeDefaults } from './chart-values.ts';
+import { describeSetValues } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, skipped, warning } from './findings.ts';
-import { type ControllerContainer, type ControllerWorkload, flagValue, type Installation } from './installation.ts';
+import {
+  type ControllerContainer,
+  type ControllerWorkload,
+  describeReinstall,
+  flagValue,
+  type Installation,
+} from './installation.ts';
 import { ignoreForbidden } from './resources.ts';
 
 const HARM = 'can skip every hook and stop every VM';
 
-/** On the controller's pods, from the chart of 0.5 on. */
+/** On the controller's pods. */
 const KIND_LABEL = 'holdfast.dev/temporal';
+
+/** With it, the only way to the trial Temporal leads through its proxy. */
+const LOOPBACK_FLAG = '--ip=127.0.0.1';
 
 const CREDENTIALS: Readonly<Record<string, string>> = {
   TEMPORAL_TLS_CLIENT_CERT_PATH: 'a client certificate',
@@ -37,7 +47,7 @@ export async function checkTemporalAuth(context: DoctorContext): Promise<Finding
   const server = { namespace: installation.namespace, name: 'holdfast-temporal' };
   const trial = await findObject(client, statefulSets, server);
   const kind = installation.controller?.spec?.template.metadata?.labels?.[KIND_LABEL] ?? 'trial';
-  if (trial && kind === 'trial') return [judgeTrial(installation, await readSafeDefaults(context))];
+  if (trial && kind === 'trial') return [judgeTrial(installation, trial)];
   return [...(await checkServerInUse(context, server)), ...(trial ? [describeLeftover(server)] : [])];
 }
 
@@ -61,11 +71,12 @@ async function checkServerInUse(
 }
 
 /** A NetworkPolicy does not count, because many clusters ignore them. */
-function judgeTrial(installation: Installation, safeDefaults: boolean | undefined): Finding {
-  if (safeDefaults) return ok('The trial Temporal admits only client certificates');
+function judgeTrial(installation: Installation, { spec }: StatefulSet): Finding {
+  const server = spec?.template.spec.containers[0] as ControllerContainer | undefined;
+  if (server?.args?.includes(LOOPBACK_FLAG)) return ok('The trial Temporal admits only client certificates');
   return warning(
-    `The trial Temporal asks for no credentials, so any pod that reaches it ${HARM}`,
-    describeSafeDefaults(installation, safeDefaults),
+    `The trial Temporal lacks ${LOOPBACK_FLAG}. If it listens on the network, any pod that reaches it ${HARM}`,
+    describeReinstall(installation),
   );
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Certificate, makeCertificate } from '../../../test/support/certificates.ts';
-import { anObject, doctorContext, linesOf, storedDefaults } from '../../../test/support/fixtures/doctor.ts';
+import { anObject, doctorContext, linesOf } from '../../../test/support/fixtures/doctor.ts';
 import { checkTemporalCertificates } from './temporal-certificates.ts';
 import { findTemporalServer } from './temporal-pods.ts';
 
@@ -17,7 +17,6 @@ const aSecret = (suffix: string, { cert, key }: Certificate, creationTimestamp =
 const HEALTHY = {
   workload: anObject('StatefulSet', 'operators/holdfast-temporal', { spec: { template: { spec } } }),
   pod: anObject('Pod', 'operators/holdfast-temporal-0', { spec }, { creationTimestamp: EARLIER }),
-  defaults: storedDefaults(true),
   ca: aSecret('ca', issuer),
   server: aSecret('server', issued),
   client: aSecret('client', issued),
@@ -43,8 +42,6 @@ test.each([
     [/not signed by secret/],
   ],
   ['a new authority', { ca: aSecret('ca', issuer, LATER) }, [/has changed .*delete pod holdfast-temporal-0 /]],
-  ['an idle proxy', { defaults: storedDefaults(false), ca: undefined }, []],
-  ['an idle proxy without its Secret', { defaults: storedDefaults(false), server: undefined }, [/sync the whole/]],
 ])('%s', async (_, changes, patterns) => {
   const context = doctorContext(Object.values({ ...HEALTHY, ...changes }).filter((object) => object !== undefined));
   const findings = await checkTemporalCertificates(context, await findTemporalServer(context));

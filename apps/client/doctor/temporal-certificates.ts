@@ -12,7 +12,6 @@ import type { Secret } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { secrets } from '../../../kubernetes/resource-types.ts';
 import { findCertificateFault } from './certificate.ts';
-import { RUN_SETUP_JOB, readSafeDefaults } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, orOk, problem } from './findings.ts';
 import { listTemporalPods, type TemporalServer } from './temporal-pods.ts';
@@ -25,11 +24,6 @@ export async function checkTemporalCertificates(
   const { namespace } = context.installation;
   const read = (name: string): Promise<Secret | undefined> => findObject(context.client, secrets, { namespace, name });
   const subjectOf = (name: string): string => `The Secret ${namespace}/${name}`;
-  // Without the safe defaults the pod mounts the Secret, but nothing uses or renews it.
-  if (server.kind === 'StatefulSet' && !(await readSafeDefaults(context))) {
-    const missing = problem(`${subjectOf(SERVER_SECRET)} is missing`, `To create it, ${RUN_SETUP_JOB}.`);
-    return (await read(SERVER_SECRET)) ? [] : [missing];
-  }
   const repair = `A running controller repairs this within a minute. If none does, run \`kubectl delete pod --namespace ${namespace} --selector app.kubernetes.io/component=controller\`, and read the new pods' log.`;
   const authority = await read(AUTHORITY_SECRET);
   if (authority === undefined) return [problem(`${subjectOf(AUTHORITY_SECRET)} is missing`, repair)];

@@ -22,7 +22,7 @@ import { boundCommand } from '../../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../../core/util/managed-fields.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
-import { DEFAULTS_CONFIG_MAP, FIELD_MANAGER, STATE_LABEL } from '../../../crds/api.ts';
+import { FIELD_MANAGER, STATE_LABEL } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../../crds/gateway.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -32,7 +32,6 @@ import {
   computeBackupSchedules,
   computeNodeBackups,
   computeNodes,
-  configMaps,
   deployments,
   gameDeployments,
   gameStatefulSets,
@@ -69,7 +68,6 @@ const UNMANAGED: [ResourceType, string][] = [
   ...[ALLOCATOR_SECRETS, ALLOCATION_API_SECRETS]
     .flatMap(Object.values)
     .map((name): [ResourceType, string] => [secrets, name]),
-  [configMaps, DEFAULTS_CONFIG_MAP],
 ];
 
 /** `context.expected` must cover all features, because the chart also keeps objects of those that were turned off. */

@@ -15,20 +15,18 @@ import { checkWebhookCall } from './webhook-call.ts';
 interface Case {
   code: number;
   webhook?: object;
-  scope?: string;
-  leaderVersion?: string;
   objects?: KubernetesObject[];
 }
 
-async function call({ code, webhook, leaderVersion = '0.5.0', objects = [aNamespace('default')], ...rest }: Case) {
+async function call({ code, webhook, objects = [aNamespace('default')] }: Case) {
   const requests: object[] = [];
   const create = async ({ kind }: ResourceType, { metadata }: KubernetesObject, options: object) => {
     if (kind === 'SelfSubjectReview') return { metadata, status: { userInfo: { username: 'ana' } } };
     requests.push({ ...metadata, ...options });
     throw errorFromStatus(undefined, code);
   };
-  const configuration = webhookConfiguration({ scope: 'drains', ...rest }.scope, webhook);
-  const findings = await checkWebhookCall(doctorContext(objects, { create }), configuration, leaderVersion);
+  const configuration = webhookConfiguration('drains', webhook);
+  const findings = await checkWebhookCall(doctorContext(objects, { create }), configuration);
   return { lines: linesOf(findings), requests };
 }
 
@@ -36,19 +34,12 @@ const FAIL = { failurePolicy: 'Fail' };
 const exempting = (user: string) => ({
   matchConditions: [{ expression: `!(request.userInfo.username in ["${user}"])` }],
 });
-const UPGRADING = anObject('Deployment', 'operators/holdfast-admission', {
-  status: { replicas: 3, updatedReplicas: 1 },
-});
 
 test.each<[string, Case, RegExp]>([
   ['an answer', { code: 409 }, /^ok/],
   ['no answer', { code: 404, webhook: exempting('anabel') }, /^problem: .* does not reach/],
   ['no answer, with Fail', { code: 500, webhook: FAIL }, /^problem: .* refuses evictions/],
   ['an exempt user', { code: 404, webhook: exempting('ana') }, /^skipped: .* your user/],
-  ['the chart of 0.4.0', { code: 404, scope: undefined }, /^skipped: .* before 0.5/],
-  ['the chart of 0.4.0, with Fail', { code: 404, scope: undefined, webhook: FAIL }, /^ok/],
-  ['the image of 0.4.0', { code: 404, leaderVersion: '0.4.0' }, /^skipped: .* before 0.5/],
-  ['an upgrade', { code: 404, objects: [aNamespace('default'), UPGRADING] }, /^skipped: .* before 0.5/],
   ['another webhook that fails', { code: 500 }, /^skipped: .* was refused/],
   ['another webhook that allows no dry run', { code: 400, webhook: FAIL }, /^skipped: .* was refused/],
 ])('%s', async (_, given, pattern) => {
@@ -67,9 +58,7 @@ test('a failure of the webhook for probes names the proxy that the admission pod
     { labels },
   );
   const create = () => Promise.reject(errorFromStatus(undefined, 500));
-  expect(
-    await checkWebhookCall(doctorContext([aNamespace('default'), pod], { create }), configuration, '0.8.0'),
-  ).toMatchObject([
+  expect(await checkWebhookCall(doctorContext([aNamespace('default'), pod], { create }), configuration)).toMatchObject([
     { status: 'problem', fix: expect.stringContaining('Add 9443 to the annotation traffic.sidecar.istio.io/') },
   ]);
 });

@@ -6,33 +6,24 @@ import { isTerminating } from '../../../core/pods/predicates.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import { tryEviction } from '../../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../../kubernetes/errors.ts';
-import { findObject } from '../../../kubernetes/find-object.ts';
-import { deployments, namespaces, pods } from '../../../kubernetes/resource-types.ts';
+import { namespaces, pods } from '../../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../../kubernetes/self-review.ts';
-import { readSafeDefaults } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, problem, skipped } from './findings.ts';
-import { isRollingOut } from './installation.ts';
 import { ignoreForbidden } from './resources.ts';
-import { ADMISSION_SERVICE, type Configuration, evictionWebhookOf, removalScopeOf, type Webhook } from './webhook.ts';
+import { type Configuration, evictionWebhookOf, type Webhook } from './webhook.ts';
 
 /** Behind a firewall that drops packets, the API server waits for the webhook's own timeout, which is at most 30 s. */
 const TIMEOUT_MS = 35_000;
-/** The versions whose admission server allows the dry run. */
-const WITHOUT_PROBE = /^0\.[0-4]\./;
 
 const REACHED = ok('The API server reaches the admission server');
 
-/** `leaderVersion` stands in for the version of the admission server, which runs the same image. */
 export async function checkWebhookCall(
   context: DoctorContext,
   configuration: Configuration | undefined,
-  leaderVersion: string | undefined,
 ): Promise<Finding[]> {
   const webhook = evictionWebhookOf(configuration);
   if (webhook === undefined) return [];
-  if (removalScopeOf(configuration) === 'stored' && !(await readSafeDefaults(context)))
-    return [skipped('The eviction webhook is off until safeDefaults is true')];
   const namespace = await chooseNamespace(context, webhook);
   if (namespace === undefined) return [skipped('The eviction webhook selects no namespace in which to call it')];
   const startMs = performance.now();
@@ -54,8 +45,6 @@ export async function checkWebhookCall(
   }
   if (await isUserExempt(context, webhook)) return [skipped('The eviction webhook is not called for your user')];
   if (failsClosed) return [REACHED];
-  if (await mayBeOldServer(context, configuration, leaderVersion))
-    return [skipped('The admission server may be from before 0.5, and then its answer to a dry run cannot be seen')];
   return await fail('The API server does not reach the admission server, so drains do not wait');
 }
 
@@ -91,16 +80,6 @@ async function isUserExempt({ client }: DoctorContext, { matchConditions = [] }:
   const { user } = await reviewSelf(client);
   const quoted = JSON.stringify(user);
   return user.startsWith('system:node:') || matchConditions.some(({ expression }) => expression.includes(quoted));
-}
-
-/** During an upgrade, old pods answer for the new configuration. */
-async function mayBeOldServer(
-  { client, installation: { namespace } }: DoctorContext,
-  configuration: Configuration | undefined,
-  leaderVersion = '',
-): Promise<boolean> {
-  if (removalScopeOf(configuration) === undefined || WITHOUT_PROBE.test(leaderVersion)) return true;
-  return isRollingOut(await findObject(client, deployments, { namespace, name: ADMISSION_SERVICE }));
 }
 
 async function describeFix({ client, installation }: DoctorContext, hasTimedOut: boolean): Promise<string> {

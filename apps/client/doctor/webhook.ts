@@ -27,6 +27,7 @@ export interface Webhook {
   name: string;
   failurePolicy?: string;
   namespaceSelector?: LabelSelector;
+  objectSelector?: LabelSelector;
   matchConditions?: { expression: string }[];
   clientConfig: { service?: ServiceRef; caBundle?: string };
 }
@@ -51,8 +52,11 @@ const services = builtIn('', 'Service', true);
 export const readConfiguration = ({ client }: DoctorContext): Promise<Configuration | undefined> =>
   findObject(client, configurations, { name: CONFIGURATION });
 
+/** An Eviction has no labels, so a webhook that selects by them is never called. */
 export const evictionWebhookOf = (configuration: Configuration | undefined): Webhook | undefined =>
-  configuration?.webhooks?.find(({ name }) => name === EVICTION_WEBHOOK);
+  configuration?.webhooks?.find(
+    ({ name, objectSelector }) => name === EVICTION_WEBHOOK && !objectSelector?.matchLabels,
+  );
 
 export const removalScopeOf = (configuration: Configuration | undefined): string | undefined =>
   configuration?.metadata.annotations?.[REMOVAL_SCOPE_ANNOTATION];
@@ -136,7 +140,7 @@ export async function checkCertificate(
 
 /** Undefined for a Secret that the user supplies. */
 function describeReissue({ installation }: DoctorContext, name: string): string | undefined {
-  const byItself = 'A running controller of 0.6 or newer creates another within a minute.';
+  const byItself = 'A running controller creates another within a minute.';
   if (name === ADMISSION_SERVICE) return `${byItself} So does the chart. ${describeReinstall(installation)}`;
   return name === KEPT_SECRET ? `${byItself} Otherwise ${RUN_SETUP_JOB}.` : undefined;
 }

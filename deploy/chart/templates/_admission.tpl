@@ -1,22 +1,10 @@
 {{/* Defaults are repeated in the templates, because `helm upgrade --reuse-values` ignores those that a newer chart adds. */}}
 
-{{/*
-Which removals of a pod wait: "all", "drains", or "stored", which is "drains" if the ConfigMap holdfast-defaults says so.
-Empty if none does.
-*/}}
+{{/* Which removals of a pod wait: "all" or "drains". Empty if none does. */}}
 {{- define "holdfast.removalScope" -}}
 {{- if and (include "holdfast.hasController" .) (dig "podRemoval" "enabled" true (.Values.admission | default dict)) }}
-  {{- if (.Values.admission).enabled -}}
-    all
-  {{- else }}
-    {{- get (dict "true" "drains" "stored" "stored") (include "holdfast.safeDefaults" . | trim) }}
-  {{- end }}
+  {{- if (.Values.admission).enabled }}all{{ else }}drains{{ end }}
 {{- end }}
-{{- end }}
-
-{{/* An installation that may not have opted in must not start to block evictions. */}}
-{{- define "holdfast.admissionFailurePolicy" -}}
-{{- if ne (include "holdfast.removalScope" .) "stored" }}{{ (.Values.admission).failurePolicy | default "" }}{{ end }}
 {{- end }}
 
 {{/* The enabled plugins, comma-separated. Empty if the admission server is off. A value can only add to the list. */}}
@@ -48,13 +36,13 @@ Empty if none does.
 {{- define "holdfast.admissionArgs" -}}
 {{- $scope := include "holdfast.removalScope" . -}}
 - --admission-plugins={{ include "holdfast.admissionPlugins" . }}
-{{- if has $scope (list "drains" "stored") }}
+{{- if eq $scope "drains" }}
 - --admission-removal-scope=drains
 {{- end }}
 {{- if $scope }}
 - --leader-election-namespace={{ .Release.Namespace }}
 {{- end }}
-{{- with include "holdfast.admissionFailurePolicy" . }}
+{{- with (.Values.admission).failurePolicy }}
 - --admission-failure-policy={{ . }}
 {{- end }}
 {{- with ((.Values.admission).podRemoval).resultSeconds }}
@@ -66,7 +54,7 @@ Empty if none does.
 {{- define "holdfast.webhook" -}}
 {{- $admission := .root.Values.admission | default dict -}}
 admissionReviewVersions: [v1]
-failurePolicy: {{ .failurePolicy | default (include "holdfast.admissionFailurePolicy" .root) | default "Ignore" }}
+failurePolicy: {{ .failurePolicy | default $admission.failurePolicy | default "Ignore" }}
 {{- /* With Ignore, a timeout on a busy node would end a match. */}}
 timeoutSeconds: {{ .timeoutSeconds | default (eq .plugin "pod-removal" | ternary 25 10) }}
 {{- $default := dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system"))) }}

@@ -40,6 +40,11 @@ labels:
 {{ eq (include "holdfast.deploymentMode" .) "replace" | ternary "StatefulSet" "Deployment" }}
 {{- end }}
 
+{{/* The Deployment or StatefulSet of the controller that runs now, as JSON. Empty if there is none, or without `lookup`. */}}
+{{- define "holdfast.installedController" -}}
+{{ or (lookup "apps/v1" "Deployment" .Release.Namespace "holdfast") (lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast") | toJson }}
+{{- end }}
+
 {{/* Takes the values of an image. */}}
 {{- define "holdfast.image" -}}
 {{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) }}

@@ -7,12 +7,9 @@
 {{- end }}
 {{- end }}
 
-{{/* Whether the chart runs a Temporal that needs client certificates: "true", "stored" or empty. */}}
-{{- define "holdfast.temporalTls" -}}
-{{- $kind := include "holdfast.temporalKind" . }}
-{{- if eq $kind "postgres" }}true
-{{- else if eq $kind "trial" }}{{ include "holdfast.safeDefaults" . | trimSuffix "false" }}
-{{- end }}
+{{/* Not empty if the chart runs Temporal, which then admits only client certificates. */}}
+{{- define "holdfast.runsTemporal" -}}
+{{- if has (include "holdfast.temporalKind" .) (list "trial" "postgres") }}true{{ end }}
 {{- end }}
 
 {{/*
@@ -21,7 +18,7 @@ pod that is new, or that restarts to get TLS, gains it. Without `lookup` every p
 */}}
 {{- define "holdfast.trialGets" -}}
 {{- $pod := lookup "apps/v1" "StatefulSet" (first .).Release.Namespace "holdfast-temporal" | dig "spec" "template" dict }}
-{{- $gainsTls := and (include "holdfast.temporalTls" (first .)) (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
+{{- $gainsTls := and (include "holdfast.runsTemporal" (first .)) (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
 {{- if or (not $pod) $gainsTls (contains (last .) (toJson $pod)) }}true{{ end }}
 {{- end }}
 

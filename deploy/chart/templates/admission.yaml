@@ -1,7 +1,7 @@
 {{- /* Apart from the controllers, to outlast their restarts. With singleNode, the controller gets the Service and the roles. */}}
 {{- $plugins := include "holdfast.admissionPlugins" . }}
 {{- $scope := include "holdfast.removalScope" . }}
-{{- $isForDrains := has $scope (list "drains" "stored") }}
+{{- $isForDrains := eq $scope "drains" }}
 {{- $isInController := include "holdfast.admissionIsInController" . }}
 {{- $account := $isInController | empty | ternary "holdfast-admission" "holdfast" }}
 {{- if $plugins }}
@@ -104,10 +104,6 @@ spec:
             {{- end }}
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            {{- if eq $scope "stored" }}
-            - name: HOLDFAST_ADMISSION_ENFORCE
-              {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
-            {{- end }}
           ports:
             - { name: metrics, containerPort: {{ $metricsPort }} }
             - { name: admission, containerPort: {{ $port }} }

@@ -36,9 +36,8 @@ spec:
     matchLabels:
       {{- include "holdfast.selector" "controller" | nindent 6 }}
   template:
-    {{- /* The first label tells the Job of setup.yaml that these pods are no sign of an earlier installation. */}}
-    {{- /* The second replaces the controllers with their Temporal, which they prepare when they start. */}}
-    {{- $labels := dict "holdfast.dev/knows-safe-defaults" "true" "holdfast.dev/temporal" $temporalKind }}
+    {{- /* The label replaces the controllers with their Temporal, which they prepare when they start. */}}
+    {{- $labels := dict "holdfast.dev/temporal" $temporalKind }}
     {{- $ports := compact (list 10251 (and $servesWebhooks $admissionPort)) }}
     metadata: {{ include "holdfast.componentMetadata" (list . "controller" (merge (dict "labels" $labels) (include "holdfast.portsOutsideMesh" $ports | fromJson))) }}
     spec:
@@ -130,28 +129,24 @@ spec:
               value: {{ $temporal.address | default "holdfast-temporal:7233" | quote }}
             - name: TEMPORAL_NAMESPACE
               value: {{ quote $temporal.namespace }}
-            {{- with include "holdfast.temporalTls" . }}
+            {{- if include "holdfast.runsTemporal" . }}
             - name: HOLDFAST_BUILT_IN_TEMPORAL
-              {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
+              value: "true"
             {{- end }}
             {{- if eq $temporalKind "trial" }}
             - name: HOLDFAST_TRIAL_VOLUME_SIZE
               value: {{ quote .Values.trialTemporal.storage.size }}
             {{- end }}
             {{- /* The controller may not read the labels of namespaces, so it cannot evaluate a custom selector. */}}
-            {{- with and (not (.Values.admission).namespaceSelector) (include "holdfast.removalScope" .) }}
+            {{- if and (not (.Values.admission).namespaceSelector) (include "holdfast.removalScope" .) }}
             - name: HOLDFAST_EVICTION_WEBHOOK
-              {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
+              value: "true"
             {{- end }}
-            {{- with include "holdfast.removalScope" . }}
+            {{- if include "holdfast.removalScope" . }}
             - name: HOLDFAST_CHECK_WEBHOOK
-              {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
+              value: "true"
             - name: HOLDFAST_WEBHOOK_FAILURE_POLICY
-              value: {{ include "holdfast.admissionFailurePolicy" $ | default "Ignore" }}
-            {{- end }}
-            {{- if and $servesWebhooks (eq (include "holdfast.removalScope" .) "stored") }}
-            - name: HOLDFAST_ADMISSION_ENFORCE
-              {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
+              value: {{ (.Values.admission).failurePolicy | default "Ignore" }}
             {{- end }}
             {{- with include "holdfast.generatedCertificate" . }}
             - name: HOLDFAST_ADMISSION_SECRET

@@ -35,7 +35,7 @@
   {{- end }}
 {{- end }}
 
-{{- $own := concat $confined.ownNamespace (empty (include "holdfast.temporalTls" $) | ternary list $confined.builtInTemporal) }}
+{{- $own := concat $confined.ownNamespace (empty (include "holdfast.runsTemporal" $) | ternary list $confined.builtInTemporal) }}
 {{- include "holdfast.boundRole" (dict "root" $ "name" "holdfast-own-pods" "account" "holdfast" "rules" $own "namespace" $.Release.Namespace) }}
 {{- if eq (lookup "v1" "Namespace" "" $confined.bcsNamespace | dig "status" "phase" "") "Active" }}
   {{- include "holdfast.boundRole" (dict "root" $ "name" "holdfast-bcs-locks" "account" "holdfast" "rules" $confined.bcsLocks "namespace" $confined.bcsNamespace) }}

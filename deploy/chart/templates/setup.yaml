@@ -1,12 +1,12 @@
 {{- /*
 Under Argo CD and `helm template`, `lookup` finds nothing. This Job does in the cluster what the templates otherwise do:
-it decides on the safe defaults, and creates the first certificates.
+it creates the first certificates.
 */}}
-{{- if and (include "holdfast.hasController" .) (include "holdfast.lacksLookup" .) }}
+{{- $kept := include "holdfast.keptCertificate" . }}
+{{- $runsTemporal := include "holdfast.runsTemporal" . }}
+{{- if and (or $kept $runsTemporal) (include "holdfast.lacksLookup" .) }}
 {{- $name := "holdfast-setup" }}
 {{- $job := include "holdfast.setupJob" . }}
-{{- $kept := include "holdfast.keptCertificate" . }}
-{{- $hasTemporalTls := include "holdfast.temporalTls" . }}
 {{- $hook := printf "annotations:%s\nlabels:%s" (include "holdfast.syncHook" . | nindent 2) (include "holdfast.labels" . | nindent 2) | nindent 2 }}
 {{- $namespace := quote .Release.Namespace }}
 apiVersion: v1
@@ -21,11 +21,8 @@ metadata: {{- $hook }}
   name: {{ $name }}
   namespace: {{ $namespace }}
 rules:
-  - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
-  - { apiGroups: [""], resources: [configmaps], verbs: [create] }
-  - { apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [holdfast-defaults] }
   {{- include "holdfast.endJobRules" $job | nindent 2 }}
-  {{- if $hasTemporalTls }}
+  {{- if $runsTemporal }}
   {{- include "holdfast.temporalCertificateRules" . | nindent 2 }}
   {{- end }}
 {{- if $kept }}
@@ -87,22 +84,11 @@ spec:
           args:
             - setup
             - --namespace={{ .Release.Namespace }}
-            {{- if kindIs "bool" .Values.safeDefaults }}
-            - --safe-defaults={{ .Values.safeDefaults }}
-            {{- end }}
-            {{- if $hasTemporalTls }}
+            {{- if $runsTemporal }}
             - --temporal-certificates
             {{- end }}
             {{- if $kept }}
             - --admission-certificate={{ $job }}
             {{- end }}
         {{- include "holdfast.endJobContainer" (list . "setup") | nindent 8 }}
-{{- else if include "holdfast.hasController" . }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: holdfast-defaults
-  {{- include "holdfast.metadata" . | nindent 2 }}
-data:
-  safeDefaults: {{ include "holdfast.safeDefaults" . | quote }}
 {{- end }}

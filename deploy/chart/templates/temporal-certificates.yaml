@@ -1,4 +1,4 @@
-{{- if include "holdfast.temporalTls" . }}
+{{- if include "holdfast.runsTemporal" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,4 +1,4 @@
-{{- if has (include "holdfast.temporalKind" .) (list "trial" "postgres") }}
+{{- if include "holdfast.runsTemporal" . }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,16 +7,10 @@ metadata:
 spec:
   selector:
     {{- include "holdfast.temporalSelector" . | nindent 4 }}
-  {{- if eq (include "holdfast.temporalTls" .) "stored" }}
-  # An earlier installation must keep its Temporal, even if its cluster cannot pull the image of the unused proxy.
-  publishNotReadyAddresses: true
-  {{- end }}
   ports:
     - name: grpc
       port: 7233
       targetPort: grpc
-      {{- if include "holdfast.temporalTls" . }}
       # By the port's name, a service mesh would expect gRPC without TLS.
       appProtocol: tcp
-      {{- end }}
 {{- end }}

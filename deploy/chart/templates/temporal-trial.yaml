@@ -1,20 +1,15 @@
-{{- /* Without safe defaults, the pod is that of 0.4.0, so that an upgrade does not restart it. */}}
+{{- /* Any change of the pod restarts Temporal at the next upgrade, even that of a file's name. */}}
 {{- if eq (include "holdfast.temporalKind" .) "trial" }}
 {{- $trial := .Values.trialTemporal }}
-{{- $tls := include "holdfast.temporalTls" . }}
-{{- $isStored := eq $tls "stored" }}
-{{- $idle := include "holdfast.nginxProcess" . }}
-{{- $proxy := printf "%s\n%s" $idle (.Files.Get "temporal/trial-proxy.conf") }}
-{{- if $tls }}
+{{- $proxy := printf "%s\n%s" (include "holdfast.nginxProcess" .) (.Files.Get "temporal/trial-proxy.conf") }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: holdfast-temporal
   {{- include "holdfast.metadata" . | nindent 2 }}
 data:
-  {{- dict "tls-true.conf" $proxy "tls-false.conf" $idle | toYaml | nindent 2 }}
+  {{- dict "tls-true.conf" $proxy | toYaml | nindent 2 }}
 ---
-{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -30,11 +25,8 @@ spec:
       {{- include "holdfast.selector" "temporal" | nindent 6 }}
   template:
     {{- $metadata := dict "labels" (include "holdfast.temporalSelector" . | fromYaml) }}
-    {{- if $tls }}
-      {{- $_ := set $metadata "annotations" (dict "holdfast.dev/config" (sha256sum $proxy | trunc 16)) }}
-    {{- end }}
-    {{- /* Without TLS, a mesh may be all that checks a caller. The controller reaches the Service through it. */}}
-    {{- if and (eq $tls "true") (include "holdfast.trialGets" (list . "security.istio.io/tlsMode")) }}
+    {{- $_ := set $metadata "annotations" (dict "holdfast.dev/config" (sha256sum $proxy | trunc 16)) }}
+    {{- if include "holdfast.trialGets" (list . "security.istio.io/tlsMode") }}
       {{- $metadata = merge $metadata (include "holdfast.portsOutsideMesh" (list 7233) | fromJson) }}
     {{- end }}
     metadata: {{ include "holdfast.podMetadata" (list . $metadata) }}
@@ -47,7 +39,7 @@ spec:
           args:
             - server
             - start-dev
-            - --ip={{ if $isStored }}$(IP){{ else if $tls }}127.0.0.1{{ else }}0.0.0.0{{ end }}
+            - --ip=127.0.0.1
             # A fixed port, so that hooks.denyEndpoints covers it.
             - --http-port=7243
             # The UI has no login. On loopback, only `kubectl port-forward` reaches it.
@@ -73,59 +65,34 @@ spec:
             {{- end }}
           env:
             - { name: HOME, value: /tmp }
-            {{- /* Only with TLS, because the pod of an earlier installation must not restart. */}}
-            {{- if $tls }}
             # Temporal does not start without a user name, and an assigned ID has none.
             - { name: USER, value: temporal }
-            {{- end }}
             {{- if .Values.singleNode }}
             # By default Go lets its heap double between collections. Unlike a limit, this cannot make it collect without pause.
             - { name: GOGC, value: "40" }
             {{- end }}
             # For the `temporal` CLI in `kubectl exec`.
             - { name: TEMPORAL_NAMESPACE, value: {{ quote .Values.temporal.namespace }} }
-            {{- if $isStored }}
-            - name: IP
-              {{- include "holdfast.storedDefault" "trialTemporalIp" | nindent 14 }}
-            {{- end }}
-          {{- if $tls }}
           # The kubelet cannot reach loopback.
           startupProbe:
             exec: { command: [temporal, operator, cluster, health, --address=127.0.0.1:7233] }
             periodSeconds: 1
             timeoutSeconds: 10
             failureThreshold: 600
-          {{- else }}
-          ports:
-            - { name: grpc, containerPort: 7233 }
-          readinessProbe:
-            grpc: { port: 7233, service: temporal.api.workflowservice.v1.WorkflowService }
-            periodSeconds: 3
-            timeoutSeconds: 3
-          {{- end }}
           resources: {{ include "holdfast.resources" (list . $trial.resources) }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
-        {{- if $tls }}
-        - {{ include "holdfast.temporalProxy" (list . (ternary "tls-$(TLS).conf" "tls-true.conf" $isStored)) | indent 10 | trim }}
-          {{- if $isStored }}
-          env:
-            - name: TLS
-              {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
-          {{- end }}
+        - {{ include "holdfast.temporalProxy" (list . "tls-true.conf") | indent 10 | trim }}
           ports:
             - { name: grpc, containerPort: 7233 }
           readinessProbe:
             tcpSocket: { port: grpc }
             periodSeconds: 1
-        {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
-        {{- if $tls }}
         - { name: config, configMap: { name: holdfast-temporal } }
         - { name: tls, secret: { secretName: holdfast-temporal-server } }
-        {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

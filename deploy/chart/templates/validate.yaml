@@ -6,6 +6,12 @@
   {{- end }}
 {{- end }}
 
+{{- /* The chart of 0.8.0 could leave Temporal open, and remembered that choice. Closing it needs the owner's consent. */}}
+{{- $remembered := lookup "v1" "ConfigMap" .Release.Namespace "holdfast-defaults" | dig "data" "safeDefaults" "" }}
+{{- if and (include "holdfast.hasController" .) (not .Values.safeDefaults) (has "false" (list (toString .Values.safeDefaults) $remembered)) }}
+  {{- fail "this installation has safeDefaults=false, which no longer exists: the trial Temporal always demands client certificates, and drains wait for players. To accept that, set safeDefaults=true for this upgrade. Then give your own clients of the trial Temporal a certificate: see docs/installing.md#a-certificate-for-a-pipeline" }}
+{{- end }}
+
 {{- /* Older CRDs drop new fields, such as the size of a canary, from the manifests of a client that does not validate. */}}
 {{- if and (include "holdfast.hasController" .) (not .Values.crds.install) }}
   {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com" }}
@@ -29,7 +35,7 @@
 {{- if and (eq $temporalKind "external") $postgresSecret }}
   {{- fail "set either temporal.address or temporal.postgres.secretName, not both" }}
 {{- end }}
-{{- if and (has $temporalKind (list "trial" "postgres")) (include "holdfast.usesTls" .) }}
+{{- if and (include "holdfast.runsTemporal" .) (include "holdfast.usesTls" .) }}
   {{- fail "temporal.tls and temporal.apiKey need temporal.address: the chart makes the certificates of its own Temporal" }}
 {{- end }}
 

@@ -15,7 +15,7 @@ describeWith(VM_PREREQUISITES, 'the rendered chart in a strict namespace', () =>
   const cluster = {} as ChartFixture;
 
   async function apply(admission: object = {}) {
-    const values = { ...CHART_IMAGE_VALUES, ...STRICTEST_VALUES, safeDefaults: true, replicas: 1, admission };
+    const values = { ...CHART_IMAGE_VALUES, ...STRICTEST_VALUES, replicas: 1, admission };
     const text = await cluster.helm(['template', 'holdfast', 'deploy/chart', SYSTEM], values);
     const objects = parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
     await cluster.exec('kubectl', ['apply', '--server-side', '-f', '-'], listOf(objects));

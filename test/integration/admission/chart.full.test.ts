@@ -39,7 +39,7 @@ test('can be enabled on a release that predates the values, and keeps its certif
   const upgrade = (set: string) =>
     cluster.helm(['upgrade', 'holdfast', 'deploy/chart', '--reuse-values', '--set', set]);
 
-  await upgrade('safeDefaults=true');
+  await upgrade('logLevel=warn');
   expect((await cluster.get(WEBHOOKS)).metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'drains' });
   await upgrade('admission.enabled=true');
   const { data } = await cluster.get('secret/holdfast-admission');
@@ -60,7 +60,6 @@ test('the controller replaces a lost Secret or caBundle without a gap, and Helm 
   await cluster.helm(['upgrade', '--install', 'holdfast', 'deploy/chart'], {
     image: IMAGE,
     ...NO_CRDS,
-    safeDefaults: true,
   });
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, env: {}, userAgent: 'test' });
   onTestFinished(() => client.close());
@@ -102,47 +101,37 @@ test('the controller replaces a lost Secret or caBundle without a gap, and Helm 
   expect(await readTrust(await readSecret(), first)).toEqual([true, true]);
 });
 
-const FROM_CONFIG_MAP = { valueFrom: { configMapKeyRef: { name: 'holdfast-defaults', key: 'safeDefaults' } } };
+test('without admission.enabled, there are webhooks only for evictions and guarded pods', async () => {
+  const objects = await render({ enabled: false, failurePolicy: 'Fail' });
+  const rules = [{ resources: ['pods/eviction'] }];
+  const objectSelector = { matchExpressions: [{ key: 'holdfast.dev/guard', operator: 'Exists' }, {}] };
+  expect(objects[WEBHOOKS]).toMatchObject({
+    metadata: { annotations: { 'holdfast.dev/removal-scope': 'drains' } },
+    webhooks: [
+      { name: 'pod-eviction.holdfast.dev', failurePolicy: 'Fail', rules },
+      { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', rules },
+      { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
+      { name: 'guarded-pod.holdfast.dev', failurePolicy: 'Fail', objectSelector },
+      { name: 'guarded-shared-volume.holdfast.dev', failurePolicy: 'Ignore', objectSelector },
+    ],
+  });
+  const { args } = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0];
+  const flags = Object.fromEntries(args.map((arg: string) => arg.slice(2).split('=')));
+  const { admission } = readAdmissionProcessConfig(flags, {});
+  expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: 'Fail' });
+  expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
+    expect.arrayContaining([
+      { name: 'HOLDFAST_CHECK_WEBHOOK', value: 'true' },
+      { name: 'HOLDFAST_WEBHOOK_FAILURE_POLICY', value: 'Fail' },
+    ]),
+  );
+});
 
-test.each([
-  ['drains', { safeDefaults: true }, 'Fail', undefined],
-  ['stored', {}, 'Ignore', { name: 'HOLDFAST_ADMISSION_ENFORCE', ...FROM_CONFIG_MAP }],
-])(
-  'without admission.enabled, the scope %s has webhooks only for evictions and guarded pods',
-  async (scope, values, policy, variable) => {
-    const objects = await render({ enabled: false, failurePolicy: 'Fail' }, values);
-    const rules = [{ resources: ['pods/eviction'] }];
-    const objectSelector = { matchExpressions: [{ key: 'holdfast.dev/guard', operator: 'Exists' }, {}] };
-    expect(objects[WEBHOOKS]).toMatchObject({
-      metadata: { annotations: { 'holdfast.dev/removal-scope': scope } },
-      webhooks: [
-        { name: 'pod-eviction.holdfast.dev', failurePolicy: policy, rules },
-        { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', rules },
-        { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
-        { name: 'guarded-pod.holdfast.dev', failurePolicy: 'Fail', objectSelector },
-        { name: 'guarded-shared-volume.holdfast.dev', failurePolicy: 'Ignore', objectSelector },
-      ],
-    });
-    const { args, env } = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0];
-    const flags = Object.fromEntries(args.map((arg: string) => arg.slice(2).split('=')));
-    const { admission } = readAdmissionProcessConfig(flags, {});
-    expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: policy });
-    expect(env[1]).toEqual(variable);
-    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
-      expect.arrayContaining([
-        { name: 'HOLDFAST_CHECK_WEBHOOK', ...(variable ? FROM_CONFIG_MAP : { value: 'true' }) },
-        { name: 'HOLDFAST_WEBHOOK_FAILURE_POLICY', value: policy },
-      ]),
-    );
-  },
-);
-
-test.each([
-  [{}, { safeDefaults: false }],
-  [{ podRemoval: { enabled: false } }, { safeDefaults: true }],
-  [{ podRemoval: { enabled: false } }, {}],
-])('admission values %j with %j give no admission server', async (admission, values) => {
-  const objects = await render({ enabled: false, ...admission }, { ...values, networkPolicy: { enabled: true } });
+test('without admission.podRemoval, there is no admission server', async () => {
+  const objects = await render(
+    { enabled: false, podRemoval: { enabled: false } },
+    { networkPolicy: { enabled: true } },
+  );
   expect(Object.keys(objects).join()).not.toMatch(/holdfast-admission|Webhook/);
 });
 

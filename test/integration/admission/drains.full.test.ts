@@ -13,7 +13,7 @@ import { eventually } from '../../support/eventually.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { renderChart } from '../install/render-chart.ts';
 import { Installation } from '../workers/installation.ts';
-import { createGame, installWebhooks, probe, untilCalled, WITHOUT_HOOK } from './fixture.ts';
+import { createGame, installWebhooks, untilCalled, WITHOUT_HOOK } from './fixture.ts';
 
 const SYSTEM = 'holdfast-system';
 const [EVICTED, REFUSED] = [{ status: 201 }, { status: 429 }];
@@ -92,7 +92,7 @@ test('a drain does not hold up the deletion of a namespace', async () => {
 });
 
 test('a drain of the only node takes the last allocator and admission server after the last player', async () => {
-  const objects = await renderChart(cluster, { safeDefaults: true, allocator: { namespaces: ['default'] } });
+  const objects = await renderChart(cluster, { allocator: { namespaces: ['default'] } });
   const names = ['holdfast-admission', 'holdfast-allocator'];
   const workloads = names.flatMap((name) => [`Deployment/${name}`, `PodDisruptionBudget/${name}`]);
   const items = ['ServiceAccount/holdfast-allocator', ...workloads].map((key) => objects[key]);
@@ -119,16 +119,6 @@ test('a drain of the only node takes the last allocator and admission server aft
   expect(await drain).toContain('node/node-3 drained');
   clockOffsetMs = 0;
   expect(await servers()).toEqual([]);
-});
-
-test('an installation that has not opted in answers only the doctor', async () => {
-  const game = await newGame('not-opted-in');
-  await stopServer();
-  await startServer({ HOLDFAST_ADMISSION_ENFORCE: 'false' });
-  expect(await probe(installation, 'default')).toMatchObject({ status: 409, body: { reason: 'HoldfastProbe' } });
-  expect(await game.evict()).toMatchObject(EVICTED);
-  await stopServer();
-  await startServer();
 });
 
 test('a drain ends without Temporal, even in a scale-in, and by default at last without a controller', async () => {

@@ -34,7 +34,6 @@ export async function installWebhooks(
   const admission = { enabled, failurePolicy, podRemoval, tls, namespaceSelector };
   const objects = await renderChart(cluster, {
     admission,
-    safeDefaults: true,
     deployments: { mode: 'replace' },
     ...values,
   });

@@ -45,7 +45,6 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     const { metadata, webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
     expect(metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'stored' });
     expect(webhooks).toMatchObject(Array(2).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
-    expect((await app.get('configmap/holdfast-defaults')).data).toMatchObject({ safeDefaults: 'true' });
   });
 
   test.each([

@@ -50,11 +50,11 @@ async function asUser(name: string, verbs: string, resources: string): Promise<s
 }
 
 // No pod runs, so the Service has no endpoint, and the doctor does not have the API server call it.
-describe('a chart without the safe defaults', () => {
+describe('a chart whose drains do not wait', () => {
   beforeAll(async () => {
     const vm = { enabled: true, agentImage: IMAGE, runtimeImage: IMAGE };
     const install = ['install', 'games', 'deploy/chart', '--namespace=operators', '--create-namespace'];
-    await cluster.helm(install, { image: IMAGE, safeDefaults: false, vm });
+    await cluster.helm(install, { image: IMAGE, admission: { podRemoval: { enabled: false } }, vm });
     const arena = gameDeployment('arena', 'game:1');
     Object.assign(arena.spec, { preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } });
     await cluster.apply(arena);
@@ -73,7 +73,6 @@ describe('a chart without the safe defaults', () => {
   test('gets warnings, of which the user of one namespace sees their own', async () => {
     expect(await doctor()).toMatchObject(
       matching({
-        'temporal-auth': /^warning: The trial Temporal asks for no credentials/,
         drains: /^warning: Drains do not wait.* gamedeployment\/arena -n default/,
         backups: /^warning: computenode\/db -n default: no backup, and no schedule/,
       }),
@@ -91,7 +90,7 @@ describe('a chart without the safe defaults', () => {
     );
   });
 
-  test('one value closes Temporal and makes drains wait', async () => {
+  test('one value makes drains wait', async () => {
     expect(await applyFix('drains')).toMatch(/^ok: .* cordoned/);
     expect(await doctor()).toMatchObject(
       matching({ 'temporal-auth': /^ok/, certificate: /^ok/, webhook: /^problem: .* no ready endpoint/ }),
@@ -192,7 +191,6 @@ describe('a chart without the safe defaults', () => {
     expect(findings.leftovers).toContain(
       'kubectl delete secret holdfast-temporal-ca holdfast-temporal-server -n operators',
     );
-    expect(findings.leftovers).not.toContain('holdfast-defaults');
   });
 });
 

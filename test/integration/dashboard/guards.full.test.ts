@@ -47,7 +47,7 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     installation = await Installation.open();
     cluster = commandsFor(installation.stack.env);
     await cluster.holdfast('install');
-    const chart = await renderChart(cluster, { safeDefaults: true });
+    const chart = await renderChart(cluster);
     for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-path-check`]);
     const serverEnv = await installWebhooks(installation, {}, { enabled: false });
     node = await openGameNode(cluster, 'node-1');

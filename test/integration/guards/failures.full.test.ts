@@ -56,7 +56,7 @@ beforeAll(async () => {
   installation = await Installation.open();
   cluster = commandsFor(installation.stack.env);
   await cluster.holdfast('install');
-  const chart = await renderChart(cluster, { safeDefaults: true });
+  const chart = await renderChart(cluster);
   for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-path-check`]);
   const values = { enabled: false, failurePolicy: 'Ignore' };
   serverEnv = await installWebhooks(installation, {}, values);

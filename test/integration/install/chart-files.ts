@@ -1,11 +1,7 @@
 /** The chart of this checkout or of a release, for a Git repository. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { RELEASES } from '../../replay/releases.ts';
 import { ROOT } from '../../support/commands.ts';
-import { checkOut } from '../upgrade/release.ts';
-
-export const checkOutBeforeSafeDefaults = () => checkOut(RELEASES.find(({ version }) => version === '0.4.0')!);
 
 /** By their paths in a repository that has the chart in `folder`. */
 export function readChartFiles(checkout = ROOT, folder = '.'): Record<string, string> {

@@ -68,7 +68,7 @@ describe('rendering', () => {
   });
 
   test('a stronger setting keeps every protection of the default', async () => {
-    const base = { safeDefaults: true, crds: { install: false } };
+    const base = { crds: { install: false } };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [] };
     const [usual, strong] = await Promise.all([
       renderChart(cluster, base),

@@ -16,7 +16,7 @@ const LINKERD = 'config.linkerd.io/skip-inbound-ports';
 const EGRESS = [{ to: [{ ipBlock: { cidr: '192.0.2.1/32' } }] }];
 const POSTGRES = { temporal: { postgres: { secretName: 'db' } } };
 
-const TEMPORALS = [POSTGRES, { safeDefaults: true }, {}, { safeDefaults: false }, { temporal: { address: 't:7233' } }];
+const TEMPORALS = [POSTGRES, {}, { temporal: { address: 't:7233' } }];
 const FEATURES = [
   { ...WITH_EVERY_POD[0], admission: { port: 10_250 } },
   { admission: { enabled: true, hostNetwork: true, port: 9600 }, deployments: { mode: 'replace' } },
@@ -76,7 +76,6 @@ function expectInTime(policy: Rendered, workload: Rendered, objects: Rendered[])
 
 /** Ports without a login of their own stay in a mesh, which may be their only protection. Callers use their Service. */
 function staysInMesh(workload: Rendered, port: number, values: Rendered) {
-  if (componentOf(workload) === 'temporal') return values.safeDefaults !== true;
   if (componentOf(workload) === 'allocator') return port === 8443 && values.allocator.clientAuth !== undefined;
   return componentOf(workload) === 'dashboard';
 }

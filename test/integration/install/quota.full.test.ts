@@ -63,7 +63,6 @@ test('the doctor names the refusal and the value, and that value cures it', asyn
   const install = (values: object) =>
     cluster.helm(['upgrade', '--install', 'holdfast', 'deploy/chart', SYSTEM], {
       image: IMAGE,
-      safeDefaults: true,
       trialTemporal: { resources: { limits: { cpu: 1, memory: '1Gi' } } },
       ...values,
     });

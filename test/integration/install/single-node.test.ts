@@ -24,7 +24,6 @@ test("there are two pods, and the controller has the admission server's settings
   const admissionFrom = [{ ipBlock: { cidr: '192.0.2.1/32' } }];
   const values = {
     namespaces: ['games'],
-    safeDefaults: null,
     admission: { port: 10_250, podRemoval: { resultSeconds: 20 } },
     networkPolicy: { enabled: true, admissionFrom },
   };

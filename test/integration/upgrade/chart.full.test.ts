@@ -1,90 +1,98 @@
 /** The API server accepts the change from a release's chart to this one, and back. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { startDevstack } from '../../../tools/devstack/stack.ts';
-import { releaseOf, releasesSince } from '../../replay/releases.ts';
+import type { Webhook } from '../../../apps/client/doctor/webhook.ts';
+import { PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
+import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
+import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
+import { releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
-import { variants } from '../../support/tier.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
+import { runSetupPod } from '../install/setup-pod.ts';
+import { listOf } from '../release/fixture.ts';
 import { checkOut } from './release.ts';
 
 const SYSTEM = '--namespace=holdfast-system';
-const ROLLING = { type: 'RollingUpdate', rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } };
+const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 
-async function startCluster(): Promise<Commands> {
+async function startCluster(): Promise<Commands & { stack: Devstack }> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
   onTestFinished(() => stack.stop());
   const cluster = commandsFor(stack.env);
   await cluster.kubectl('create', 'namespace', 'holdfast-system');
-  return cluster;
+  return { ...cluster, stack };
 }
 
-const readStrategy = async ({ get }: Commands) => (await get('deployment/holdfast', SYSTEM)).spec.strategy;
+async function installRelease({ helm }: Commands, values: object): Promise<void> {
+  const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
+  await helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE, ...values });
+}
 
-/** What Temporal's data and its clients depend on. */
+const upgrade = ({ helm }: Commands, values: object, flag: string) =>
+  helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), flag, SYSTEM], { image: IMAGE, ...values });
+
 async function readTemporal({ get }: Commands) {
   const { metadata, spec } = await get('statefulset/holdfast-temporal', SYSTEM);
-  return {
-    uid: metadata.uid,
-    claims: spec.volumeClaimTemplates,
-    database: spec.template.spec.containers[0].args.find((arg: string) => arg.startsWith('--db-filename=')),
-    certificates: await get('secrets', 'holdfast-temporal-ca', 'holdfast-temporal-server', SYSTEM),
-    defaults: (await get('configmap/holdfast-defaults', SYSTEM)).data,
-  };
+  const certificates = await get('secrets', 'holdfast-temporal-ca', 'holdfast-temporal-server', SYSTEM);
+  return { uid: metadata.uid, generation: metadata.generation, spec, certificates };
 }
 
-test.each(releasesSince('0.5.0'))("an upgrade of $version keeps Temporal's data and certificates", async (release) => {
-  const cluster = await startCluster();
-  await cluster.helm(['install', 'holdfast', join(await checkOut(release), 'deploy/chart'), SYSTEM], { image: IMAGE });
-  const before = await readTemporal(cluster);
-  await cluster.helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), '--reset-then-reuse-values', SYSTEM]);
-  expect(await readTemporal(cluster)).toEqual(before);
-  await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
-  expect(await readTemporal(cluster)).toEqual(before);
-});
+test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
+  'an upgrade with %s and its rollback leave Temporal alone',
+  async (flag) => {
+    const cluster = await startCluster();
+    await installRelease(cluster, flag === '--reset-then-reuse-values' ? { safeDefaults: true } : {});
+    const before = await readTemporal(cluster);
+    await upgrade(cluster, {}, flag);
+    expect(await readTemporal(cluster)).toEqual(before);
+    await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
+    expect(await readTemporal(cluster)).toEqual(before);
+  },
+);
 
-test('the values of 0.7.0 can be reused, also with a new one, and Temporal does not restart', async () => {
+test('values can be reused with a new one, and Temporal does not restart', async () => {
   const cluster = await startCluster();
-  const released = join(await checkOut(releaseOf('0.7.0')), 'deploy/chart');
   const vm = { enabled: true, agentImage: IMAGE, runtimeImage: IMAGE };
-  await cluster.helm(['install', 'holdfast', released, SYSTEM], { image: IMAGE, vm, networkPolicy: { enabled: true } });
-  for (const [admission, port] of [
-    [{}, 9443],
-    [{ port: 10_250 }, 10_250],
-  ] as const) {
-    await cluster.helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), '--reuse-values', SYSTEM], { admission });
-    const { containers } = (await cluster.get('deployment/holdfast-admission', SYSTEM)).spec.template.spec;
-    expect(containers[0].ports).toMatchObject([{ containerPort: 10_251 }, { containerPort: port }]);
-  }
+  await installRelease(cluster, { vm, networkPolicy: { enabled: true } });
+  await upgrade(cluster, { admission: { port: 10_250 } }, '--reuse-values');
+  const { containers } = (await cluster.get('deployment/holdfast-admission', SYSTEM)).spec.template.spec;
+  expect(containers[0].ports).toMatchObject([{ containerPort: 10_251 }, { containerPort: 10_250 }]);
   expect((await cluster.get('statefulset/holdfast-temporal', SYSTEM)).metadata.generation).toBe(1);
 });
 
-const APPLY_MODES = [
-  { install: true, later: true },
-  { install: false, later: false },
-  // Installed with Helm 3.
-  { install: false, later: true },
-];
-
-// The chart of 0.4.0 is the last with the strategy Recreate.
-test.each(variants(APPLY_MODES))('0.4.0 and back, server-side: $install, then $later', async ({ install, later }) => {
+test('an open Temporal is closed only with consent, and keeps its volume', async () => {
   const cluster = await startCluster();
-  const released = join(await checkOut(releaseOf('0.4.0')), 'deploy/chart');
-  await cluster.helm(['install', 'holdfast', released, SYSTEM, `--server-side=${install}`], { image: IMAGE });
-  const before = await readStrategy(cluster);
-  const flags = [SYSTEM, `--server-side=${later}`];
-  await cluster.helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), '--reset-then-reuse-values', ...flags]);
-  expect(await readStrategy(cluster)).toEqual(ROLLING);
-  await cluster.helm(['rollback', 'holdfast', '1', ...flags]);
-  expect(await readStrategy(cluster)).toEqual(before);
+  await installRelease(cluster, { safeDefaults: false });
+  const read = () => cluster.get('statefulset/holdfast-temporal', SYSTEM);
+  const before = await read();
+  // First the stored value, then only the ConfigMap that remembers it.
+  for (const flag of ['--reset-then-reuse-values', '--reset-values'])
+    await expect(upgrade(cluster, {}, flag)).rejects.toThrow('set safeDefaults=true for this upgrade');
+  expect(await read()).toEqual(before);
+
+  await upgrade(cluster, { safeDefaults: true }, '--reset-then-reuse-values');
+  await upgrade(cluster, {}, '--reset-values');
+  const { metadata, spec } = await read();
+  expect([metadata.uid, spec.volumeClaimTemplates]).toEqual([before.metadata.uid, before.spec.volumeClaimTemplates]);
+  expect(spec.template.spec.containers[0].args).toEqual(
+    expect.arrayContaining(['--ip=127.0.0.1', '--db-filename=/data/temporal.db']),
+  );
+  expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
 });
 
-test.each([true, false])('kubectl apply, as under Argo CD, server-side: %s', async (isServerSide) => {
+test('without lookup, the setup Job turns on the webhooks that were off, and keeps the selectors of the others', async () => {
   const cluster = await startCluster();
-  const rolling = (await renderChart(cluster, {}, SYSTEM))['Deployment/holdfast'];
-  for (const strategy of [{ type: 'Recreate' }, rolling.spec.strategy, { type: 'Recreate' }]) {
-    const args = ['apply', `--server-side=${isServerSide}`, SYSTEM, '-f', '-'];
-    await cluster.exec('kubectl', args, { ...rolling, spec: { ...rolling.spec, strategy } });
-    expect(await readStrategy(cluster)).toEqual(strategy);
-  }
+  const objects = Object.values(await renderChart(cluster, { crds: { install: false } }));
+  await cluster.apply(listOf(objects));
+  const readSelectors = async () =>
+    (await cluster.get(WEBHOOKS)).webhooks.map(({ objectSelector }: Webhook) => objectSelector);
+  const rendered = await readSelectors();
+  const objectSelector = { matchLabels: { 'holdfast.dev/waits-for-safe-defaults': 'true' } };
+  const webhooks = [EVICTION_WEBHOOK, PROBE_WEBHOOK.name].map((name) => ({ name, objectSelector }));
+  await cluster.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks })}`);
+
+  await runSetupPod(cluster.stack, 'holdfast-system', objects.find(({ kind }) => kind === 'Job').spec.template.spec);
+  expect(await readSelectors()).toEqual(rendered);
+  expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
+  await expect(renderChart(cluster, { safeDefaults: false })).rejects.toThrow('safeDefaults=false');
 });

@@ -167,7 +167,7 @@ export class Holdfast {
     // A pod without a node is no part of the drain.
     const drain = pod.spec.nodeName ? this.#world.drain : {};
     const maxDrainMs = draw.maxDrainSeconds && draw.maxDrainSeconds * 1000;
-    const settings = { clocks, isEnforcing: true, removalScope: 'drains', resultValidMs: 60_000, maxDrainMs };
+    const settings = { clocks, removalScope: 'drains', resultValidMs: 60_000, maxDrainMs };
     drain.askedAtMs ??= api.nowMs;
     const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
     const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;

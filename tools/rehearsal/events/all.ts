@@ -10,7 +10,6 @@ import {
   brokenUpgrade,
   bucketAway,
   leaderKilled,
-  optIn,
   temporalAway,
   temporalMoves,
   upgrade,
@@ -20,7 +19,6 @@ import { badVersion, goodVersion } from './versions.ts';
 /** The upgrade is first, so that all others meet this checkout with what the release has stored. */
 export const EVENTS: readonly RehearsalEvent[] = [
   upgrade,
-  optIn,
   goodVersion,
   badVersion,
   badConfig,

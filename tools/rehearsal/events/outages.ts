@@ -5,7 +5,6 @@ import { LATEST_RELEASE } from '../../../test/replay/releases.ts';
 import { connectToChartAllocator } from '../../devstack/arena/allocator.ts';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { backupManifest } from '../../devstack/vm/backups.ts';
-import { addGuard } from '../applications.ts';
 import { installCheckout, SYSTEM, tryBrokenImage } from '../installation.ts';
 import { LONG_MATCH_MS } from '../load.ts';
 import { FLEET } from '../manifests.ts';
@@ -22,16 +21,6 @@ export const upgrade: RehearsalEvent = {
   async run(context) {
     await installCheckout(context);
     context.matches.switchTo(await connectToChartAllocator(context.stack, FLEET));
-  },
-};
-
-export const optIn: RehearsalEvent = {
-  name: 'opt-in',
-  summary: 'the owner of the upgraded installation opts in to the safe defaults, and a guard is added',
-  async run(context) {
-    await installCheckout(context, { safeDefaults: true });
-    // Until now, no webhook would enforce it.
-    await addGuard(context);
   },
 };
 

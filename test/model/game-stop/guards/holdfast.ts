@@ -116,7 +116,7 @@ export class Holdfast {
     const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
     clocks.leaseUnchangedMs(iso(monotonicMs));
     monotonicMs = this.#world.api.nowMs;
-    const settings = { clocks, isEnforcing: true, removalScope: 'drains', resultValidMs: 60_000, stores: undefined };
+    const settings = { clocks, removalScope: 'drains', resultValidMs: 60_000, stores: undefined };
     const closed = !this.reachesGames && { queryPlayers: async () => ({ problem: 'the connection is refused' }) };
     const plugin = createPodRemovalPlugin({ ...this.#ports, ...settings, ...closed } as unknown as PodRemovalPorts);
     const request: Partial<AdmissionRequest> = username
