@@ -94,8 +94,8 @@ execHooks:
   # Lets hooks run commands in pods. The controller gets pods/exec wherever it serves.
   enabled: false
 agonesSdk:
-  # Lets fleets set `agonesSdk: true`. The controller may then create ServiceAccounts and RoleBindings. If unset, it is off in
-  # a new installation, and an upgrade keeps what it finds. Argo CD and `helm template` cannot look, so there it is on.
+  # Lets fleets set `agonesSdk: true`. The controller may then create ServiceAccounts and RoleBindings. If unset, it is off,
+  # and the chart fails if a fleet uses it. Argo CD and `helm template` cannot check that, so there it is on.
   enabled: null
 # An image with a statically linked /bin/busybox, for prewarming and hot patches. If empty, busybox from Docker Hub.
 busyboxImage: ""

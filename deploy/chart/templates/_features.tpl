@@ -7,21 +7,8 @@
 {{- if regexMatch `\bjob\b` $providers }}true{{ end }}
 {{- end }}
 
-{{/*
-Not empty if fleets may use the Agones SDK. Unless the value is set, that holds wherever a fleet may depend on it: if
-the installed controller has it, if a fleet has outlasted an uninstall, or if the chart cannot look.
-*/}}
+{{/* Not empty if fleets may use the Agones SDK. An unset value means off, if validate.yaml can check that none does. */}}
 {{- define "holdfast.hasAgonesSdk" -}}
 {{- $enabled := (.Values.agonesSdk).enabled }}
-{{- if kindIs "bool" $enabled }}
-  {{- if $enabled }}true{{ end }}
-{{- else if include "holdfast.lacksLookup" . -}}
-  true
-{{- else if include "holdfast.installedController" . | fromJson }}
-  {{- if contains `"--agones-sdk-image` (include "holdfast.installedController" .) }}true{{ end }}
-{{- else if lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com" }}
-  {{- range (lookup "tkex.tencent.com/v1alpha1" "GameDeployment" "" "").items }}
-    {{- if dig "spec" "fleet" "agonesSdk" false . }}true{{ end }}
-  {{- end }}
-{{- end }}
+{{- if kindIs "bool" $enabled | ternary $enabled (include "holdfast.lacksLookup" .) }}true{{ end }}
 {{- end }}

@@ -12,16 +12,6 @@
 {{- if has (include "holdfast.temporalKind" .) (list "trial" "postgres") }}true{{ end }}
 {{- end }}
 
-{{/*
-Not empty if the trial Temporal gets a setting that is not worth a restart. Takes the root and a word of that setting. Only a
-pod that is new, or that restarts to get TLS, gains it. Without `lookup` every pod looks new.
-*/}}
-{{- define "holdfast.trialGets" -}}
-{{- $pod := lookup "apps/v1" "StatefulSet" (first .).Release.Namespace "holdfast-temporal" | dig "spec" "template" dict }}
-{{- $gainsTls := and (include "holdfast.runsTemporal" (first .)) (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
-{{- if or (not $pod) $gainsTls (contains (last .) (toJson $pod)) }}true{{ end }}
-{{- end }}
-
 {{/* The two servers have different labels, so that the Service never leads to both. */}}
 {{- define "holdfast.temporalSelector" -}}
 {{ include "holdfast.selector" (eq (include "holdfast.temporalKind" .) "trial" | ternary "temporal" "temporal-server") }}

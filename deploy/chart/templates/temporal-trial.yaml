@@ -24,12 +24,8 @@ spec:
     matchLabels:
       {{- include "holdfast.selector" "temporal" | nindent 6 }}
   template:
-    {{- $metadata := dict "labels" (include "holdfast.temporalSelector" . | fromYaml) }}
-    {{- $_ := set $metadata "annotations" (dict "holdfast.dev/config" (sha256sum $proxy | trunc 16)) }}
-    {{- if include "holdfast.trialGets" (list . "security.istio.io/tlsMode") }}
-      {{- $metadata = merge $metadata (include "holdfast.portsOutsideMesh" (list 7233) | fromJson) }}
-    {{- end }}
-    metadata: {{ include "holdfast.podMetadata" (list . $metadata) }}
+    {{- $metadata := dict "labels" (include "holdfast.temporalSelector" . | fromYaml) "annotations" (dict "holdfast.dev/config" (sha256sum $proxy | trunc 16)) }}
+    metadata: {{ include "holdfast.podMetadata" (list . (merge $metadata (include "holdfast.portsOutsideMesh" (list 7233) | fromJson))) }}
     spec:
       automountServiceAccountToken: false
       {{- include "holdfast.pod" . | nindent 6 }}
@@ -54,15 +50,11 @@ spec:
             # Task queue partitions only add latency on a single server.
             - --dynamic-config-value=matching.numTaskqueueReadPartitions=1
             - --dynamic-config-value=matching.numTaskqueueWritePartitions=1
-            {{- if and (not (include "holdfast.lacksLookup" .)) (include "holdfast.trialGets" (list . "frontend.keepAliveTime")) }}
             # A dead node closes no connection. Without these pings, its controller's open polls would swallow tasks for a minute.
             - --dynamic-config-value=frontend.keepAliveTime="3s"
             - --dynamic-config-value=frontend.keepAliveTimeout="5s"
-            {{- end }}
-            {{- if and (not (include "holdfast.lacksLookup" .)) (include "holdfast.trialGets" (list . "matching.enableFairness")) }}
             # Kubernetes namespaces take turns in the task queues.
             - --dynamic-config-value=matching.enableFairness=true
-            {{- end }}
           env:
             - { name: HOME, value: /tmp }
             # Temporal does not start without a user name, and an assigned ID has none.

@@ -12,6 +12,15 @@
   {{- fail "this installation has safeDefaults=false, which no longer exists: the trial Temporal always demands client certificates, and drains wait for players. To accept that, set safeDefaults=true for this upgrade. Then give your own clients of the trial Temporal a certificate: see docs/installing.md#a-certificate-for-a-pipeline" }}
 {{- end }}
 
+{{- /* Otherwise the controller would lose its permissions for the Agones SDK, and the fleet would get no new pods. */}}
+{{- if and (include "holdfast.hasController" .) (not (kindIs "bool" (.Values.agonesSdk).enabled)) (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com") }}
+  {{- range (lookup "tkex.tencent.com/v1alpha1" "GameDeployment" "" "").items }}
+    {{- if dig "spec" "fleet" "agonesSdk" false . }}
+      {{- fail (printf "agonesSdk.enabled is not set, but the fleet %s/%s uses the Agones SDK: set agonesSdk.enabled=true, or false to give such fleets no new pods" .metadata.namespace .metadata.name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /* Older CRDs drop new fields, such as the size of a canary, from the manifests of a client that does not validate. */}}
 {{- if and (include "holdfast.hasController" .) (not .Values.crds.install) }}
   {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com" }}

@@ -13,6 +13,7 @@ import { IMAGE, renderChart } from './render-chart.ts';
 const SYSTEM = '--namespace=holdfast-system';
 const JOBS = ['create jobs', 'get pods/log'];
 const SDK = ['create serviceaccounts', 'create rolebindings'];
+const WITH_SDK = { agonesSdk: { enabled: true } };
 const NO_SDK = { agonesSdk: { enabled: false } };
 
 let stack: Devstack;
@@ -70,20 +71,17 @@ if (IS_FULL)
       await uninstall();
     });
 
-    test('an upgrade from 0.7.0 keeps the Agones SDK until it is turned off, and that is remembered', async () => {
-      const chart = join(await checkOut(releaseOf('0.7.0')), 'deploy/chart');
-      await cluster.helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE });
-      await helm('upgrade', {}, '--reuse-values');
+    test('an upgrade takes the Agones SDK from a fleet only if the value says so', async () => {
+      const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
+      await cluster.helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE, ...WITH_SDK });
+      // From here on, that chart only remembers the value.
+      await cluster.helm(['upgrade', 'holdfast', chart, SYSTEM], { image: IMAGE });
+      await cluster.apply(makeSdkFleet({ 'metadata.namespace': 'default' }));
+      await expect(helm('upgrade', {}, '--reset-then-reuse-values')).rejects.toThrow('set agonesSdk.enabled=true');
+      expect(await granted()).toEqual(SDK);
+      await helm('upgrade', WITH_SDK);
       expect(await granted()).toEqual(SDK);
       await helm('upgrade', NO_SDK);
-      await helm('upgrade');
       expect(await granted()).toEqual([]);
-    });
-
-    test('a fleet that outlasts an uninstall gets the Agones SDK back', async () => {
-      await cluster.apply(makeSdkFleet({ 'metadata.namespace': 'default' }));
-      await uninstall();
-      await helm('install');
-      expect(await granted()).toEqual(SDK);
     });
   });
