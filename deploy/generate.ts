@@ -96,8 +96,8 @@ const chart = {
   description: 'Kubernetes operator for workloads that lose state when they restart',
   version: readVersion(),
   appVersion: readVersion(),
-  // "-0" admits vendor versions such as 1.29.4-eks-036c24b.
-  kubeVersion: '>=1.29.0-0',
+  // "-0" admits vendor versions such as 1.30.4-eks-036c24b.
+  kubeVersion: '>=1.30.0-0',
 };
 
 const chartRules = {

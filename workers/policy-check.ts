@@ -10,7 +10,7 @@ import { admissionPolicies, admissionPolicyBindings } from '../kubernetes/resour
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import { type Key, type Queue, type Reconciler, runLoop } from './reconcile-loop.ts';
 
-/** A watch would need `list` on all policies, and the resource does not exist before Kubernetes 1.30. */
+/** A watch would need `list` on all policies. */
 const INTERVAL_MS = 10_000;
 const STARTUP_RETRY_MS = 1_000;
 

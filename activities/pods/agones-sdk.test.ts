@@ -33,7 +33,7 @@ it('creates the account once for many pods, and again later or in a recreated na
 });
 
 it.each([
-  ['notFound', 'Kubernetes 1.30'],
+  ['notFound', 'needs the ClusterRole'],
   ['forbidden', 'its RoleBinding'],
 ] as const)('reports a binding that fails with %s, and tries again', async (reason, text) => {
   const { create, prepare } = setUp();

@@ -80,9 +80,9 @@ export async function prepareSdk(
     await sdk.ensureAccount(workload);
     return undefined;
   } catch (error) {
-    // The controller may bind only a role that exists, and the role is installed only with its policy.
+    // The controller may bind only a role that exists.
     if (isApiError(error, 'notFound'))
-      return `spec.fleet.agonesSdk needs the ClusterRole ${AGONES_SDK_ACCOUNT}, which is installed on Kubernetes 1.30 and later`;
+      return `spec.fleet.agonesSdk needs the ClusterRole ${AGONES_SDK_ACCOUNT}: upgrade the chart, or run \`holdfast install\``;
     if (!isApiError(error, 'forbidden', 'invalid')) throw error;
     return `spec.fleet.agonesSdk needs the ServiceAccount ${AGONES_SDK_ACCOUNT} and its RoleBinding: ${formatErrorLine(error)}`;
   }

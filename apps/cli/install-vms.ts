@@ -34,7 +34,7 @@ export function addVmInstallOptions(command: Command): Command {
   return command
     .option(
       '--vms',
-      'also install the node agents and the RBAC for ComputeNodes (Kubernetes 1.30+); also pass --vms to `holdfast controller`',
+      'also install the node agents and the RBAC for ComputeNodes; also pass --vms to `holdfast controller`',
     )
     .addOption(member.conflicts(['deleteProtection', 'hookKinds', 'writePaused']))
     .option('--vm-agent-image <reference>', 'the vm-agent image; required for VMs', parseImage)

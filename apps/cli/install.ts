@@ -5,26 +5,18 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { stringify } from 'yaml';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { BASELINE_POLICY } from '../../core/pods/pod-security.ts';
-import {
-  AGONES_SDK_ACCOUNT,
-  CANARY_POLICY,
-  CLAIM_POLICY,
-  COMMAND_POLICY,
-  TEMPLATE_FIELDS_POLICY,
-} from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { agonesSdkObjects } from '../../deploy/manifests/agones-sdk.ts';
 import { baselinePolicyObjects } from '../../deploy/manifests/baseline-policy.ts';
 import { canaryPolicyObjects } from '../../deploy/manifests/canary-policy.ts';
-import { CLAIMANT_ROLE, claimObjects } from '../../deploy/manifests/claim-policy.ts';
+import { claimObjects } from '../../deploy/manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../../deploy/manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../../deploy/manifests/delete-protection.ts';
 import { NATIVE_CONTROLLER_USERS } from '../../deploy/manifests/deployment-policies.ts';
 import { deploymentObjects } from '../../deploy/manifests/deployments.ts';
-import { HOST_PORT_POLICY, hostPortPolicyObjects } from '../../deploy/manifests/host-port-policy.ts';
-import { NOTIFIER_POLICY, notifierPolicyObjects } from '../../deploy/manifests/notifier-policy.ts';
-import { PLAYERS_POLICY, playersPolicyObjects } from '../../deploy/manifests/players-policy.ts';
+import { hostPortPolicyObjects } from '../../deploy/manifests/host-port-policy.ts';
+import { notifierPolicyObjects } from '../../deploy/manifests/notifier-policy.ts';
+import { playersPolicyObjects } from '../../deploy/manifests/players-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../../deploy/manifests/rbac.ts';
 import { releasePolicyObjects } from '../../deploy/manifests/release-policy.ts';
 import { templateFieldsPolicyObjects } from '../../deploy/manifests/template-fields-policy.ts';
@@ -110,7 +102,7 @@ export function addInstallCommand(program: Command): void {
     .option('--no-temporal', 'skip registering the Temporal search attributes')
     .option(
       '--delete-protection',
-      'also install the admission policy that enforces io.tencent.bcs.dev/deletion-allow (Kubernetes 1.30+); undo with kubectl delete -f deploy/delete-protection.yaml',
+      'also install the admission policy that enforces io.tencent.bcs.dev/deletion-allow; undo with kubectl delete -f deploy/delete-protection.yaml',
     )
     .option(
       '--hook-kinds <kinds>',
@@ -130,7 +122,7 @@ export function addInstallCommand(program: Command): void {
     )
     .option(
       '--deployments <mode>',
-      'also grant the permissions to manage apps/v1 Deployments: opt-in (Kubernetes 1.30+) or replace; pass the same value to `holdfast controller`',
+      'also grant the permissions to manage apps/v1 Deployments: opt-in or replace; pass the same value to `holdfast controller`',
     )
     .option(
       '--native-controller-users <names>',
@@ -197,6 +189,7 @@ async function install(flags: InstallFlags): Promise<void> {
   const { createKubernetesClient } = await import('../../kubernetes/client.ts');
   const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context, env: process.env });
   try {
+    await requireAdmissionPolicies(client);
     await applyAll(client, objects);
     const crds = objects.filter(({ kind }) => kind === customResourceDefinitions.kind);
     await Promise.all(crds.map(({ metadata }) => waitUntilEstablished(client, metadata.name)));
@@ -207,68 +200,40 @@ async function install(flags: InstallFlags): Promise<void> {
   if (hasController && flags.temporal) await installTemporal(flags);
 }
 
+/** Runs before the first change. Any other error is left to the first apply, which names its object. */
+async function requireAdmissionPolicies(client: KubernetesClient): Promise<void> {
+  await client.latestVersion(admissionPolicies, {}).catch((cause: unknown) => {
+    if (isApiError(cause, 'notFound'))
+      throw new UserFacingError('Holdfast needs Kubernetes 1.30 or newer, for its admission policies', { cause });
+  });
+}
+
 /** A busy API server can be slow to apply a CRD. No pod waits for this request, so a long timeout is harmless. */
 const APPLY_TIMEOUT_MS = 50_000;
 
-const POLICIES_OF_ROLES: Record<string, string> = {
-  [CLAIMANT_ROLE]: CLAIM_POLICY,
-  [AGONES_SDK_ACCOUNT]: AGONES_SDK_ACCOUNT,
-};
-
+/** Stops at the first failure, so a role is never installed without the policy that precedes and limits it. */
 export async function applyAll(client: KubernetesClient, objects: readonly KubernetesObject[]): Promise<void> {
-  const skipped = new Set<string>();
-  for (const object of objects) {
-    const { name } = object.metadata;
-    const policy = object.kind === 'ClusterRole' ? POLICIES_OF_ROLES[name] : undefined;
-    if (policy !== undefined && skipped.has(policy))
-      printLine(`${object.kind} ${name} skipped: without the policy ${policy}, it could change any pod`);
-    else if (!(await apply(client, object))) skipped.add(name);
-  }
+  for (const object of objects) await apply(client, object);
 }
 
-/** What a cluster without admission policies loses. Undefined for a policy that cannot be left out. */
-function describeSkippedPolicy(name: string): string | undefined {
-  if (name === COMMAND_POLICY) return 'before Kubernetes 1.30, commands need access to Temporal';
-  if (name === CANARY_POLICY) return 'before Kubernetes 1.30, only holdfast plan warns of a large first canary step';
-  if (name === NOTIFIER_POLICY) return 'before Kubernetes 1.30, a Notifier can name any Secret';
-  if (name === PLAYERS_POLICY) return 'before Kubernetes 1.30, spec.players can name any Secret';
-  if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';
-  if (name.startsWith(BASELINE_POLICY))
-    return 'before Kubernetes 1.30, host ports need the Pod Security level privileged';
-  if (name === TEMPLATE_FIELDS_POLICY) return 'before Kubernetes 1.30, an apply does not warn of a misspelled field';
-  if (name === CLAIM_POLICY) return 'before Kubernetes 1.30, claims are not checked';
-  if (name === AGONES_SDK_ACCOUNT) return 'fleet.agonesSdk needs Kubernetes 1.30';
-  const isForReleases = releasePolicyObjects().some(({ metadata }) => metadata.name === name);
-  return isForReleases ? 'Releases need Kubernetes 1.30' : undefined;
-}
-
-/** Returns false if the object is skipped. */
-async function apply(client: KubernetesClient, object: KubernetesObject): Promise<boolean> {
+async function apply(client: KubernetesClient, object: KubernetesObject): Promise<void> {
   const type = TYPES[object.kind ?? ''];
   if (type === undefined) throw new Error(`cannot install unknown kind ${object.kind}`);
   try {
     const patch = { kind: 'apply', body: object, force: true } as const;
     await client.patch(type, object.metadata, patch, { timeoutMs: APPLY_TIMEOUT_MS });
     printLine(`${object.kind} ${object.metadata.name} applied`);
-    return true;
   } catch (cause) {
     const isOptional = object.kind === 'ClusterRoleBinding' && object.metadata.name === LEASE_READER;
     if (isOptional && isApiError(cause, 'forbidden', 'invalid', 'badRequest')) {
       process.stderr.write(
         `warning: ClusterRoleBinding ${LEASE_READER} was refused. Bind that ClusterRole to your users' group, or they cannot tell when a status is stale. ${formatErrorLine(cause)}\n`,
       );
-      return false;
+      return;
     }
-    const isUnsupported = type.group === admissionPolicies.group && isApiError(cause, 'notFound');
-    const loss = isUnsupported ? describeSkippedPolicy(object.metadata.name) : undefined;
-    if (loss !== undefined) {
-      printLine(`${object.kind} ${object.metadata.name} skipped: ${loss}`);
-      return false;
-    }
-    const reason = isUnsupported
-      ? 'it needs Kubernetes 1.30 or newer, as do --delete-protection, --deployments=opt-in, --vms and --vm-member'
-      : formatErrorLine(cause);
-    throw new UserFacingError(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
+    throw new UserFacingError(`${object.kind} ${object.metadata.name} was not applied: ${formatErrorLine(cause)}`, {
+      cause,
+    });
   }
 }
 

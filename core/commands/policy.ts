@@ -22,7 +22,7 @@ export function findPolicyGap(
   binding: PolicyObject | undefined,
 ): string | undefined {
   if (policy === undefined || binding === undefined || !enforcesPolicy(binding.spec, COMMAND_POLICY))
-    return `The admission policy ${COMMAND_POLICY} or its binding is missing or not enforced, so Commands cannot be authorized. \`holdfast install\` or the chart adds both on Kubernetes 1.30 or newer`;
+    return `The admission policy ${COMMAND_POLICY} or its binding is missing or not enforced, so Commands cannot be authorized. \`holdfast install\` or the chart adds both`;
   const activeAtMs = Math.max(changedAtMs(policy), changedAtMs(binding)) + ACTIVATION_MS;
   if (createdAtMs(command) >= activeAtMs) return undefined;
   return `The Command was created before the admission policy ${COMMAND_POLICY} took effect: send it again`;

@@ -4,4 +4,4 @@ name: holdfast
 description: Kubernetes operator for workloads that lose state when they restart
 version: 0.9.0
 appVersion: 0.9.0
-kubeVersion: ">=1.29.0-0"
+kubeVersion: ">=1.30.0-0"

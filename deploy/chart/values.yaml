@@ -101,7 +101,7 @@ agonesSdk:
 busyboxImage: ""
 # Lets the controller set `paused: true` on workloads that have the annotation holdfast.dev/write-paused.
 writePaused: false
-# Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.
+# Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it.
 deleteProtection: false
 # Adds Holdfast's kinds and commands to the ClusterRoles view, edit and admin, and the unbound roles. See docs/security.md.
 userRoles: true
@@ -110,7 +110,7 @@ leaseReaderBinding: true
 
 # apps/v1 Deployments. See docs/guides/deployments.md.
 deployments:
-  # none, opt-in (next to the native controller; needs Kubernetes 1.30) or replace (instead of it).
+  # none, opt-in (next to the native controller) or replace (instead of it).
   # In replace mode, the controller runs as a StatefulSet.
   mode: none
   # In replace mode, the Deployments here and in the release's namespace are also rolled out while Temporal is unavailable.
@@ -173,7 +173,7 @@ dashboard:
 # The endpoint at which matchmakers get servers of a fleet, over gRPC or REST. See docs/reference/allocator.md.
 allocator:
   # The namespaces whose fleets it serves. They must exist, and be among `namespaces` if that is set.
-  # If empty, there is no allocator. Needs Kubernetes 1.30.
+  # If empty, there is no allocator.
   namespaces: []
   replicas: 2
   # Also serves the creation of Agones' GameServerAllocation through the Kubernetes API. Not where Agones is installed.
@@ -203,7 +203,7 @@ allocator:
 
 argoCd:
   # The namespace of Argo CD's Applications. If set, a pod ends syncs that wait for a rollout once a newer commit
-  # supersedes them. Needs Kubernetes 1.30. See docs/guides/argo-cd.md.
+  # supersedes them. See docs/guides/argo-cd.md.
   namespace: ""
 
 # For the controller's pods. The requests suit 100 workloads with 1,000 pods in all. For more, see
@@ -275,7 +275,7 @@ networkPolicy:
   # control plane. The chart adds the pods of game workloads and its own Temporal. Temporal on PostgreSQL keeps open egress.
   egress: []
 
-# Virtual machines (ComputeNodes). They need Kubernetes 1.30.
+# Virtual machines (ComputeNodes).
 vm:
   # Runs a node agent on each VM node, and lets the controller manage ComputeNodes.
   enabled: false

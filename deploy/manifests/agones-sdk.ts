@@ -1,4 +1,4 @@
-/** The role of the Agones SDK's sidecar, and the admission policy that limits it. Needs Kubernetes 1.30. */
+/** The role of the Agones SDK's sidecar, and the admission policy that limits it. */
 import {
   AGONES_SDK_ACCOUNT,
   AGONES_SDK_PREFIX,

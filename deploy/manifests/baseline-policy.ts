@@ -1,6 +1,6 @@
 /**
  * The admission policies for a namespace with host ports: the Pod Security level `baseline` of Kubernetes 1.34, plus a
- * range of ports. Pod Security admission cannot exempt a single control, so these take its place. Need Kubernetes 1.30.
+ * range of ports. Pod Security admission cannot exempt a single control, so these take its place.
  */
 import { ALLOWED_HOST_PORTS_LABEL, BASELINE_POLICY, ENFORCE_LABEL } from '../../core/pods/pod-security.ts';
 import { API_GROUP, API_VERSION_NAME } from '../../crds/api.ts';

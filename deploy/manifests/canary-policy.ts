@@ -1,4 +1,4 @@
-/** The admission policy that warns of a first canary step that updates most pods, as `findLargeFirstStep` does. Needs Kubernetes 1.30. */
+/** The admission policy that warns of a first canary step that updates most pods, as `findLargeFirstStep` does. */
 import { describeLargeFirstStep } from '../../core/rollout/large-first-step.ts';
 import { API_GROUP, API_VERSION_NAME, CANARY_ANNOTATION, CANARY_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';

@@ -1,4 +1,4 @@
-/** The admission policy that checks claims, and the role that it limits. Needs Kubernetes 1.30. See docs/adr/0044-claims.md. */
+/** The admission policy that checks claims, and the role that it limits. See docs/adr/0044-claims.md. */
 import { KEEP_NODE } from '../../core/pods/autoscaler-annotations.ts';
 import {
   API_GROUP,

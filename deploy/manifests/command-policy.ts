@@ -1,4 +1,4 @@
-/** The admission policy that authorizes Commands. Needs Kubernetes 1.30. */
+/** The admission policy that authorizes Commands. */
 import { COMMAND_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { COMMAND_TARGETS, commands } from '../../kubernetes/resource-types.ts';

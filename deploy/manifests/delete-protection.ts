@@ -78,7 +78,7 @@ const PROTECTIONS: readonly Protection[] = [
   },
 ];
 
-/** The policies and their bindings. Requires Kubernetes 1.30. */
+/** The policies and their bindings. */
 export const deleteProtectionObjects = (): KubernetesObject[] => PROTECTIONS.flatMap(toObjects);
 
 function toObjects({ name, rule, onlyIf, checks }: Protection): KubernetesObject[] {

@@ -1,9 +1,8 @@
 /**
- * The admission policy that compares `spec.hostPorts`, `spec.players` and `fleet.agonesSdk` with the template. Needs
- * Kubernetes 1.30.
+ * The admission policy that compares `spec.hostPorts`, `spec.players` and `fleet.agonesSdk` with the template.
  *
  * A CRD's rules see only the fields that its schema types, and need a limit on each list. Typing a container's `ports`
- * would reject stored objects, and on 1.29 a rule that runs on create cannot exempt a mistake that is already stored.
+ * would reject stored objects, and before Kubernetes 1.33 a rule that runs on create cannot exempt a mistake that is already stored.
  */
 import { SDK_CONTAINER, SDK_PORTS, SDK_VOLUME } from '../../core/pods/agones-sdk.ts';
 import {

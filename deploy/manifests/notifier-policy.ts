@@ -1,4 +1,4 @@
-/** The admission policy that lets a Notifier use only a Secret that its author may read. Needs Kubernetes 1.30. */
+/** The admission policy that lets a Notifier use only a Secret that its author may read. */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { notifiers } from '../../kubernetes/resource-types.ts';
 import { authorPolicy, secretValidation } from './author-policy.ts';

@@ -1,4 +1,4 @@
-/** The admission policy that lets `spec.players` use only Secrets that its author may read. Needs Kubernetes 1.30. */
+/** The admission policy that lets `spec.players` use only Secrets that its author may read. */
 import { API_GROUP, API_VERSION_NAME, HOLDFAST_GROUP, MAX_PLAYER_HEADERS, PLAYER_GUARD } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { secretValidation } from './author-policy.ts';

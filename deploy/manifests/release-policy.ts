@@ -1,4 +1,4 @@
-/** The admission policies that let a Release act only where its author could. They need Kubernetes 1.30. */
+/** The admission policies that let a Release act only where its author could. */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { LOCAL_CLUSTER, MAX_CLUSTERS } from '../../crds/release/constants.ts';
 import { releases } from '../../kubernetes/resource-types.ts';

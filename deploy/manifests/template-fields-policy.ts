@@ -1,6 +1,6 @@
 /**
  * The admission policy that warns of unknown fields in pod and claim templates. The CRDs preserve such fields, so
- * kubectl's own check does not see them. The API server evaluates it alone, and it never denies. Needs Kubernetes 1.30.
+ * kubectl's own check does not see them. The API server evaluates it alone, and it never denies.
  */
 import { KNOWN_KUBERNETES, TEMPLATE_FIELDS } from '../../core/revisions/generated/template-fields.ts';
 import { API_GROUP, API_VERSION_NAME, TEMPLATE_FIELDS_POLICY } from '../../crds/api.ts';

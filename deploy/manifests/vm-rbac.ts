@@ -130,7 +130,7 @@ export const vmControllerObjects = (): KubernetesObject[] => [
 export const vmAccessObjects = (): KubernetesObject[] => [...vmAgentAccessObjects(), ...memberAccountObjects()];
 
 /**
- * The admission policy for the agents. RBAC cannot limit a patch to one pod or one annotation. Needs Kubernetes 1.30.
+ * The admission policy for the agents. RBAC cannot limit a patch to one pod or one annotation.
  */
 function vmAgentPolicyObjects(): KubernetesObject[] {
   const mayChangeOnly = (what: string, expression: string): object => ({

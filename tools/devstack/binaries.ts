@@ -52,7 +52,6 @@ export type BinarySource =
 
 /** The patch release of each minor version. The newest is built from go.mod; the others come from conda-forge. */
 export const KUBERNETES_RELEASES = {
-  '1.29': '1.29.4',
   '1.30': '1.30.3',
   '1.31': '1.31.4',
   '1.32': '1.32.3',
@@ -62,7 +61,7 @@ export const KUBERNETES_RELEASES = {
 } as const;
 export type KubernetesVersion = keyof typeof KUBERNETES_RELEASES;
 export const KUBERNETES_VERSIONS = Object.keys(KUBERNETES_RELEASES) as KubernetesVersion[];
-export const OLDEST_KUBERNETES: KubernetesVersion = '1.29';
+export const OLDEST_KUBERNETES: KubernetesVersion = '1.30';
 export const NEWEST_KUBERNETES: KubernetesVersion = '1.37';
 const NEWEST_PREBUILT_KUBERNETES: KubernetesVersion = '1.34';
 

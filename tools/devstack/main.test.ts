@@ -15,7 +15,7 @@ test('defaults to all components and three nodes', () => {
 });
 
 test('real nodes replace the fake ones unless both are requested', () => {
-  expect(readArguments(['--real-nodes=2', '--kubernetes=1.29'])).toMatchObject({ realNodes: 2, kubernetes: '1.29' });
+  expect(readArguments(['--real-nodes=2', '--kubernetes=1.30'])).toMatchObject({ realNodes: 2, kubernetes: '1.30' });
   expect(getFakeNodeCount(readArguments(['--real-nodes=2']))).toBe(0);
   expect(getFakeNodeCount(readArguments(['--kvm-nodes=2']))).toBe(0);
   expect(getFakeNodeCount(readArguments(['--real-nodes=2', '--nodes=1']))).toBe(1);
@@ -56,7 +56,7 @@ test.each([
   [['--components', 'kubelet'], 'unknown component "kubelet"; expected one of etcd'],
   [['--real-nodes=17'], '--real-nodes must be a whole number from 0 to 16'],
   [['--kvm-nodes=17'], '--kvm-nodes must be a whole number from 0 to 16'],
-  [['--kubernetes=1.28'], '--kubernetes must be one of 1.29,'],
+  [['--kubernetes=1.29'], '--kubernetes must be one of 1.30,'],
   [['--frobnicate'], 'Unknown option'],
   [['extra'], 'Unexpected argument'],
 ])('rejects %j', (args, wantMessage) => {

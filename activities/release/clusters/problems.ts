@@ -47,7 +47,7 @@ export function describeSendError(error: unknown, { verb, target }: Pick<Command
   if (isApiError(error, 'forbidden'))
     return `The account may not send ${verb} to ${target.kind} ${target.name}, or a quota or policy forbids it: ${NEEDS_ROLE}`;
   if (isApiError(error, 'invalid', 'badRequest', 'notFound'))
-    return `The API server rejects the Command ${verb}: its cluster needs the same version of Holdfast, and Kubernetes 1.30`;
+    return `The API server rejects the Command ${verb}: its cluster needs the same version of Holdfast`;
   if (isApiError(error) && error.status !== undefined) return `The API server responds with status ${error.status}`;
   return UNREACHABLE.message;
 }

@@ -38,7 +38,7 @@ async function checkRanges({ client, installation }: DoctorContext, labelled: Ku
   const [closed, open] = [labelled.filter(isEnforced), labelled.filter((each) => !isEnforced(each))];
   if (found.includes(undefined) && open.length > 0) {
     const message = `The policy ${BASELINE_POLICY} or its binding is missing, so privileged pods can run in ${namesOf(open)}`;
-    return [problem(message, `It needs Kubernetes 1.30. ${describeReinstall(installation)}`)];
+    return [problem(message, describeReinstall(installation))];
   }
   if (closed.length === 0) return [ok(`The policy ${BASELINE_POLICY} protects ${namesOf(open)}`)];
   const message = `Pod Security still refuses the host ports that ${ALLOWED_HOST_PORTS_LABEL} allows in ${namesOf(closed)}`;

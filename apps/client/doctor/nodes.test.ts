@@ -15,7 +15,7 @@ it.each([
   [['v1.32.0'], 'HotPatchUpdate', HOT_PATCH, 'ok', 'support the features in use'],
   [['v1.31.2'], 'InplaceUpdate', SIDECAR, 'warning', 'native sidecar'],
   [['v1.32.0'], 'InplaceUpdate', LIMITS, 'warning', 'CPU or memory'],
-  [['v1.29.0'], 'RollingUpdate', LIMITS, 'ok', 'support the features in use'],
+  [['v1.30.0'], 'RollingUpdate', LIMITS, 'ok', 'support the features in use'],
 ])('kubelets %j with %s (case %#)', (versions, type, template, status, message) => {
   const nodes = versions.map((name) => ({ metadata: { name }, status: { nodeInfo: { kubeletVersion: name } } }));
   const metadata = { name: 'lobby', namespace: 'games' };

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { admissionPolicies, admissionPolicyBindings } from '../../../kubernetes/resource-types.ts';
 import { contains, type DoctorContext, expectedOfKind } from './context.ts';
-import { type Finding, orOk, problem, warning } from './findings.ts';
+import { type Finding, orOk, problem } from './findings.ts';
 import { describeReinstall } from './installation.ts';
 
 interface Policy extends KubernetesObject {
@@ -22,11 +22,8 @@ export async function checkPolicies(context: DoctorContext): Promise<Finding[]> 
       throw error;
     },
   );
-  if (lists === undefined) {
-    const message =
-      'This cluster has no admission policies, so Commands are rejected, the CLI needs Temporal, Releases admit no member and claims are not checked';
-    return [warning(message, 'Upgrade to Kubernetes 1.30 or newer.')];
-  }
+  if (lists === undefined)
+    return [problem('This cluster has no admission policies', 'Upgrade to Kubernetes 1.30 or newer.')];
   const wanted = expectedOfKind<Policy>(context, admissionPolicies.kind);
   const findings = wanted.flatMap((policy) => {
     const { name } = policy.metadata;

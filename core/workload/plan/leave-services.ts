@@ -20,7 +20,7 @@ import type { Blocker, Move } from './types.ts';
 
 const isEnabled = ({ input }: PlanSnapshot): boolean => input.workload.spec.players?.leaveServices === true;
 
-/** Kubernetes 1.29 has no admission policy to refuse such a port, and a pod can be older than the template. */
+/** An admission policy refuses other ports in the template, but a pod can be older than that. */
 const hasOnlyTcpPorts = (pod: Pod): boolean =>
   runningContainers(ownSpecOf(pod)).every(
     ({ ports }) => !Array.isArray(ports) || ports.every((port) => (fieldsOf(port).protocol ?? 'TCP') === 'TCP'),

@@ -1,9 +1,6 @@
 {{- /* Needs no other template, so that a cluster that runs only Argo CD can apply it with `helm template --show-only`. */}}
 {{- with (.Values.argoCd).namespace }}
 {{- $name := "holdfast-argocd-watcher" }}
-{{- if semverCompare "<1.30.0-0" $.Capabilities.KubeVersion.Version }}
-  {{- fail "argoCd.namespace needs Kubernetes 1.30 or newer" }}
-{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

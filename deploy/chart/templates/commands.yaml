@@ -1,5 +1,4 @@
-{{- /* Without the policy the controller rejects Commands, and the CLI sends commands to Temporal. */}}
-{{- if and (include "holdfast.hasController" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if include "holdfast.hasController" . }}
 {{ .Files.Get "generated/command-policy.yaml" }}
 ---
 {{ .Files.Get "generated/release-policy.yaml" }}

@@ -41,13 +41,11 @@
   {{- include "holdfast.boundRole" (dict "root" $ "name" "holdfast-bcs-locks" "account" "holdfast" "rules" $confined.bcsLocks "namespace" $confined.bcsNamespace) }}
 {{- end }}
 
-{{- if semverCompare ">=1.30.0-0" $.Capabilities.KubeVersion.Version }}
 {{- range $confined.warningPolicy }}
 {{- with .spec.matchConstraints }}
   {{- $_ := set . "namespaceSelector" (dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $listed))) }}
 {{- end }}
 ---
 {{ toYaml . }}
-{{- end }}
 {{- end }}
 {{- end }}

@@ -2,7 +2,7 @@
 Stands in for the checks of validate.yaml that need `lookup`. Argo CD applies this ConfigMap in a wave of its own, so a
 refusal stops the sync before it has changed or pruned anything.
 */}}
-{{- if and (include "holdfast.hasController" .) (include "holdfast.lacksLookup" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if and (include "holdfast.hasController" .) (include "holdfast.lacksLookup" .) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

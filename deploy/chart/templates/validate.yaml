@@ -34,9 +34,6 @@
   {{- if eq .Release.Namespace "holdfast-vm-system" }}
     {{- fail "the chart creates the namespace holdfast-vm-system: install the release in another one, such as holdfast-system" }}
   {{- end }}
-  {{- if semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version }}
-    {{- fail "vm.enabled and vm.member need Kubernetes 1.30 or newer" }}
-  {{- end }}
 {{- end }}
 
 {{- $temporalKind := include "holdfast.temporalKind" . }}
@@ -65,14 +62,6 @@
   {{- end }}
 {{- end }}
 
-{{- if and .Values.deleteProtection (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) }}
-  {{- fail "deleteProtection needs Kubernetes 1.30 or newer" }}
-{{- end }}
-
-{{- if and (eq (include "holdfast.deploymentMode" .) "opt-in") (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) }}
-  {{- fail "deployments.mode opt-in needs Kubernetes 1.30 or newer" }}
-{{- end }}
-
 {{- /* `helm upgrade --set ...` drops the earlier values, and nothing might be left to run the controller's Deployment. */}}
 {{- if and (lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast" | dig "spec" "replicas" 0) (ne (include "holdfast.deploymentMode" .) "replace") }}
   {{- fail "this release runs with deployments.mode=replace: pass your values again, or scale statefulset/holdfast to 0 and start the native Deployment controller first" }}
@@ -83,9 +72,6 @@
 {{- end }}
 
 {{- if include "holdfast.hasAllocator" . }}
-  {{- if semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version }}
-    {{- fail "allocator.namespaces needs Kubernetes 1.30 or newer" }}
-  {{- end }}
   {{- if and (include "holdfast.allocatorUses" (list . "clientAuth")) (not (include "holdfast.allocatorUses" (list . "tls"))) }}
     {{- fail "without allocator.tls.enabled no client can be checked: to admit every caller, also set allocator.clientAuth.enabled=false" }}
   {{- end }}

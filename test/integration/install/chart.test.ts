@@ -112,9 +112,9 @@ describe('rendering', () => {
     );
   });
 
-  test('userRoles: false omits the roles for users, and Kubernetes 1.29 gets no admission policy', async () => {
-    const objects = await renderChart(cluster, { userRoles: false }, '--kube-version=1.29.4-eks-1');
-    expect(Object.keys(objects).join()).not.toMatch(/holdfast-(view|edit|admin|hook-author|claimant)|AdmissionPolicy/);
+  test('userRoles: false omits the roles for users', async () => {
+    const objects = await renderChart(cluster, { userRoles: false });
+    expect(Object.keys(objects).join()).not.toMatch(/holdfast-(view|edit|admin|hook-author)\b/);
     expect(objects).toHaveProperty(['ClusterRole/holdfast-release-member']);
   });
 
@@ -252,7 +252,6 @@ describe('rendering', () => {
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
     [{ dashboard: { enabled: true } }, 'dashboard.publicUrl is required'],
     [{ dashboard: { publicUrl: 'https://example.com/?holdfast' } }, '/dashboard/publicUrl'],
-    [{ allocator: { namespaces: ['games'] } }, 'allocator.namespaces needs Kubernetes 1.30'],
     [{ allocator: { tls: { extraHosts: ['example.com:443'] } } }, '/allocator/tls/extraHosts/0'],
     [{ admission: { port: 443 } }, '/admission/port'],
     [{ admission: { port: 10_251 } }, 'admission.port may not be 10251'],
@@ -262,9 +261,12 @@ describe('rendering', () => {
       'networkPolicy.admissionFrom has no effect',
     ],
     [{ vm: { kubeletDirectory: 'kubelet' } }, '/vm/kubeletDirectory'],
-    [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
   ])('%j is rejected', async (values, message) => {
-    await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);
+    await expect(renderChart(cluster, values, '--kube-version=1.30.4-eks-1')).rejects.toThrow(message);
+  });
+
+  test('Kubernetes 1.29 is rejected', async () => {
+    await expect(renderChart(cluster, {}, '--kube-version=1.29.4-eks-1')).rejects.toThrow('>=1.30.0-0');
   });
 });
 

@@ -14,7 +14,6 @@ import { change } from '../crds/objects.ts';
 import { VALID_CASES } from '../crds/valid.ts';
 import { aManifest } from '../plan/fixture.ts';
 import { applyWithWarnings } from '../templates/fixture.ts';
-import { IMAGE_FLAGS } from '../vm-install/settings.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
 
@@ -62,9 +61,7 @@ for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
     test('a canary pauses, resumes and completes in place', async () => {
       const { body } = await installation.stack.api('GET', '/version');
       expect(body).toMatchObject({ gitVersion: expect.stringContaining(`v${kubernetes}.`) });
-      // Without admission policies, the CLI must turn to Temporal by itself.
-      const path = minor < 30 ? [] : ['--via=kubernetes'];
-      await runCanary(cluster, 'arena', (workload) => cluster.holdfast('resume', workload, ...path));
+      await runCanary(cluster, 'arena', (workload) => cluster.holdfast('resume', workload));
     });
 
     test('the CRDs accept and reject the same manifests', async () => {
@@ -106,30 +103,14 @@ for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
       });
     }
 
-    if (minor >= 30) describe('the claim policy', () => testClaimPolicy(() => installation.stack, 'default'));
-    if (minor >= 30) describe('the host port policy', () => testHostPortPolicy(() => installation.stack, 'default'));
+    describe('the claim policy', () => testClaimPolicy(() => installation.stack, 'default'));
+    describe('the host port policy', () => testHostPortPolicy(() => installation.stack, 'default'));
 
-    if (minor >= 30)
-      test('an apply warns of a misspelled field of the template', async () => {
-        const manifest = aManifest('typo', { container: { env: [{ name: 'A' }, { name: 'B', valeu: '1' }] } });
-        await expect
-          .poll(() => applyWithWarnings(installation, manifest, '--dry-run=server'))
-          .toMatch(/: spec\.template\.spec\.containers\[0\]\.env\[1\]\.valeu\n/);
-      });
-
-    if (minor < 30) {
-      test('no role that patches pods is installed without its policy', async () => {
-        expect(await cluster.kubectl('get', 'clusterroles')).not.toMatch(/holdfast-claimant|holdfast-agones-sdk/);
-      });
-
-      test('--delete-protection names the version that it needs', async () => {
-        await expect(cluster.holdfast('install', '--delete-protection')).rejects.toThrow('needs Kubernetes 1.30');
-      });
-
-      test('--vms names the version that it needs, and grants nothing', async () => {
-        await expect(cluster.holdfast('install', '--vms', ...IMAGE_FLAGS)).rejects.toThrow('needs Kubernetes 1.30');
-        expect(await cluster.kubectl('get', 'clusterroles')).not.toContain('holdfast-vm');
-      });
-    }
+    test('an apply warns of a misspelled field of the template', async () => {
+      const manifest = aManifest('typo', { container: { env: [{ name: 'A' }, { name: 'B', valeu: '1' }] } });
+      await expect
+        .poll(() => applyWithWarnings(installation, manifest, '--dry-run=server'))
+        .toMatch(/: spec\.template\.spec\.containers\[0\]\.env\[1\]\.valeu\n/);
+    });
   });
 }

@@ -126,7 +126,6 @@ describe('rendering', () => {
     ['/vm/controller/cpuOvercommit', { vm: { controller: { cpuOvercommit: 0 } } }],
     ["'enable' not allowed", { vm: { enable: true } }],
     ['vm.enabled needs hookSecrets', { vm: ENABLED, hookSecrets: false }],
-    ['need Kubernetes 1.30', { vm: ENABLED }, ['--kube-version=1.29.4']],
     ['install the release in another one', { vm: ENABLED }, [VM_NAMESPACE]],
   ])('the chart fails with: %s', async (message, values, flags = []) => {
     await expect(renderChart(cluster, values, ...flags)).rejects.toThrow(message);

@@ -73,7 +73,7 @@ function getFleetBlockers(
   const blockers: Blocker[] = [];
   if (input.isClaimPolicyMissing) {
     const problem = `The admission policy ${CLAIM_POLICY} or its binding is missing or not enforced, so nothing checks claims`;
-    const message = `${problem}: \`holdfast install\` or the chart adds both on Kubernetes 1.30 or newer.`;
+    const message = `${problem}: \`holdfast install\` or the chart adds both.`;
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
   const wanted = asked.replicas - (outside?.reservations.holders.size ?? 0);
