@@ -4,7 +4,6 @@
  */
 
 import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';
-import { isStatusStored } from '../../core/outcome/legacy.ts';
 import type { EventNote } from '../../core/util/events.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
@@ -12,7 +11,7 @@ import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { computeStatusEvents, mergeEvents } from '../../core/workload/status/events.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { computeStatus } from '../../core/workload/status/status.ts';
+import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -137,7 +136,7 @@ async function writeDraft(
   signal: AbortSignal,
 ) {
   const previous = workload.status ?? {};
-  if (status === null || isStatusStored(previous, status)) return [];
+  if (status === null || equalStatus(previous, status)) return [];
   // The cast is safe, because the status was computed for this workload's kind.
   const next = { ...workload, status } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });

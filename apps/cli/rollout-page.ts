@@ -1,7 +1,7 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
 import { withoutAttention } from '../../core/outcome/attention.ts';
-import { readViewText } from '../../core/outcome/legacy.ts';
+import { readViewText } from '../../core/outcome/old-formats.ts';
 import { findWait } from '../../core/outcome/waiting.ts';
 import { describePulls } from '../../core/prewarm/progress.ts';
 import { factsOf, isAborted } from '../../core/reasons.ts';
@@ -13,7 +13,6 @@ import type { RolloutResult, Step, StepLogEntry } from '../../core/rollout/types
 import { formatAge } from '../../core/util/age.ts';
 import { printable } from '../../core/util/printable.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../core/well-known-keys.ts';
-import { readWaits } from '../../core/workload/status/waiting.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { describeClaims } from '../client/claims/describe.ts';
@@ -266,6 +265,6 @@ function describeCondition(
   // The page starts with the message of a running rollout, and has a progress bar.
   const isInHeader = rollout.from === 'run' && isAboutRollout(reason);
   // The summary of a rollout in progress lacks the number of updated pods.
-  const wait = reason === 'RolloutInProgress' ? undefined : findWait(readWaits(workload), type);
+  const wait = reason === 'RolloutInProgress' ? undefined : findWait(workload.status?.waiting, type);
   return [isInHeader ? '' : (wait?.summary ?? message.replace(/\.$/, '')), wait?.warning].filter(Boolean).join('. ');
 }

@@ -4,7 +4,7 @@
  * it is about the ReplicaSet of the current template.
  */
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import { readViewText } from '../outcome/legacy.ts';
+import { readViewText } from '../outcome/old-formats.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
 import { findWait, toSummary } from '../outcome/waiting.ts';
 import { factsOf } from '../reasons.ts';

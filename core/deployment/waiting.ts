@@ -1,10 +1,13 @@
 /** A Deployment's status has no room for `waiting` and `commands`, so they are derived from its conditions and record. */
 
 import type { Deployment } from '../../crds/deployment.ts';
+import type { Condition } from '../../crds/kubernetes.ts';
 import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 import { offerRolloutCommands, suggestRolloutVerbs } from '../outcome/commands.ts';
-import { parseSummary, readViewText } from '../outcome/legacy.ts';
+import { readViewText } from '../outcome/old-formats.ts';
 import { listWaits } from '../outcome/waiting.ts';
+import { isPausedByRelease } from '../rollout/release-gate.ts';
+import type { RolloutView } from '../rollout/types.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { conditionsOf } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
@@ -15,15 +18,28 @@ export function readDeploymentWaiting(deployment: Deployment): { waiting: Status
   const conditions = conditionsOf(deployment);
   const record = readRecord(deployment);
   const view = record?.last?.view;
-  const texts = [NOTHING_TO_RETURN_TO, ...(view?.message ? [{ ...view, ...readViewText(view) }] : [])];
-  const waiting = listWaits(conditions, ({ reason, message = '' }) => ({
-    // Any other message has no hint, or is one write behind the record.
-    summary: texts.find((text) => formatStatusMessage(text.message) === message)?.summary ?? parseSummary(message),
-    verbs: suggestRolloutVerbs(reason, { isPausedInSpec: isPausedByUser(deployment) }),
+  const waiting = listWaits(conditions, (condition) => ({
+    summary: findSummary(condition, view),
+    verbs: suggestRolloutVerbs(condition.reason, { isPausedInSpec: isPausedByUser(deployment) }),
   }));
   const open =
     record && !isCompleted(record)
       ? { revision: record.to, step: view?.stepCount ? view.stepIndex : undefined }
       : undefined;
   return { waiting, commands: offerRolloutCommands(conditions, open) };
+}
+
+/**
+ * Only a condition that reports the rollout's pause or abort has a hint in its message. It can be one write behind the
+ * record, so the reason identifies it.
+ */
+function findSummary({ reason, message }: Condition, view: RolloutView | undefined): string | undefined {
+  if (message === formatStatusMessage(NOTHING_TO_RETURN_TO.message)) return NOTHING_TO_RETURN_TO.summary;
+  if (view === undefined) return undefined;
+  const isAboutView =
+    reason === view.pause?.reason ||
+    (reason === 'HookFailed' && view.pause?.reason === 'PausedByStepBasedHook') ||
+    (reason === 'PausedByRelease' && isPausedByRelease(view)) ||
+    (reason === 'RolloutAborted' && view.phase === 'Aborted');
+  return isAboutView ? readViewText(view).summary : undefined;
 }

@@ -40,9 +40,6 @@ test.each([
 test.each([
   ['ComputeNode', 'StartFailed', { action: 'Fail' }, 'Failed'],
   ['ComputeNode', 'RequestRejected', { action: 'Reconcile' }, undefined],
-  ['ComputeNode', 'MigrationFailed', { message: 'CopyStalled: no data' }, 'Failed'],
-  ['ComputeNode', 'MigrationFailed', { message: 'Aborted: by a command' }, 'Aborted'],
-  ['ComputeNode', 'MigrationFailed', { message: 'Uncordoned: it may stay' }, 'Aborted'],
   ['ComputeNodeBackup', 'DataDisksSkipped', { action: 'Complete', type: 'Normal' }, 'Completed'],
   ['ComputeNodeBackup', 'Completed', { action: 'Reconcile', type: 'Normal' }, undefined],
   ['ComputeBackupRepository', 'WrongPassword', { action: 'Fail' }, 'Failed'],
@@ -51,6 +48,16 @@ test.each([
   ['ComputeNodeBackup', 'PodLost', { action: 'Fail' }, 'Failed'],
 ])('%s with %s and %j is %s', (kind, reason, fields, want) => {
   expect(classify(recordedEvent(reason, fields, kind))?.event).toBe(want);
+});
+
+test.each([
+  ['CopyStalled', 'Failed'],
+  ['Aborted', 'Aborted'],
+  ['Uncordoned', 'Aborted'],
+])('a migration that has ended with %s is %s', (reason, want) => {
+  const event = recordedEvent('MigrationFailed', {}, 'ComputeNode');
+  event.metadata.annotations = { 'holdfast.dev/migration-reason': reason };
+  expect(classify(event)?.event).toBe(want);
 });
 
 describe('a series', () => {

@@ -9,7 +9,6 @@ import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
 import { countsAsFailure } from '../compute-node/migration/abort.ts';
 import { ABORTED } from '../compute-node/migration/record.ts';
 import { GUARD_ACTION } from '../guards/status.ts';
-import { parseMigrationReason } from '../outcome/legacy.ts';
 import { REASONS, type ReasonFacts } from '../reasons.ts';
 import { MEMBERS_STUCK } from '../release/attention.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
@@ -103,7 +102,7 @@ function findByReason(rules: Rules, { reason, type }: RecordedEvent): Rule | und
 function findVmRule(event: RecordedEvent): Rule | undefined {
   if (event.action === FAIL_ACTION) return RECURRING;
   if (event.reason !== 'MigrationFailed') return findByReason(VM_RULES, event);
-  const reason = event.metadata.annotations?.[MIGRATION_REASON_ANNOTATION] ?? parseMigrationReason(event.message);
+  const reason = event.metadata.annotations?.[MIGRATION_REASON_ANNOTATION];
   return reason !== ABORTED && countsAsFailure({ reason }) ? FAILED : { event: 'Aborted' };
 }
 

@@ -66,12 +66,9 @@ test.each(['ReleaseAborted', 'MemberReverted'])('%s suggests the rollback of tha
   );
 });
 
-test.each([
-  ['Release', 'ReleaseAborted', 'set a new spec.version, or try again with `holdfast retry release/lobby`'],
-  ['GameDeployment', 'RolloutAborted', 'change the template, or start again with `holdfast retry gd/lobby`'],
-])('an event of 0.3.0 about a %s loses its hint', (kind, reason, hint) => {
-  const event = occurrence(reason, { message: `Aborted; ${hint}.` }, kind);
-  expect(buildNotification(event, subject())?.message).toBe('Aborted');
+test('an event without a summary keeps its whole message', () => {
+  const event = occurrence('RolloutAborted', { message: 'Aborted; start again with `holdfast retry gd/lobby`.' });
+  expect(buildNotification(event, subject())?.message).toBe('Aborted; start again with `holdfast retry gd/lobby`');
 });
 
 test('a rollback starts once, and a version that returns after its rollback is none', () => {

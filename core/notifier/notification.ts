@@ -2,7 +2,7 @@
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import { SCHEDULE_LABEL } from '../compute-node/restic/listed.ts';
 import { readAttention } from '../outcome/attention.ts';
-import { parseReleaseWait, parseSummary } from '../outcome/legacy.ts';
+import { toSummary } from '../outcome/waiting.ts';
 import { boundCommand, holdfastCommand } from '../rollout/command-text.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
@@ -47,11 +47,8 @@ const needsAttention = ({ status }: Subject): boolean =>
   (readAttention(status?.conditions) ?? findCondition(status?.conditions, 'Stalled', 'True')) !== undefined;
 
 /** Leaves out the hints of the event, so that `suggestCommand` alone decides what a message suggests. */
-function summarize({ subject: { kind }, message, summary }: Occurrence): string {
-  if (summary !== undefined) return summary;
-  if (kind === 'Release') return parseReleaseWait({ type: 'Ready', status: 'False', message }).summary ?? message;
-  return ROLLOUT_KINDS.includes(kind) ? parseSummary(message) : message;
-}
+const summarize = ({ subject: { kind }, message, summary }: Occurrence): string =>
+  summary ?? (ROLLOUT_KINDS.includes(kind) ? toSummary(message) : message);
 
 function findPosition({ subject, event, revision, step, stage, rollback }: Occurrence): Partial<Notification> {
   if (subject.kind !== 'Release') return { revision, step };

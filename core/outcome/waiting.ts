@@ -50,5 +50,5 @@ export function listWaits(conditions: Condition[] = [], describe: (condition: Co
   return [...waits.values()];
 }
 
-export const findWait = (waits: StatusWait[], conditionType: string): StatusWait | undefined =>
-  waits.find(({ conditions }) => conditions.includes(conditionType));
+export const findWait = (waits: StatusWait[] | undefined, conditionType: string): StatusWait | undefined =>
+  waits?.find(({ conditions }) => conditions.includes(conditionType));

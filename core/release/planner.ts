@@ -5,7 +5,7 @@
 
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
-import { isStatusStored } from '../outcome/legacy.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
 import type { EventNote } from '../util/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
@@ -80,7 +80,7 @@ export function planDraft(draft: Draft): ReleasePlan {
 }
 
 const isUpToDate = ({ revisions: old, ...stored }: ReleaseStatus, { revisions, ...next }: ReleaseStatus): boolean =>
-  old === revisions && isStatusStored(stored, next);
+  old === revisions && canonicalJson(stored) === canonicalJson(next);
 
 const findFailedOrder = ({ orders, status }: Draft): Order | undefined =>
   orders.find(({ member }) => member.id === status.commandFailure?.member);

@@ -141,7 +141,7 @@ export interface RolloutView {
   consumedResume?: string[];
   /** What the rollout waits for, since when, and how to continue. */
   message: string;
-  /** Only what it waits for. Absent before release 0.4.0. */
+  /** Only what it waits for. A stored view may lack it, so use `readViewText`. */
   summary?: string;
   /** What it waits for and since when, if that is more than `summary`. */
   cause?: string;

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
-import { readViewText } from '../outcome/legacy.ts';
 import { renderRolloutDetails } from './details.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }];
@@ -31,13 +30,12 @@ test('a rollout in the default Temporal namespace omits the namespace', () => {
   expect(state.view.message).toContain('-w gamedeployment/default/lobby/rollout --name resume');
 });
 
-test('the summary of a pause suggests no commands, also in the view of an earlier release', () => {
+test('the summary of a pause suggests no commands', () => {
   const held = new RolloutScenario(STEPS);
   held.send('pause', { by: 'ada' });
   const failed = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
   for (const { state } of [held, new RolloutScenario(STEPS).reach(3), failed]) {
     expect(state.view.message).toMatch(/holdfast/);
-    expect(readViewText({ ...state.view, summary: undefined, cause: undefined })).toEqual(readViewText(state.view));
     expect(state.view.summary).not.toMatch(/holdfast/);
   }
 });

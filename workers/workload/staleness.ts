@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
-import { isStatusStored } from '../../core/outcome/legacy.ts';
 import { releaseOf } from '../../core/release-label.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { findCondition } from '../../core/util/conditions.ts';
@@ -15,8 +14,7 @@ import { countExcessRevisions } from '../../core/workload/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
-import { computeStatus } from '../../core/workload/status/status.ts';
-import { readWaits } from '../../core/workload/status/waiting.ts';
+import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
@@ -122,7 +120,7 @@ function isMemberAtRest(workload: GameWorkload, { blockers, inTransition, counts
  * that an event was missed, such as a readiness change or a new annotation.
  */
 function isStatusUpToDate({ input, workload }: ObservedState, plan: Plan): boolean {
-  const since = toFirstSeenTimes(readWaits(workload));
+  const since = toFirstSeenTimes(workload.status?.waiting);
   const status = computeStatus({ planInput: input, plan, view: null, moving: false, consumedResume: [], since });
-  return isStatusStored(workload.status, status);
+  return equalStatus(workload.status, status);
 }

@@ -12,6 +12,7 @@ test('shows the stages, the next window, the admitted members, unavailable clust
   const release = releaseAt('WaitingForWindow', {
     message:
       'The next window of stage europe opens at 2030-01-01T03:10:00Z; go on with `holdfast skip release/shards -n games`.',
+    summary: 'The next window of stage europe opens at 2030-01-01T03:10:00Z',
     stage: { updating: 1, startTime: '2030-01-01T00:06:00Z', nextWindowTime: '2030-01-01T03:10:00Z' },
     admitted: [{ member: 'eu/gamedeployment/eu-4', cluster: 'eu', uid: 'uid', generation: 2 }],
     skipped: ['hook:test', 'cluster:us', 'deployment/web'],
@@ -51,8 +52,8 @@ test('a blocked release keeps the hint of its message', () => {
 });
 
 test("a hook's message cannot send escape sequences, and keeps its semicolons", () => {
-  const message = 'Hook failed: a; b\x1b[2J; run `holdfast retry release/shards`';
-  expect(render(releaseAt('HookFailed', { message }))).toContain('HookFailed: Hook failed: a; b [2J\n');
+  const summary = 'Hook failed: a; b\x1b[2J';
+  expect(render(releaseAt('HookFailed', { summary }))).toContain('HookFailed: Hook failed: a; b [2J\n');
 });
 
 test('suggests nothing from the status of an earlier version', () => {

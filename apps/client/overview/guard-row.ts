@@ -45,8 +45,8 @@ function toStatus(guard: PlayerGuard): Status {
   const protection = findCondition(conditions, PROTECTED);
   if (protection === undefined || observedGeneration < (guard.metadata.generation ?? 0))
     return { tone: 'progressing', label: 'Pending', message: toSummary(NOT_OBSERVED.message) };
-  const { reason = '', message = '' } = protection;
-  const verdict = readVerdict(conditions, { state: 'completed', reason, message });
+  const { message = '' } = protection;
+  const verdict = readVerdict(conditions);
   if (verdict !== undefined) return verdict;
   const [first, ...others] = listWaits(guard);
   if (first === undefined) {

@@ -27,9 +27,11 @@ export function toReleaseRow(release: Release): Row {
     PausedByStage: stage?.pauseEndTime,
     WaitingForWindow: stage?.nextWindowTime,
   };
+  // Until the spec is observed, the verdict is about an earlier one.
+  const verdict = outcome.reason === NOT_OBSERVED.reason ? undefined : readVerdict(status.conditions);
   return {
     ...{ kind: 'Release', namespace: metadata.namespace ?? '', name: metadata.name, labels: metadata.labels },
-    status: readVerdict(status.conditions, outcome) ?? {
+    status: verdict ?? {
       ...describeWait(outcome, status),
       message: printable(outcome.message),
       since: outcome.state === 'completed' ? undefined : (waitSince[0] ?? stage?.startTime ?? status.startTime),

@@ -10,7 +10,6 @@ import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { judgeGameWorkload } from '../../../core/workload/status/outcome.ts';
-import { readWaits } from '../../../core/workload/status/waiting.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
@@ -60,7 +59,7 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
   const { currentRevision, updateRevision, currentStepIndex: step, ...status } = workload.status ?? {};
   const steps = toSteps(workload.spec);
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
-  const waits = readWaits(workload);
+  const waits = status.waiting ?? [];
   const rollout = { workload, waits, outcome: judgeGameWorkload(workload), steps, backgroundHook };
   if (!updateRevision || !currentRevision) return rollout;
   const isRollback = updateRevision === currentRevision;
@@ -92,7 +91,7 @@ export async function fromDeployment(deployment: Deployment, sets: ReplicaSet[])
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
   const rollout = {
     workload,
-    waits: readWaits(workload),
+    waits: workload.status?.waiting ?? [],
     outcome: judgeDeployment(deployment, sets),
     steps,
     backgroundHook,

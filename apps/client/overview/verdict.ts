@@ -1,8 +1,7 @@
 /** Turns the controller's verdict into the status of a row. Otherwise only an outage or a stale status makes a row need attention. */
 
 import type { Cause } from '../../../core/cause.ts';
-import { chooseAttention, isFailure, readAttention } from '../../../core/outcome/attention.ts';
-import { NOT_OBSERVED, type RolloutOutcome } from '../../../core/outcome/outcome.ts';
+import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
 import { factsOf } from '../../../core/reasons.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -18,14 +17,9 @@ export const toWords = (reason: string): string =>
 export const findSince = (conditions: readonly Condition[] = [], type: string, status: string): string | undefined =>
   findCondition(conditions, type, status)?.lastTransitionTime ?? undefined;
 
-/** Controllers before 0.4.0 write no verdict, so their status gets the one that follows from its `outcome`. */
-export function readVerdict(
-  conditions: readonly Condition[] | undefined,
-  outcome: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>,
-): Status | undefined {
-  // The verdict is then about an earlier spec.
-  if (outcome.reason === NOT_OBSERVED.reason) return undefined;
-  const attention: (Cause & { since?: string }) | undefined = readAttention(conditions) ?? chooseAttention(outcome);
+/** `fallback` applies if the conditions have no verdict. */
+export function readVerdict(conditions: readonly Condition[] | undefined, fallback?: Cause): Status | undefined {
+  const attention: (Cause & { since?: string }) | undefined = readAttention(conditions) ?? fallback;
   if (attention === undefined) return undefined;
   const reason = printable(attention.reason);
   return {

@@ -1,6 +1,5 @@
 /** Sums up a VM in one row. */
 
-import { isWarningPhase } from '../../../core/compute-node/event-actions.ts';
 import { GUEST_NOT_READY } from '../../../core/compute-node/guest-readiness.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
 import { printable } from '../../../core/util/printable.ts';
@@ -40,11 +39,7 @@ function toStatus(vm: ComputeNode): Status {
   const { phase = 'Pending', reason = phase, message, conditions, stepError } = vm.status ?? {};
   const since = findSince(conditions, 'Ready', 'False');
   const cause = describeCause({ reason: reason === phase ? undefined : reason, message });
-  const verdict = readVerdict(conditions, {
-    state: isWarningPhase(phase) ? 'failed' : 'progressing',
-    reason,
-    message: cause,
-  });
+  const verdict = readVerdict(conditions);
   if (verdict !== undefined) return { ...verdict, since: verdict.since ?? since };
   const migration = activeMigration(vm);
   if (migration !== undefined)

@@ -24,3 +24,15 @@ test("Warnings are the subjects' own, newest first, and pods with the same one s
     { object: 'Pod p-2 and 1 more', reason: 'BackOff', count: 4, time: ago(20) },
   ]);
 });
+
+test('an event of Holdfast shows its summary, which has no commands that may have stopped applying', () => {
+  const event: CoreEvent = {
+    metadata: { name: '', annotations: { 'holdfast.dev/summary': 'Aborted' } },
+    involvedObject: { uid: 'u' },
+    reportingComponent: 'holdfast',
+    message: 'Aborted; start again with `holdfast retry`.',
+  };
+  const show = (each: CoreEvent) => toWarningRows([each], [{ metadata: { name: 'lobby', uid: 'u' } }])[0]?.message;
+  expect(show(event)).toBe('Aborted');
+  expect(show({ ...event, metadata: { name: '' } })).toBe('Aborted; start again with `holdfast retry`');
+});

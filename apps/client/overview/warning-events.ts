@@ -1,9 +1,9 @@
 /** Selects and groups the Warning events of some objects, for the CLI and the dashboard. */
 
 import { hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
-import { parseSummary } from '../../../core/outcome/legacy.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
+import { SUMMARY_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { EVENT_SOURCE } from '../../../kubernetes/event-format.ts';
@@ -51,13 +51,16 @@ export function toWarningRows(all: readonly CoreEvent[], subjects: readonly Kube
   });
   return [...groups.values()].slice(0, MAX_ROWS).map((group) => {
     const newest = group[0]!;
-    const { involvedObject, reason, message = '' } = newest;
+    const { metadata, involvedObject, reason, message = '' } = newest;
+    // A page suggests the commands that apply now, which may not be those of an old message.
+    const text = isHoldfasts(newest)
+      ? (metadata.annotations?.[SUMMARY_ANNOTATION] ?? message.replace(/\.$/, ''))
+      : message;
     const others = new Set(group.map((each) => each.involvedObject.uid)).size - 1;
     return {
       object: printable(`${involvedObject.kind} ${involvedObject.name}${others > 0 ? ` and ${others} more` : ''}`),
       reason: printable(reason),
-      // A page suggests the commands that apply now, which may not be those of an old message.
-      message: truncateText(printable(isHoldfasts(newest) ? parseSummary(message) : message), MAX_MESSAGE_LENGTH),
+      message: truncateText(printable(text), MAX_MESSAGE_LENGTH),
       count: group.reduce((sum, { series, count }) => sum + (series?.count ?? count ?? 1), 0),
       time: timeOf(newest),
     };

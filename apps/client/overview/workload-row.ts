@@ -1,5 +1,6 @@
 /** Sums up a workload in one row. */
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
+import { chooseAttention } from '../../../core/outcome/attention.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { listImages } from '../../../core/pods/images.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -18,7 +19,7 @@ export function toWorkloadRow(rollout: Rollout): Row {
   const { kind, metadata, spec, status } = workload;
   const isAtStep = open?.step !== undefined && !open.isAborted && status?.release?.gate !== 'Waiting';
   const weight = status?.traffic ? `, weight ${status.traffic.weight}` : '';
-  // A workload without pods has no images in its status, nor has one that is unchanged since 0.3.0.
+  // A workload without pods has no images in its status.
   const images = (status?.images ?? listImages([spec.template])).map((image) => printable(image));
   return {
     ...{ kind, namespace: metadata.namespace ?? '', name: metadata.name, labels: metadata.labels },
@@ -58,7 +59,10 @@ function toStatus(rollout: Rollout): Status {
   // The leader writes this condition alone, because the workflow that would write a verdict cannot run.
   const outage = findCondition(conditions, OUTAGE_CONDITION);
   if (outage !== undefined) return toWaitingStatus('Outage mode', outage);
-  const verdict = readVerdict(conditions, outcome);
+  // A Deployment gets a verdict only if it has a canary, and its record can be a write ahead of it.
+  const fallback = workload.kind === 'Deployment' ? chooseAttention(outcome) : undefined;
+  // Until the spec is observed, the verdict is about an earlier one.
+  const verdict = outcome.reason === NOT_OBSERVED.reason ? undefined : readVerdict(conditions, fallback);
   if (verdict !== undefined) return verdict;
   const closed = outcome.state === 'completed' ? findPathCondition(workload) : undefined;
   if (closed !== undefined) return toWaitingStatus('Path closed', closed);

@@ -1,16 +1,12 @@
 /** Decides from the status of a Release how it stands, and what a user can do next. */
 
-import { offerReleaseCommands } from '../../../core/outcome/commands.ts';
-import { hasCurrentFields, parseReleaseWait } from '../../../core/outcome/legacy.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../../core/outcome/outcome.ts';
-import { listWaits } from '../../../core/outcome/waiting.ts';
 import { waitsForUser } from '../../../core/release/attention.ts';
 import type { ReleaseReason } from '../../../core/release/reasons.ts';
 import { staysReleased } from '../../../core/release/revisions.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { MemberCounts, ReleaseStatus, StageStatus } from '../../../crds/release/status.ts';
-import type { StatusCommands, StatusWait } from '../../../crds/waiting.ts';
 
 export interface ReleaseAction {
   verb: RolloutCommand;
@@ -59,8 +55,9 @@ export function describeRollback(status: ReleaseStatus): string | undefined {
 }
 
 function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
-  const { wait, commands } = readReleaseWait(status);
-  const { revision: version, stage, step } = commands ?? {};
+  // A Release waits for one thing at a time.
+  const wait = status.waiting?.[0];
+  const { revision: version, stage, step } = status.commands ?? {};
   const usual = Object.entries(PURPOSES[reason] ?? {}) as [RolloutCommand, string][];
   // If some do not help, as with VMs that have failed, the hint in the message explains what does.
   if (!usual.every(([verb]) => wait?.verbs?.includes(verb))) return [];
@@ -73,15 +70,6 @@ function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
   }));
 }
 
-/** A Release waits for one thing at a time. */
-export function readReleaseWait(status: ReleaseStatus): { wait?: StatusWait; commands?: StatusCommands } {
-  const commands = offerReleaseCommands(status);
-  // 0.3.0 carries the fields along unchanged, and a later stage can wait for the same reason.
-  if (hasCurrentFields(status) && status.commands?.step === commands?.step)
-    return { wait: status.waiting?.[0], commands };
-  return { wait: listWaits(status.conditions, parseReleaseWait)[0], commands };
-}
-
 export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome {
   const current = status.conditions?.filter(({ observedGeneration }) => observedGeneration === metadata.generation);
   const ready = current?.find(({ type }) => type === 'Ready');
@@ -89,7 +77,7 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   const { stages = [] } = status;
   const { reason = '', message = '' } = ready;
   const step = stages.findIndex(({ name }) => name === status.currentStage);
-  const { summary = '' } = readReleaseWait(status).wait ?? {};
+  const { summary = '' } = status.waiting?.[0] ?? {};
   const actions = listActions(status, reason);
   const text = actions.length === 0 ? message.replace(/\.$/, '') : summary;
   const details = { reason, message: text, counts: sumCounts(stages), actions };

@@ -5,7 +5,6 @@
  */
 import { z } from 'zod';
 import { UserFacingError } from '../../../core/errors.ts';
-import { parseSummary } from '../../../core/outcome/legacy.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
@@ -66,7 +65,8 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
     { namespace, target: { kind, name }, verb, step, stage, revision, version, unlessFailed, reason },
     async () => true,
   );
-  return { message: parseSummary(message) };
+  // A rollout responds with its state and the command lines that continue it. The page shows that state, with buttons.
+  return { message: kind === 'Release' || kind === 'ComputeNode' ? message : '' };
 }
 
 async function readOffer(client: KubernetesClient, { kind, namespace, name }: TargetKey): Promise<Offer | undefined> {

@@ -1,19 +1,21 @@
-/** The CLI and the dashboard decide by the fields of a status, and get the same from one that lacks them. */
+/** The CLI and the dashboard decide by the fields of a status, and not by its messages. */
 import { describe, expect, test } from 'vitest';
-import { isStatusStored } from '../../../core/outcome/legacy.ts';
+import { withoutAttention } from '../../../core/outcome/attention.ts';
 import type { WaitingStatus } from '../../../core/outcome/waiting.ts';
 import { planRelease } from '../../../core/release/planner.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import { toFirstSeenTimes } from '../../../core/workload/status/blocked-since.ts';
+import { computeStatusEvents } from '../../../core/workload/status/events.ts';
 import { stalledStatus } from '../../../core/workload/status/stalled.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
-import { readWaits } from '../../../core/workload/status/waiting.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { SimulatedDeployment } from '../../../test/support/fixtures/deployments.ts';
 import { ReleaseScenario, stageOf } from '../../../test/support/fixtures/release.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
+import { toReleaseRow } from '../../client/overview/release-row.ts';
 import { fromDeployment, fromGameWorkload } from '../../client/overview/rollout.ts';
 import { toWorkloadRow } from '../../client/overview/workload-row.ts';
-import { judgeRelease, readReleaseWait } from '../../client/release/outcome.ts';
+import { judgeRelease } from '../../client/release/outcome.ts';
 import { listReleaseActions } from './release/actions.ts';
 import { listActions } from './workload/actions.ts';
 
@@ -24,10 +26,15 @@ const reworded = <T extends { status?: WaitingStatus }>(object: T, message: stri
   status: { ...object.status, conditions: object.status?.conditions?.map((each) => ({ ...each, message })) },
 });
 
-/** As an earlier release writes it, or an earlier CRD stores it. */
+/** As a release before 0.4.0 wrote it. */
 const pruned = <T extends { status?: WaitingStatus }>(object: T): T => ({
   ...object,
-  status: { ...object.status, waiting: undefined, commands: undefined },
+  status: {
+    ...object.status,
+    waiting: undefined,
+    commands: undefined,
+    conditions: withoutAttention(object.status?.conditions),
+  },
 });
 
 const stored = (input: ReturnType<typeof makeInput>) =>
@@ -75,13 +82,12 @@ describe.each([
       expect(decide(reworded(workload, message))).toEqual(decide(workload));
   });
 
-  test('has the same waits without the fields, and is not written for their sake', () => {
-    expect(readWaits(pruned(workload))).toEqual(workload.status?.waiting);
-    for (const each of [workload, pruned(workload)]) {
-      const next = computeStatus({ ...input, planInput: { ...input.planInput, workload: each } });
-      expect(isStatusStored(each.status, next)).toBe(true);
-      expect(isStatusStored(each.status, { ...next, conditions: [] })).toBe(false);
-    }
+  test('does not look healthy without the fields, and gets them without an event', () => {
+    const old = pruned(workload);
+    expect(toWorkloadRow(fromGameWorkload(old)).status.tone).not.toBe('healthy');
+    const next = computeStatus({ ...input, planInput: { ...input.planInput, workload: old } });
+    expect(next).toEqual(workload.status);
+    expect(computeStatusEvents(old.status!, next)).toEqual([]);
   });
 });
 
@@ -110,6 +116,17 @@ test("a Deployment's wait comes from the fields of its record", async () => {
   expect(workload.status?.commands).toMatchObject({ verbs: ['retry'], revision: sets[1]?.metadata.name });
 });
 
+test("a Deployment's condition that is a write behind its record still has a summary", async () => {
+  const view = { phase: 'Aborted', message: 'Stopped. Try once more', summary: 'Stopped' } as const;
+  const app = new SimulatedDeployment({}, [10], { steps: [{ pause: {} }] }).settle().setImage(2);
+  app
+    .allow('80%', view)
+    .settle()
+    .allow('100%', { ...view, message: 'Back. Try once more', summary: 'Back' });
+  expect(findCondition(app.deployment.status?.conditions, 'Stalled')?.message).toBe('Stopped. Try once more.');
+  expect((await fromDeployment(app.deployment, app.sets)).outcome.message).toBe('Back');
+});
+
 const start = (fields = {}) => new ReleaseScenario([stageOf('a', fields), stageOf('b')], ['a-1', 'b-1']).settle();
 
 describe.each([
@@ -129,24 +146,12 @@ describe.each([
     }
   });
 
-  test('has the same wait without the fields, and is not written for their sake', () => {
+  test('has no buttons and does not look healthy without the fields, and gets them without an event', () => {
     const scenario = create();
-    const old = pruned(scenario.release);
-    expect(readReleaseWait(old.status!)).toEqual(readReleaseWait(scenario.release.status!));
-    scenario.release = old;
-    expect(planRelease(scenario.input()).isChanged).toBe(false);
+    const { waiting, commands } = scenario.release.status!;
+    scenario.release = pruned(scenario.release);
+    expect(listReleaseActions(scenario.release)).toEqual([]);
+    expect(toReleaseRow(scenario.release).status.tone).not.toBe('healthy');
+    expect(planRelease(scenario.input())).toMatchObject({ isChanged: true, status: { waiting, commands }, events: [] });
   });
-});
-
-test('fields that a downgraded controller has carried along are ignored', () => {
-  const { waiting, commands } = start({ pause: {} }).finish().release.status!;
-  const status = start().release.status!;
-  expect(readReleaseWait({ ...status, waiting, commands })).toEqual(readReleaseWait(status));
-});
-
-test('fields that were carried along from another stage are ignored, although their reason is the same', () => {
-  const status = start({ pause: {} }).finish().release.status!;
-  const waiting = [{ ...status.waiting![0]!, summary: 'Another stage is paused' }];
-  const carried = { ...status, waiting, commands: { ...status.commands!, step: 7 } };
-  expect(readReleaseWait(carried)).toEqual(readReleaseWait(status));
 });

@@ -5,7 +5,7 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
-import { readViewText } from '../../outcome/legacy.ts';
+import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';

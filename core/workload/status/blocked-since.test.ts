@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Condition } from '../../../crds/kubernetes.ts';
 import { utf8ByteLength } from '../../util/status-message.ts';
 import type { Blocker } from '../plan/types.ts';
 import { formatBlockedSince, toFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
-import { readWaits } from './waiting.ts';
 
 const AT = Date.parse('2026-11-30T12:00:00.400Z');
 
@@ -16,9 +14,6 @@ it.each([
   expect(formatBlockedSince({ message, sinceMs })).toBe(want);
 });
 
-const parseFirstSeenTimes = (conditions?: Condition[]) =>
-  toFirstSeenTimes(readWaits({ spec: {}, status: { conditions } }));
-
 it('adds no second time', () => {
   expect(formatBlockedSince({ message: 'Stuck from 11:00.', sinceMs: AT, hasTime: true })).toBe('Stuck from 11:00.');
 });
@@ -26,8 +21,6 @@ it('adds no second time', () => {
 it('adds the pod name if the message lacks it', () => {
   const message = formatBlockedSince({ message: 'HookTemplate b is missing.', pod: 'lobby-a', sinceMs: AT });
   expect(message).toBe('HookTemplate b is missing (pod lobby-a, since 2026-11-30T12:00:00Z).');
-  const condition = { type: 'Ready', status: 'False' as const, reason: 'HookTemplateMissing', message };
-  expect(parseFirstSeenTimes([condition])).toEqual({ HookTemplateMissing: Date.parse('2026-11-30T12:00:00Z') });
   expect(formatBlockedSince({ message: 'Pod lobby-a waits.', pod: 'lobby-a', sinceMs: AT })).not.toContain(
     'pod lobby-a,',
   );
@@ -65,12 +58,13 @@ describe('the first-seen time of a blocker', () => {
     expect(withFirstSeenTime(given, firstSeen, 1_000).sinceMs).toBe(want);
   });
 
-  it('is parsed from stored conditions', () => {
-    const conditions = [
-      { type: 'Ready', status: 'False' as const, reason: 'FailedScale', message: 'No (since 2026-11-30T12:00:00Z).' },
-      { type: 'Paused', status: 'False' as const, reason: 'NotPaused', message: 'Nothing is paused.' },
+  it('is read from the stored waits', () => {
+    const wait = { conditions: ['Ready'], summary: 'No' };
+    const waits = [
+      { ...wait, reason: 'FailedScale', since: '2026-11-30T12:00:00Z' },
+      { ...wait, reason: 'PausedByUser' },
     ];
-    expect(parseFirstSeenTimes(conditions)).toEqual({ FailedScale: Date.parse('2026-11-30T12:00:00Z') });
-    expect(parseFirstSeenTimes(undefined)).toEqual({});
+    expect(toFirstSeenTimes(waits)).toEqual({ FailedScale: Date.parse('2026-11-30T12:00:00Z') });
+    expect(toFirstSeenTimes(undefined)).toEqual({});
   });
 });

@@ -44,5 +44,5 @@ export function formatBlockedSince({
 }
 
 /** Recovers first-seen times from a stored status. */
-export const toFirstSeenTimes = (waits: readonly StatusWait[]): FirstSeenTimes =>
+export const toFirstSeenTimes = (waits: readonly StatusWait[] = []): FirstSeenTimes =>
   Object.fromEntries(waits.flatMap(({ reason, since }) => (since ? [[reason, parseTimestampMs(since)]] : [])));

@@ -2,6 +2,7 @@
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
+import { findOldVerdict } from '../../outcome/old-formats.ts';
 import { factsOf, isAborted } from '../../reasons.ts';
 import type { EventNote } from '../../util/events.ts';
 
@@ -36,7 +37,7 @@ export function computeStatusEvents(
     ),
     ...(isRecovery ? [] : progressChanged(before.Progressing, after.Progressing, hadRollout)),
     ...(after.Degraded?.reason === verdict ? [] : becameTrue(before.Degraded, after.Degraded)),
-    ...attentionChanged(before[NEEDS_ATTENTION], after),
+    ...attentionChanged(before[NEEDS_ATTENTION] ?? findOldVerdict(previous), after),
   ];
   // Notifiers go by the verdict's reason, so its event stays even if another one has the same message.
   return all.filter(

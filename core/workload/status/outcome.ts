@@ -8,7 +8,6 @@ import { factsOf } from '../../reasons.ts';
 import { resumeToken } from '../../rollout/command-text.ts';
 import { toSteps } from '../../rollout/steps-hash.ts';
 import { isSuspended } from '../../suspension.ts';
-import { readWaits } from './waiting.ts';
 
 export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { metadata, spec, status = {} } = workload;
@@ -22,7 +21,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { updatedReplicas: updated = 0, updatedReadyReplicas: updatedReady = 0 } = status;
   const pods = { desired: spec.replicas ?? 1, updated, updatedReady };
   const isFromSpec = factsOf(reason).isFromSpec || (reason === 'PausedByUser' && spec.updateStrategy?.paused === true);
-  const text = findWait(readWaits(workload), condition.type)?.summary ?? toSummary(message);
+  const text = findWait(status.waiting, condition.type)?.summary ?? toSummary(message);
   const details = { reason, message: text, pods, isFromSpec };
   const token = resumeToken(status.updateRevision ?? '', status.currentStepIndex ?? 0);
   const isPausedByRollout = status.pauseConditions?.[0]?.reason === reason && !isFromSpec;

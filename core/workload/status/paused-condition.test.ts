@@ -56,15 +56,13 @@ describe('the Paused condition', () => {
     expect(inStaging).toMatch(/run the hook again with `[^`]*` or `[^`]*\/rollout --namespace staging --name retry /);
   });
 
-  it.each(['', '; resume with holdfast resume, or with the annotation holdfast.dev/resume: r2/1'])(
-    'includes who sent the pause command, and only one resume hint',
-    (hint) => {
-      const view = { ...paused('PausedByUser'), message: `Paused by ada while at step 1${hint}` };
-      const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
-      expect(message).toMatch(/^Paused by ada while at step 1; resume with `holdfast resume/);
-      expect(message?.match(/resume with/g)).toHaveLength(1);
-    },
-  );
+  it('includes who sent the pause command, and only one resume hint', () => {
+    const summary = 'Paused by ada while at step 1';
+    const view = { ...paused('PausedByUser'), summary, message: `${summary}; resume with holdfast resume` };
+    const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
+    expect(message).toMatch(/^Paused by ada while at step 1; resume with `holdfast resume/);
+    expect(message?.match(/resume with/g)).toHaveLength(1);
+  });
 
   it('offers no resume command for a pause set in the spec', () => {
     const input = makeInput(

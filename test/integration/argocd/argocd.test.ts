@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
 import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
-import { readWaits } from '../../../core/workload/status/waiting.ts';
 import { commandDefinition } from '../../../crds/command.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import type { ReleaseStatus } from '../../../crds/release/status.ts';
@@ -140,9 +139,6 @@ describe('health', () => {
     const checkpoints = SCENARIOS.flatMap((scenario) => new InOrderRunner(scenario).run().checkpoints);
     const results = await getHealth(...checkpoints.map(({ workload }) => workload));
     for (const [index, { workload, isDone, text }] of checkpoints.entries()) {
-      // Clients read the same waits from the messages if an old CRD has pruned the fields.
-      const pruned = { ...workload.status, waiting: undefined, commands: undefined };
-      expect(readWaits({ ...workload, status: pruned }), text).toEqual(workload.status?.waiting ?? []);
       const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
       const attention = readAttention(workload.status?.conditions);
       const wanted = attention ? (isFailure(attention) ? 'Degraded' : 'Suspended') : isDone ? 'Healthy' : 'Progressing';

@@ -2,7 +2,7 @@
 
 import type { Release } from '../../../../crds/release/release.ts';
 import type { StatusWait } from '../../../../crds/waiting.ts';
-import { isAbortFaster, judgeRelease, type ReleaseOutcome, readReleaseWait } from '../../../client/release/outcome.ts';
+import { isAbortFaster, judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
 import { warnDespiteTrouble } from '../despite-trouble.ts';
 
@@ -32,9 +32,9 @@ const FREEZE: Action = {
 export function listReleaseActions(release: Release): Action[] {
   const { spec, status = {} } = release;
   const outcome = judgeRelease(release);
-  if (outcome.counts === undefined) return [];
-  const { wait, commands } = readReleaseWait(status);
-  const { verbs = [], step, stage } = commands ?? {};
+  if (outcome.counts === undefined || status.commands === undefined) return [];
+  const wait = status.waiting?.[0];
+  const { verbs, step, stage } = status.commands;
   const actions = wait === undefined ? [] : listRemedies(outcome, wait);
   // `resume` ends a freeze before anything else, also while a failure hides it.
   if (verbs.includes('pause')) actions.push(FREEZE);

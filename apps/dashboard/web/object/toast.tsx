@@ -32,9 +32,11 @@ export function Toast({ report, onClose }: { report: Report; onClose(): void }):
         {outcome === 'no answer' && (
           <span class="toast-line">It may still act. Check the page before you repeat it.</span>
         )}
-        <span class="toast-line">
-          <Message text={message} />
-        </span>
+        {message !== '' && (
+          <span class="toast-line">
+            <Message text={message} />
+          </span>
+        )}
       </p>
       <button type="button" class="icon-button" aria-label="Dismiss" onClick={onClose}>
         <Icon name="close" />
