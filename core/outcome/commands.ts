@@ -35,7 +35,7 @@ export function offerRolloutCommands(conditions: Condition[], open: Position | u
 }
 
 /** `retry` also reopens a completed release, for members that it has left behind. */
-export const RETRIABLE_RELEASE_REASONS: readonly string[] = [
+const RETRIABLE_RELEASE_REASONS: readonly string[] = [
   'HookFailed',
   'MembersFailed',
   'MemberAborted',

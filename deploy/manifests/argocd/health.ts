@@ -23,7 +23,7 @@ const UNLESS_STALE = lua`
   end
 `;
 
-/** `Stalled` stands in for the verdict on the other kinds, and under a controller before 0.4.0. */
+/** `Stalled` stands in for the verdict on the kinds that have none. */
 const UNLESS_ATTENTION = lua`
   local decisions = ${toLuaSet(Object.keys(REASONS).filter((reason) => !isFailure({ reason })))}
   local attention = conditions.${NEEDS_ATTENTION}

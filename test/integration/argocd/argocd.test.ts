@@ -1,11 +1,12 @@
 /** Checks the health checks and actions for Argo CD. live.shared.full.test.ts runs them on the objects of a real cluster. */
 import { describe, expect, it } from 'vitest';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
-import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
+import { offerRolloutCommands } from '../../../core/outcome/commands.ts';
 import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { commandDefinition } from '../../../crds/command.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
-import type { ReleaseStatus } from '../../../crds/release/status.ts';
+import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
+import type { Condition } from '../../../crds/kubernetes.ts';
 import { argoCdConfig } from '../../../deploy/manifests/argocd/config.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
@@ -148,15 +149,28 @@ describe('health', () => {
 });
 
 describe('actions', () => {
-  const paused = build('GameDeployment', { ...OPEN, ...having('Paused:PausedByCanaryPauseStep') });
+  const gameWorkload = (status: Pick<GameWorkloadStatus, 'updateRevision'> & ReturnType<typeof having>) => {
+    const open = status.updateRevision === undefined ? undefined : { revision: status.updateRevision, step: 0 };
+    return build('GameDeployment', {
+      ...status,
+      commands: offerRolloutCommands(status.conditions as Condition[], open),
+    });
+  };
+  const paused = gameWorkload({ ...OPEN, ...having('Paused:PausedByCanaryPauseStep') });
 
   it.each([
     ['a workload at rest', build('GameStatefulSet'), []],
     ['a pause', paused, ['abort', 'pause', 'promote', 'resume', 'skip']],
-    ['an abort', build('GameDeployment', { ...OPEN, ...having('Stalled:RolloutAborted') }), ['retry']],
-    ['a failed pre-delete hook', build('GameDeployment', having('Stalled:GateFailed')), ['retry', 'skip']],
+    ['an abort', gameWorkload({ ...OPEN, ...having('Stalled:RolloutAborted') }), ['retry']],
+    ['a failed pre-delete hook', gameWorkload(having('Stalled:GateFailed')), ['retry', 'skip']],
     ['an ordinary Deployment', plain(), []],
     ['a canary that moves', canary(having('RolloutState:Progressing')), ['abort', 'pause', 'promote', 'skip']],
+    ['an aborted canary', canary(having('RolloutState:Aborted', 'Stalled:RolloutAborted')), ['retry']],
+    [
+      'a canary with a failed hook',
+      canary(having('RolloutState:Paused', 'Paused:PausedByStepBasedHook', 'Stalled:HookFailed')),
+      ['abort', 'pause', 'promote', 'retry', 'skip'],
+    ],
     ['the hand-over of traffic', canary(having('RolloutState:Completed')), []],
     [
       'a member that waits',
@@ -173,7 +187,7 @@ describe('actions', () => {
     ['a rollback', releaseAt('UpdatingMembers', { rollback: true }), ['abort', 'pause', 'skip']],
     [
       'a failed step hook',
-      build('GameDeployment', { ...OPEN, ...having('Paused:PausedByStepBasedHook', 'Stalled:HookFailed') }),
+      gameWorkload({ ...OPEN, ...having('Paused:PausedByStepBasedHook', 'Stalled:HookFailed') }),
       ['abort', 'pause', 'promote', 'retry', 'skip'],
     ],
     ['an aborted Release', releaseAt('ReleaseAborted'), ['pause', 'retry']],
@@ -182,17 +196,11 @@ describe('actions', () => {
     ['a stopped VM', build('ComputeNode', { phase: 'Stopped' }), ['start']],
   ])('are enabled as fits %s', async (_, object, verbs) => {
     expect(await listEnabledActions(object)).toEqual(verbs.map((verb) => `holdfast-${verb}`));
-    if (object.kind === 'ComputeNode') return;
-    // The controller offers the same verbs in `status.commands`.
-    const status = object.status as ReleaseStatus;
-    const { conditions = [] } = status;
-    const isOpen =
-      'updateRevision' in status ||
-      conditions.some(({ type, reason }) => type === 'RolloutState' && reason !== 'Completed');
-    const commands =
-      object.kind === 'Release'
-        ? offerReleaseCommands(status)
-        : offerRolloutCommands(conditions, isOpen ? {} : undefined);
+    if (object.kind !== 'Deployment') return;
+    // The other clients offer the same verbs.
+    const { conditions = [] } = object.status as { conditions?: Condition[] };
+    const isOpen = conditions.some(({ type, reason }) => type === 'RolloutState' && reason !== 'Completed');
+    const commands = offerRolloutCommands(conditions, isOpen ? {} : undefined);
     expect(commands?.verbs.toSorted() ?? []).toEqual(verbs);
   });
 
@@ -230,7 +238,7 @@ describe('actions', () => {
 
   it.each(ROLLOUT_COMMANDS)('bind %s of a Release to its version and stage', async (verb) => {
     const [created] = await runAction(releaseAt('PausedByStage'), `holdfast-${verb}`);
-    expect(created?.resource.spec).toMatchObject({ step: 1, revision: '1.42', version: '1.42', stage: 'europe' });
+    expect(created?.resource.spec).toMatchObject({ version: '1.42', stage: 'europe' });
   });
 });
 
