@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { historyFromJSON } from '@temporalio/common/lib/proto-utils.js';
 import { expect, test } from 'vitest';
 import { events, RUN } from '../../../test/support/fixtures/history-events.ts';
 import { RunReader } from './run-reader.ts';
@@ -13,13 +11,6 @@ function read(history: readonly HistoryEvent[], run: Partial<Run> = {}): AuditEn
 
 const messages = (history: readonly HistoryEvent[], run?: Partial<Run>): string[] =>
   read(history, run).map(({ message }) => message);
-
-function readReleased(name: string, type: string): string[] {
-  const file = new URL(`../../../test/replay/histories/c18d3351/${name}.json`, import.meta.url);
-  const history = historyFromJSON(JSON.parse(readFileSync(file, 'utf8'))).events ?? [];
-  const runId = history[0]?.workflowExecutionStartedEventAttributes?.originalExecutionRunId ?? '';
-  return messages(history, { type, runId });
-}
 
 const { started, task, marker, note, timer, signal, update, completed } = events;
 
@@ -100,35 +91,6 @@ test('no text of a history reaches a terminal with its control characters', () =
   );
   expect(texts.length).toBeGreaterThan(30);
   expect(texts.join()).not.toMatch(/[\p{Cc}\p{Cf}]/u);
-});
-
-test('a run of 0.5.0 has its start, its commands and its outcome', () => {
-  expect(readReleased('rollout-finished', 'rollout')).toMatchInlineSnapshot(`
-    [
-      "started: gamedeployment/finished-1/lobby: lobby-srbglkj → lobby-hslkgcg, rollout 1",
-      "signal resume from client \`holdfast-test\`, in the name of \`chaos\` (not verified)",
-      "ended as Completed",
-    ]
-  `);
-  expect(readReleased('hook-run-finished', 'hookRun')).toMatchInlineSnapshot(`
-    [
-      "started: HookRun finished-1/canary-lobby-hslkgcg-4-test",
-      "ended as Successful",
-    ]
-  `);
-  expect(readReleased('compute-node-deleted', 'computeNode')).toMatchInlineSnapshot(`
-    [
-      "started: ComputeNode default/web",
-      "ended as Deleted",
-    ]
-  `);
-  expect(readReleased('release-deleted', 'release')).toMatchInlineSnapshot(`
-    [
-      "started: Release default/deleted",
-      "update resume from client \`holdfast-test\`, in the name of \`admin\` (not verified)",
-      "ended",
-    ]
-  `);
 });
 
 test.each([

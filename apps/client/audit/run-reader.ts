@@ -1,5 +1,4 @@
 /** Collects the entries of one run. It takes the events one by one, so that no history is held in memory. */
-import { NOTES_PATCH, NOTES_ROLLOUT_VERSION } from '../../../core/audit/text.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { printable } from '../../../core/util/printable.ts';
 import {
@@ -10,6 +9,7 @@ import {
   readRejection,
 } from './command-facts.ts';
 import { decode, describeEvent, describeReset, describeResult, describeStart } from './event-facts.ts';
+import { beginsNotes } from './old-formats.ts';
 import { toMs, toPosition } from './position.ts';
 import { AUDITED_KINDS } from './scope.ts';
 import type { AuditEntry, Fact, HistoryEvent, Run } from './types.ts';
@@ -18,13 +18,6 @@ interface PendingCommand extends ReceivedCommand {
   event: HistoryEvent;
   /** The number of the workflow task that handles it. */
   task: number;
-}
-
-function beginsNotes(event: HistoryEvent): boolean {
-  const patch = event.markerRecordedEventAttributes?.details?.['patch-data']?.payloads?.[0];
-  if (patch) return fieldsOf(decode(patch)).id === NOTES_PATCH;
-  const input = event.workflowExecutionStartedEventAttributes?.input?.payloads?.[0];
-  return input !== undefined && Number(fieldsOf(fieldsOf(decode(input)).start).rulesVersion) >= NOTES_ROLLOUT_VERSION;
 }
 
 function objectOf(workflowId: string): Pick<AuditEntry, 'namespace' | 'kind' | 'name'> {
@@ -38,7 +31,6 @@ export class RunReader {
   readonly #commands: PendingCommand[] = [];
   readonly #controllers = new Set<string | null | undefined>();
   #completedTasks = 0;
-  /** A run that was open at the upgrade from 0.5.0 takes notes from some task on. */
   #firstTaskWithNotes = Number.POSITIVE_INFINITY;
   /** A reset copies events from its base run, and then repeats the later commands. The base run has their entries. */
   #phase: 'copied' | 'repeated' | 'own' = 'own';
