@@ -2,12 +2,17 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DENIED_BY_DEFAULT } from '../../../activities/hooks/http/addresses.ts';
+import type { Row } from '../../../apps/client/overview/types.ts';
+import { readAttention, withoutAttention } from '../../../core/outcome/attention.ts';
+import type { StatusWait } from '../../../crds/waiting.ts';
 import { buildEventObject, EVENT_SOURCE, eventTimes, referenceTo } from '../../../kubernetes/event-format.ts';
 import { events, gameDeployments, namespaces } from '../../../kubernetes/resource-types.ts';
+import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../support/webhook-receiver.ts';
-import { serveCheck } from '../release/fixture.ts';
+import { aMember, aRelease, listOf, ringStage, serveCheck } from '../release/fixture.ts';
+import { OPT_IN_FLAGS } from '../upgrade/release.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { notifierIn, receiveEvents, summarize } from './fixture.ts';
 
@@ -18,7 +23,10 @@ const PAUSE = { canary: { steps: [{ partition: 2 }, { pause: { duration: 3_600 }
 const operator = useOperator(
   {
     components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-    prepare: async () => ({ controller: [`--hook-deny=${[...DENIED_BY_DEFAULT, DENIED_HOST].join()}`] }),
+    prepare: async () => ({
+      install: OPT_IN_FLAGS,
+      controller: [...OPT_IN_FLAGS, `--hook-deny=${[...DENIED_BY_DEFAULT, DENIED_HOST].join()}`],
+    }),
   },
   'notifiers,gamedeployments,events',
 );
@@ -193,6 +201,61 @@ test('a change of leader and a Temporal outage neither repeat nor lose a message
   await temporal.start();
   const reasons = (await receiveEvents(receiver, 3)).map(({ data }) => data?.reason);
   expect(reasons).toEqual(['GateFailed', 'ResizeFailed', 'HotPatchFailed']);
+});
+
+test('a new leader completes the statuses of a release before 0.4.0, without an edit or a message', async () => {
+  const { notifier, writeEvent } = await setUp('old');
+  const { apply, get, kubectl } = commandsFor(operator.stack.env, 'old');
+  const receiver = await startReceiver();
+  const applyAll = (version: string) => {
+    const web = aMember('web', { release: '', ring: '', version, kind: 'Deployment' });
+    const annotations = { 'holdfast.dev/canary': JSON.stringify({ steps: [{ pause: {} }] }) };
+    const members = ['test', 'live'].map((ring) => aMember(ring, { release: 'shards', ring, version }));
+    const shards = aRelease('shards', version, [ringStage('test', { pause: {} }), ringStage('live')]);
+    return apply(listOf([{ ...web, metadata: { name: 'web', annotations } }, ...members, shards]));
+  };
+  await applyAll('1');
+  await kubectl('wait', 'release/shards', '--for=condition=Ready', '--timeout=10m');
+  await kubectl('rollout', 'status', 'deployment/web');
+  const readyAtMs = Date.now();
+  await eventually('the next second has begun', () => Date.now() > readyAtMs + 1_000);
+  await notifier.connect(receiver, { events: ['Paused', 'Failed'] });
+  await applyAll('2');
+  await kubectl('annotate', 'gd/lobby', 'holdfast.dev/suspend=true');
+  await receiveEvents(receiver, 3);
+
+  // An idle workload, a member that waits for its Release, a paused canary and a paused Release.
+  const targets = ['gd/lobby', 'gd/live', 'deployment/web', 'release/shards'];
+  const readFields = () =>
+    Promise.all(
+      targets.map(async (target) => {
+        const { conditions, waiting, commands, images } = (await get(target)).status;
+        const waits = (waiting as StatusWait[] | undefined)?.map(({ reason }) => reason);
+        return { verdict: readAttention(conditions)?.reason, waits, commands, images };
+      }),
+    );
+  await operator.controller.kill();
+  const fields = await readFields();
+  expect(fields).toMatchObject([
+    { verdict: 'Suspended', images: ['game:1'] },
+    { waits: ['PausedByRelease'] },
+    { verdict: 'PausedByCanaryPauseStep' },
+    { verdict: 'PausedByStage' },
+  ]);
+  for (const target of targets) {
+    const conditions = withoutAttention((await get(target)).status.conditions);
+    const status = { conditions, waiting: null, commands: null, images: null };
+    await kubectl('patch', target, '--subresource=status', '--type=merge', '--patch', JSON.stringify({ status }));
+  }
+  const { items } = JSON.parse(await operator.holdfast('get', '-n', 'old', '-o', 'json'));
+  const rows = (items as Row[]).filter(({ name }) => name !== 'test');
+  expect(rows.map(({ status }) => status.tone === 'healthy')).toEqual(targets.map(() => false));
+
+  await operator.controller.start();
+  await expect.poll(readFields).toEqual(fields);
+  await writeEvent('GateFailed');
+  await eventually('the last event is sent', () => receiver.requests.some(({ body }) => body.includes('GateFailed')));
+  expect(receiver.requests).toHaveLength(4);
 });
 
 test('no history, status, event, log or metric of the tests above has a URL, a token or a response', async () => {
