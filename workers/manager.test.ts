@@ -61,7 +61,7 @@ class ManagerFixture {
       },
       whileLeading: (task: LeaderTask): void => {
         this.#tasks.push(task);
-        this.#stops?.push(task({ followsRelease: true }));
+        this.#stops?.push(task({ followsStepDown: true }));
       },
       stop: async () => this.stepDown(),
     };
@@ -88,7 +88,7 @@ class ManagerFixture {
   }
 
   lead(): void {
-    this.#stops = this.#tasks.map((task) => task({ followsRelease: true }));
+    this.#stops = this.#tasks.map((task) => task({ followsStepDown: true }));
   }
 
   stepDown(): void {

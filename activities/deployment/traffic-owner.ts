@@ -19,7 +19,7 @@ export const isOwnEntry = ({ manager }: ManagedFieldsEntry): boolean => manager 
 /** An apply that changes no value gets no time. It has joined the managers that set those values, so it counts as later. */
 const timeOf = ({ time }: ManagedFieldsEntry): number => (time ? Date.parse(time) : Number.MAX_SAFE_INTEGER);
 
-/** `hasRival`: another applier has the field in its manifest too. */
+/** `hasOtherApplier`: another applier has the field in its manifest too. */
 function chooseOwner(live: KubernetesObject, { field, appliedWith }: SpecWrite) {
   const entries = managedFieldsOf(live)
     .filter((entry) => !isOwnEntry(entry) && !entry.subresource)
@@ -29,7 +29,7 @@ function chooseOwner(live: KubernetesObject, { field, appliedWith }: SpecWrite) 
     (entry) => isApplier(entry) && appliedWith.some((name) => ownsSpecField(entry, name)),
   );
   const owner = owners.find(isApplier) ?? owners[0] ?? appliers[0];
-  return { owner, hasRival: [...appliers, ...owners.filter(isApplier)].some((entry) => entry !== owner) };
+  return { owner, hasOtherApplier: [...appliers, ...owners.filter(isApplier)].some((entry) => entry !== owner) };
 }
 
 const LAST_APPLIED_PATH = `/metadata/annotations/${LAST_APPLIED_ANNOTATION.replace('/', '~1')}`;
@@ -48,7 +48,7 @@ export class OwnerWriter<T extends KubernetesObject> {
 
   /** Without an owner, Holdfast gets an entry, which the caller must remove. @throws ApiError, a conflict if `live` is outdated. */
   async write(live: T, write: SpecWrite): Promise<T> {
-    const { owner, hasRival } = chooseOwner(live, write);
+    const { owner, hasOtherApplier } = chooseOwner(live, write);
     if (owner === undefined || !isApplier(owner)) {
       const changes = Object.entries(write.values).map(
         ([name, value]): JsonPatchOperation => ({ op: 'add', path: `/spec/${name}`, value }),
@@ -56,7 +56,7 @@ export class OwnerWriter<T extends KubernetesObject> {
       return await this.#patch(live, [isUnchanged(live), ...changes], owner?.manager);
     }
     const applied = await this.#restoreLastApplied(await this.#apply(live, owner, write.values), live);
-    return hasRival ? await this.#release(applied, owner.manager, write.field) : applied;
+    return hasOtherApplier ? await this.#disown(applied, owner.manager, write.field) : applied;
   }
 
   async removeOwnEntry(live: T): Promise<T> {
@@ -93,7 +93,7 @@ export class OwnerWriter<T extends KubernetesObject> {
   }
 
   /** Two appliers can share a field only while they agree on its value. Neither conflicts if nobody owns it. */
-  #release(applied: T, manager: string, field: string): Promise<T> {
+  #disown(applied: T, manager: string, field: string): Promise<T> {
     const index = managedFieldsOf(applied).findIndex((entry) => isApplier(entry) && entry.manager === manager);
     return this.#patchIf(applied, [
       { op: 'test', path: `/metadata/managedFields/${index}/manager`, value: manager },

@@ -102,7 +102,7 @@ export class DeploymentWriter {
     const ports = this.#ports;
     switch (action.type) {
       case 'adopt':
-      case 'release':
+      case 'orphan':
         return await this.#claim(deployment, action.set);
       case 'create':
         return await this.#create(deployment, action.set);

@@ -60,7 +60,7 @@ describe('beside 500 hooks of team-a', () => {
     expect(started).toHaveLength(500);
   });
 
-  test('polls wait near saturation without a rival, but only if teams share the cluster', async () => {
+  test('polls wait near saturation without another team, but only if teams share the cluster', async () => {
     fixture.utilization = 1;
     await advance(1_000);
     await poll('team-a', 1);

@@ -4,7 +4,7 @@ import { observe, observeLocal } from '../workload/observe.ts';
 import type { WorkloadActivities } from '../workload/types.ts';
 import { reportingUnexpected } from '../workload/unexpected-errors.ts';
 import { runMoves } from './moves.ts';
-import { type ReleasePorts, releasePods } from './release.ts';
+import { type CleanupPorts, cleanUpOrphans } from './orphan-cleanup.ts';
 import type { MoveRequest, PodActivities } from './types.ts';
 
 /**
@@ -13,7 +13,7 @@ import type { MoveRequest, PodActivities } from './types.ts';
  * histories easier to read.
  */
 export function createPodActivities(
-  ports: ReleasePorts,
+  ports: CleanupPorts,
 ): PodActivities & Pick<WorkloadActivities, 'observe' | 'lookNow'> {
   const move = (request: MoveRequest) => runMoves(ports, request, currentAttempt());
   return {
@@ -27,6 +27,6 @@ export function createPodActivities(
     updatePodsInPlace: move,
     markPods: move,
     adoptPods: move,
-    releasePods: (request) => releasePods(ports, request, currentAttempt()),
+    releasePods: (request) => cleanUpOrphans(ports, request, currentAttempt()),
   };
 }

@@ -25,7 +25,7 @@ export async function listPods(
 ): Promise<Pod[]> {
   const { namespace, uid = '' } = workload.metadata;
   const listNamespace = () => listShared(client, pods, { namespace, labelSelector: REVISION_LABEL, signal });
-  // With an invalid selector, pods that do not match are not released and still count.
+  // With an invalid selector, pods that do not match are not orphaned and still count.
   if (validateSelector(workload) !== undefined) return await listNamespace();
   const { refill } = stores.pods.in(namespace);
   const labelSelector = [REVISION_LABEL, formatLabelSelector(workload.spec.selector)].filter(Boolean).join(',');
@@ -38,7 +38,7 @@ export async function listPods(
   const names = new Set(selected.map(({ metadata }) => metadata.name));
   const missing = listControlled(stores.pods, workload).filter(({ metadata }) => !names.has(metadata.name));
   // A stale store has most likely missed deletions, and a list of a large namespace would delay their replacement.
-  // Pods that have stopped matching do not count, so their release can wait until the store is fresh.
+  // Pods that have stopped matching do not count, so orphaning them can wait until the store is fresh.
   if (missing.length > MAX_READS_BY_NAME) return stores.pods.in(namespace).isFresh() ? await listNamespace() : selected;
   const read = await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
   const found = [

@@ -93,7 +93,7 @@ function buildBasePatch(item: PatchMove, context: PatchContext): BasePatch {
     case 'adopt':
       return adopt(context.workload);
     case 'release':
-      return release(context.workload);
+      return orphan(context.workload);
   }
 }
 
@@ -203,7 +203,7 @@ function adopt(workload: GameWorkload): BasePatch {
   };
 }
 
-function release({ metadata: { uid: owner } }: GameWorkload): BasePatch {
+function orphan({ metadata: { uid: owner } }: GameWorkload): BasePatch {
   return {
     body: ({ metadata: { uid, resourceVersion } }) => ({
       metadata: {

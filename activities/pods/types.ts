@@ -45,7 +45,7 @@ export interface PodActivities {
   deletePods(request: MoveRequest): Promise<MoveResult>;
   updatePodsInPlace(request: MoveRequest): Promise<MoveResult>;
   markPods(request: MoveRequest): Promise<MoveResult>;
-  /** Adopts orphaned pods, and releases pods that no longer match the selector. */
+  /** Adopts orphaned pods, and orphans pods that no longer match the selector. */
   adoptPods(request: MoveRequest): Promise<MoveResult>;
   /** After an orphaning delete, removes marks and opens the readiness gates of partly updated pods. */
   releasePods(request: { key: WorkloadKey; uid: string }): Promise<void>;

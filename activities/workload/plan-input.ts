@@ -3,7 +3,7 @@
  * server (docs/write-protocol.md). Used by `observe`, by `report` and when moves are replanned.
  */
 
-import { shouldReleasePod } from '../../core/pods/adoption.ts';
+import { shouldOrphanPod } from '../../core/pods/adoption.ts';
 import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import {
   findUpdateRevision,
@@ -294,7 +294,7 @@ const getAlivePodUids = ({ pods }: RelatedObjects): Set<string | undefined> =>
 /** A pod that no longer matches the selector is missing from `pods` too, but no store will ever show it as deleted. */
 function isUnselected({ stores }: Ports, workload: GameWorkload, uid: string): boolean {
   const pod = stores.pods.in(workload.metadata.namespace).getByUid(uid);
-  return pod !== undefined && shouldReleasePod(workload, pod);
+  return pod !== undefined && shouldOrphanPod(workload, pod);
 }
 
 function highestVersions(workload: GameWorkload, related: RelatedObjects): Record<string, string> {

@@ -1,7 +1,7 @@
 /** Reads the objects of one workload, in the same shape from either the stores or a consistent read. */
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
-import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
+import { isAdoptable, type KnownRevisions, shouldOrphanPod } from '../../core/pods/adoption.ts';
 import { hasHostPort } from '../../core/pods/host-ports.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { mountsVolumeClaims } from '../../core/pods/volume-claims.ts';
@@ -26,7 +26,7 @@ export interface RelatedObjects {
   /** Includes `orphans`, the pods to adopt. */
   pods: Pod[];
   orphans: Pod[];
-  /** Pods to release, because they no longer match the selector. Not included in `pods`. */
+  /** Pods to orphan, because they no longer match the selector. Not included in `pods`. */
   unselected: Pod[];
   controllerRevisions: ControllerRevision[];
   hookRuns: HookRun[];
@@ -86,9 +86,9 @@ function classifyPods(
   { controlled, uncontrolled }: FoundPods,
 ): Pick<RelatedObjects, 'pods' | 'orphans' | 'unselected'> {
   const orphans = uncontrolled.filter((pod) => isAdoptable(workload, pod, revisions));
-  const unselected = controlled.filter((pod) => shouldReleasePod(workload, pod));
-  const released = new Set(unselected);
-  const own = released.size === 0 ? controlled : controlled.filter((pod) => !released.has(pod));
+  const unselected = controlled.filter((pod) => shouldOrphanPod(workload, pod));
+  const toOrphan = new Set(unselected);
+  const own = toOrphan.size === 0 ? controlled : controlled.filter((pod) => !toOrphan.has(pod));
   return { pods: [...own, ...orphans], orphans, unselected };
 }
 
@@ -119,7 +119,7 @@ export async function listRelatedObjects(
 }
 
 /**
- * Returns the GameStatefulSet pod names that are held by pods without a controller or by pods to be released. Reads the
+ * Returns the GameStatefulSet pod names that are held by pods without a controller or by pods to be orphaned. Reads the
  * store, because the workload's own pod list omits them.
  */
 export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, unselected }: RelatedObjects): string[] {

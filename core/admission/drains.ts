@@ -26,16 +26,16 @@ interface ReplicaInput {
 /**
  * - `budget`: the PodDisruptionBudget decides.
  * - `block`: game servers need this replica, or its replacement may still start.
- * - `release`: the drain would otherwise never end.
+ * - `allow`: the drain would otherwise never end.
  */
-export function decideLastReplica(input: ReplicaInput): 'budget' | 'block' | 'release' {
+export function decideLastReplica(input: ReplicaInput): 'budget' | 'block' | 'allow' {
   const { pod, replicas, isDrainWaiting, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
   // An only replica gets no replacement until it is evicted. But until then, nothing would stand in for an admission server.
   const isReplaceable = others.length === 0 && !isAdmissionServer(pod);
   if (!isWorking(pod) || isReplaceable || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
   const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < RECOVERY_MS;
-  return isDrainWaiting || others.some(mayStart) ? 'block' : 'release';
+  return isDrainWaiting || others.some(mayStart) ? 'block' : 'allow';
 }
 
 const missingSince = ({ metadata, status }: Pod): string | undefined =>

@@ -116,7 +116,7 @@ function planWrite(snapshot: Snapshot, status: DeploymentStatus): DeploymentActi
 function planClaim({ deployment, replicaSets }: DeploymentInput): DeploymentAction | undefined {
   for (const set of replicaSets) {
     const isSelected = matchesLabelSelector(deployment.spec.selector, set.metadata.labels);
-    if (hasController(set) && !isSelected) return { type: 'release', set };
+    if (hasController(set) && !isSelected) return { type: 'orphan', set };
     if (!hasController(set) && isSelected && !isTerminating(set)) return { type: 'adopt', set };
   }
   return undefined;

@@ -81,7 +81,7 @@ export type TrafficAction =
 
 /** `afterOldPods`: the Recreate strategy may add pods only once no pod of these ReplicaSets is running. */
 export type DeploymentAction =
-  | { type: 'adopt' | 'release' | 'delete'; set: ReplicaSet }
+  | { type: 'adopt' | 'orphan' | 'delete'; set: ReplicaSet }
   | { type: 'create'; set: ReplicaSet; afterOldPods?: ReplicaSet[] }
   | { type: 'update'; updates: ReplicaSetUpdate[]; afterOldPods?: ReplicaSet[] }
   | { type: 'roll-back'; template?: PodTemplateSpec; annotations: KeyChanges; event: EventNote }

@@ -101,11 +101,11 @@ export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
   if (hasController(pod))
     return toPatch(pod, remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
   // A StatefulSet that is created again may delete the pod as soon as it has adopted it.
-  return hasGuard ? toPatch(pod, remove(HELD_LABEL), {}) : planRelease(pod);
+  return hasGuard ? toPatch(pod, remove(HELD_LABEL), {}) : planUnguard(pod);
 }
 
 /** Removes all that Holdfast has written on a pod. That change also wakes its controller. */
-export function planRelease(pod: Pod): object | undefined {
+export function planUnguard(pod: Pod): object | undefined {
   return toPatch(
     pod,
     remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL),

@@ -40,4 +40,4 @@ export const hasUnseenPlayers = (pod: Pod, workload: WorkloadOrGuard): boolean =
 export const describeUnseen = (names: readonly string[]): string =>
   `the players of ${names.length === 1 ? 'pod' : 'pods'} ${truncateList(names.toSorted(), MAX_NAMES)} cannot be seen`;
 
-export const HOW_TO_RELEASE = 'correct spec.players, set its maxWaitSeconds, or delete the pod';
+export const HOW_TO_LET_GO = 'correct spec.players, set its maxWaitSeconds, or delete the pod';

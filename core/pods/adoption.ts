@@ -1,5 +1,5 @@
 /**
- * Decides which orphaned pods a workload adopts, and which of its own pods it releases. Adoption also checks the pod's
+ * Decides which orphaned pods a workload adopts, and which of its own pods it orphans. Adoption also checks the pod's
  * revision, because two workloads of different kinds may share a name and a selector.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -53,9 +53,9 @@ export function hasWorkloadIdentity(kind: GameWorkload['kind'], name: string, { 
 
 /**
  * Whether an owned pod no longer matches the selector. Always false if the template does not match the selector either,
- * because every new pod would then be released immediately.
+ * because every new pod would then be orphaned immediately.
  */
-export const shouldReleasePod = (workload: GameWorkload, pod: Pod): boolean =>
+export const shouldOrphanPod = (workload: GameWorkload, pod: Pod): boolean =>
   !isTerminating(pod) &&
   !selects(workload, pod) &&
   matchesLabelSelector(workload.spec.selector, workload.spec.template.metadata?.labels);

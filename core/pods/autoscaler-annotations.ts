@@ -28,7 +28,7 @@ export function managedKeysOf({ metadata }: Pod): string[] {
 }
 
 /** Adds to the annotations that a new template writes in place, so that Holdfast stops maintaining those. */
-export function withManagedKeysReleased(pod: Pod, written: Record<string, string | null>): typeof written {
+export function withManagedKeysDisowned(pod: Pod, written: Record<string, string | null>): typeof written {
   const managed = managedKeysOf(pod);
   const kept = managed.filter((key) => !(key in written));
   return kept.length === managed.length ? written : { ...written, [AUTOSCALER_ANNOTATIONS]: formatManagedKeys(kept) };

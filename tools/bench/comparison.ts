@@ -26,8 +26,8 @@ export function formatComparison<T extends Turn>(turns: readonly T[], lines: rea
     if (columns.flat().length === 0) return [];
     return [[label, ...columns.map((values) => (values.length > 0 ? formatSpread(values, digits) : '-')), aim]];
   };
-  const ratioOf = (value: Line<T>['value'], turn: T, rival: Contender): number | undefined => {
-    const other = turns.find(({ contender, round }) => contender === rival && round === turn.round);
+  const ratioOf = (value: Line<T>['value'], turn: T, baseline: Contender): number | undefined => {
+    const other = turns.find(({ contender, round }) => contender === baseline && round === turn.round);
     const [own, base] = [value(turn), other && value(other)];
     return own === undefined || !base || turn === other ? undefined : own / base;
   };

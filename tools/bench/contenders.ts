@@ -78,7 +78,7 @@ async function startContender(
   log: Log,
 ): Promise<ServerProcess[]> {
   if (!isHoldfast(contender)) {
-    // Even without workloads, Holdfast would take CPU time from its rival.
+    // Even without workloads, Holdfast would take CPU time from the other operator.
     await controller.stop();
     await stack.process('temporal').stop();
     if (contender === 'native') return [await startNativeControllers(stack, NATIVE_CONTROLLERS)];

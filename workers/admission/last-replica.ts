@@ -49,7 +49,7 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     });
     if (decision === 'block') return { allowed: false, message: describeBlockedEviction(pod) };
     // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
-    if (decision === 'release' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {
+    if (decision === 'allow' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {
       await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });
       asked.delete(component);
     }

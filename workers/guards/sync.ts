@@ -8,7 +8,7 @@ import {
   type GuardState,
   planDisowned,
   planPodPatch,
-  planRelease,
+  planUnguard,
   WAKE_INTERVAL_MS,
 } from '../../core/guards/pods.ts';
 import { guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
@@ -46,11 +46,11 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
 
 /** The guard need not exist any more. */
 export async function syncGuard(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<Requeue> {
-  // A pod that cannot be released must not keep a new one unprotected.
+  // A pod that cannot be unguarded must not keep a new one unprotected.
   try {
     return await protectPods(ports, key, signal);
   } finally {
-    await releasePods(ports, key, signal);
+    await unguardPods(ports, key, signal);
   }
 }
 
@@ -58,7 +58,7 @@ export async function syncGuard(ports: GuardPorts, key: Key, signal: AbortSignal
 const listActive = (ports: GuardPorts, guard: PlayerGuard | undefined): Pod[] | undefined =>
   guard && !isTerminating(guard) ? ports.listSelected(guard)?.filter(isActive) : undefined;
 
-async function releasePods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<void> {
+async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<void> {
   const { guardStores } = ports;
   const guards = guardStores.guards.in(key.namespace).list();
   const guard = guardStores.guards.get(key);
@@ -67,7 +67,7 @@ async function releasePods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const left = labeled.filter((pod) => guardNameOf(pod) === key.name && listGuards(guards, pod).length === 0);
   await settleEach(left, async (pod) => {
     await withdraw(ports, listRemovalRuns(ports.stores, pod).filter(guardNameOf), signal);
-    await patchPod(ports, pod, nativeOwnerOf(pod) ? planRelease(pod) : planDisowned(pod, guard !== undefined), signal);
+    await patchPod(ports, pod, nativeOwnerOf(pod) ? planUnguard(pod) : planDisowned(pod, guard !== undefined), signal);
   });
   if (guard === undefined || selected !== undefined)
     await withdraw(ports, listLeftOverRuns(ports, key, [...labeled, ...(selected ?? [])]), signal);
@@ -92,7 +92,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
 }
 
-/** A review can create a run just as its pod is released, and the cache may lack a run at that moment. */
+/** A review can create a run just as its pod loses its guard, and the cache may lack a run at that moment. */
 function listLeftOverRuns({ stores }: GuardPorts, { namespace, name }: Key, guarded: readonly Pod[]): HookRun[] {
   const uids = new Set(guarded.map(({ metadata }) => metadata.uid));
   const runs = stores.hookRuns.in(namespace).list();

@@ -43,7 +43,7 @@ export function runGuards(ports: TaskPorts): () => void {
     failureMessage: 'failed to reconcile a PlayerGuard; retrying',
     concurrency: CONCURRENT_GUARDS,
     resyncMs: RESYNC_MS,
-    // A pod must not be released because its guard has yet to be listed.
+    // A pod must not lose its guard because that has yet to be listed.
     isEnabled: () => guardStores.guards.isSynced && !ports.isStandby(),
     list: () => [...guardStores.guards.list().map(keyOf), ...guardStores.pods.list().flatMap(namedBy)],
     watch: (queue) => [

@@ -64,14 +64,14 @@ test('the first replica leads for as long as it renews', async () => {
   expect([first.isLeader, second.isLeader, lease.holder]).toEqual([true, false, 'a']);
 });
 
-test.each([true, false])('a term knows whether it follows a release: %s', async (followsRelease) => {
+test.each([true, false])('a term knows whether it follows a step-down: %s', async (followsStepDown) => {
   const [first, second] = [await startReplica('a'), await startReplica('b')];
   const task = vi.fn(() => () => {});
   second.election.whileLeading(task);
-  if (followsRelease) await first.election.stop();
+  if (followsStepDown) await first.election.stop();
   else first.isCutOff = true;
   await pass(15);
-  expect(task).toHaveBeenCalledExactlyOnceWith({ followsRelease });
+  expect(task).toHaveBeenCalledExactlyOnceWith({ followsStepDown });
 });
 
 test('a leader that cannot renew steps down before another takes over', async () => {

@@ -54,7 +54,7 @@ export interface LeaderElectionOptions {
 
 export interface Term {
   /** The Lease was free, so the previous leader has already stopped. Otherwise it may work until its renew deadline. */
-  followsRelease: boolean;
+  followsStepDown: boolean;
 }
 
 /** Starts work that only the leader does. Returns the function that stops it, which must not throw. */
@@ -65,7 +65,7 @@ export class LeaderElection {
   readonly #tasks: LeaderTask[] = [];
   /** Stops the running tasks. Undefined unless this process leads. */
   #stops: (() => void)[] | undefined;
-  #term: Term = { followsRelease: false };
+  #term: Term = { followsStepDown: false };
   readonly #standbyListeners: ((isStandby: boolean) => void)[] = [];
   /** Undefined until the Lease has been read. */
   #isStandby: boolean | undefined;
@@ -167,7 +167,7 @@ export class LeaderElection {
       isWithoutTemporal: temporal.problem !== undefined,
       temporalCause: temporal.cause,
     });
-    if (record.holder !== holder) this.#term = { followsRelease: record.holder === '' };
+    if (record.holder !== holder) this.#term = { followsStepDown: record.holder === '' };
     this.#setStandby(false);
     this.#leadUntil(nowMs + RENEW_DEADLINE_MS);
   }

@@ -48,7 +48,7 @@ beforeEach(() => {
     temporal,
     createFallbackCheck(temporal, 30_000),
   );
-  endTerm = mode.lead({ followsRelease: false });
+  endTerm = mode.lead({ followsStepDown: false });
 });
 afterEach(() => {
   endTerm();
@@ -113,7 +113,7 @@ test("removes another leader's condition only with Temporal, and after that lead
   expect(hasOutageCondition(workload())).toBe(true);
   endTerm();
   downSinceMs = undefined;
-  endTerm = mode.lead({ followsRelease: false });
+  endTerm = mode.lead({ followsStepDown: false });
   await pass(12);
   expect(hasOutageCondition(workload())).toBe(true);
   await pass(6);
@@ -124,7 +124,7 @@ test('waits only for the last creates of a leader that has released the Lease, a
   edit({ status: withOutageCondition(workload(), NOW) });
   endTerm();
   downSinceMs = undefined;
-  endTerm = mode.lead({ followsRelease: true });
+  endTerm = mode.lead({ followsStepDown: true });
   await pass(5);
   expect(hasOutageCondition(workload())).toBe(true);
   await pass(2);
@@ -154,7 +154,7 @@ test.each(['the same', 'a new'])(
     downSinceMs = undefined;
     if (leader === 'a new') {
       endTerm();
-      endTerm = mode.lead({ followsRelease: true });
+      endTerm = mode.lead({ followsStepDown: true });
     }
     await pass(20);
     fixture.cluster.remove('pods', 'a');

@@ -30,7 +30,7 @@ const MAX_CONCURRENT = 200;
 type Temporal = Pick<TemporalHealthCheck, 'wasReachableAfter'>;
 
 /** Stand in for the workflow with this finding, or give the workload back to it. `wait` until that is safe. */
-type Duty = OutageFinding | 'release' | 'wait';
+type Duty = OutageFinding | 'hand-back' | 'wait';
 
 interface Entry {
   reconciler: OutageReconciler;
@@ -59,10 +59,10 @@ export class OutageMode {
   }
 
   /** Called each time this process becomes the leader. Returns the function that ends the term. */
-  lead({ followsRelease }: Term): () => void {
+  lead({ followsStepDown }: Term): () => void {
     const { stores, log, monotonicMs } = this.#ports;
     // A leader that lost the Lease for lack of Temporal may still be creating pods until its renew deadline.
-    const releasesFromMs = monotonicMs() + (followsRelease ? 0 : RENEW_DEADLINE_MS + HAND_OVER_MS);
+    const handsBackFromMs = monotonicMs() + (followsStepDown ? 0 : RENEW_DEADLINE_MS + HAND_OVER_MS);
     const delayedFleets = new DelayedFleets(this.#ports);
     let queue: Queue;
     const onChange = (workload: GameWorkload | undefined): void => {
@@ -84,7 +84,7 @@ export class OutageMode {
       },
       list: () => {
         this.#follow(this.#isDue);
-        return this.#track(this.#listDuties(delayedFleets, releasesFromMs), queue);
+        return this.#track(this.#listDuties(delayedFleets, handsBackFromMs), queue);
       },
       reconcile: (key, signal) => this.#reconcile(key, signal),
     });
@@ -95,16 +95,16 @@ export class OutageMode {
     };
   }
 
-  #listDuties(delayedFleets: DelayedFleets, releasesFromMs: number): [GameWorkload, Duty][] {
+  #listDuties(delayedFleets: DelayedFleets, handsBackFromMs: number): [GameWorkload, Duty][] {
     const { stores, monotonicMs } = this.#ports;
     if (!Object.values(stores).every((store) => store.isSynced)) return [];
     const workloads = listCachedWorkloads(stores);
     if (this.#outage !== undefined)
       return workloads.filter((each) => this.#isActive || fleetOf(each)).map((each) => [each, OUTAGE_FINDING]);
     const nowMs = monotonicMs();
-    const mayRelease = nowMs >= releasesFromMs && this.#temporal.wasReachableAfter(nowMs - AVAILABLE_FOR_MS);
+    const mayHandBack = nowMs >= handsBackFromMs && this.#temporal.wasReachableAfter(nowMs - AVAILABLE_FOR_MS);
     const delayed = new Set(delayedFleets.list());
-    const otherwise = mayRelease ? 'release' : 'wait';
+    const otherwise = mayHandBack ? 'hand-back' : 'wait';
     return workloads
       .filter((each) => delayed.has(each) || hasOutageCondition(each))
       .map((each) => [each, delayed.has(each) ? DELAY_FINDING : otherwise]);
@@ -142,7 +142,7 @@ export class OutageMode {
     const entry = this.#entries.get(uid);
     if (entry === undefined || entry.duty === 'wait') return undefined;
     const { reconciler, duty } = entry;
-    if (duty === 'release') return await reconciler.release(term).then(() => undefined);
+    if (duty === 'hand-back') return await reconciler.handBack(term).then(() => undefined);
     const signal = duty === OUTAGE_FINDING ? this.#outage?.signal : term;
     if (signal === undefined) return undefined;
     try {

@@ -86,7 +86,7 @@ export class OutageReconciler {
   }
 
   /** Removes the condition once the workflow's caches have had time to show every pod. @throws ApiError. */
-  async release(signal: AbortSignal): Promise<void> {
+  async handBack(signal: AbortSignal): Promise<void> {
     const nowMs = this.#ports.monotonicMs();
     this.#lockedAtMs ??= nowMs;
     if (nowMs < Math.max(this.#lockedAtMs, this.#lastWaveAtMs) + HAND_OVER_MS) return;

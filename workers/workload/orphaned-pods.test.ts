@@ -3,7 +3,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
-import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
+import { findOwnersOfOrphansToCleanUp } from './orphaned-pods.ts';
 
 const MARKED = { 'holdfast.dev/move': '{}' };
 const asStatefulSetPod = (pod: Pod): Pod => {
@@ -24,17 +24,17 @@ test.each<[string, (fixture: PodActivityFixture) => unknown, string[]]>([
   const fixture = new PodActivityFixture();
   fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(MARKED).build());
   change(fixture);
-  expect(findOwnersOfUnreleasedPods(fixture.cluster.stores)).toEqual(want);
+  expect(findOwnersOfOrphansToCleanUp(fixture.cluster.stores)).toEqual(want);
 });
 
-test('returns each workload of either kind once, and ignores pods that need no release', () => {
+test('returns each workload of either kind once, and ignores pods that need no cleanup', () => {
   const fixture = new PodActivityFixture();
   fixture.cluster.remove('gamedeployments', 'lobby');
   fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(MARKED).build());
   fixture.cluster.put('pods', aPod('r1', 'lobby-b').annotated(MARKED).build());
   fixture.cluster.put('pods', asStatefulSetPod(aStatefulPod(3, 'r1').annotated(MARKED).build()));
   fixture.cluster.put('pods', aPod('r1', 'arena-c').build());
-  expect(findOwnersOfUnreleasedPods(fixture.cluster.stores)).toEqual([
+  expect(findOwnersOfOrphansToCleanUp(fixture.cluster.stores)).toEqual([
     'gamedeployment/default/lobby',
     'gamestatefulset/default/lobby',
   ]);

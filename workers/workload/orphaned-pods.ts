@@ -1,10 +1,10 @@
 /**
  * Finds pods that outlived their workload and still have a move annotation or a False readiness gate. This happens if
- * the workflow was terminated before releasing them, or if the API server kept rejecting the release. The resync uses
- * this to release them eventually.
+ * the workflow was terminated before cleaning them up, or if the API server kept rejecting the cleanup. The resync uses
+ * this to clean them up eventually.
  */
 
-import { needsRelease } from '../../activities/pods/release.ts';
+import { needsOrphanCleanup } from '../../activities/pods/orphan-cleanup.ts';
 import { ORPHAN_INDEX, type Stores } from '../../activities/ports.ts';
 import { workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
@@ -13,23 +13,23 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { workloadId } from '../../workflows/ids.ts';
 
 const getFormerOwnerKey = (pod: Pod): string | undefined => {
-  const formerOwner = needsRelease(pod) ? inferPodCreator(pod) : undefined;
+  const formerOwner = needsOrphanCleanup(pod) ? inferPodCreator(pod) : undefined;
   return formerOwner === undefined ? undefined : workloadId(formerOwner);
 };
 
-/** Returns the keys of deleted workloads with unreleased pods. A recreated workload adopts its pods instead. */
-export function findOwnersOfUnreleasedPods(stores: Stores): string[] {
+/** Returns the keys of deleted workloads whose pods need a cleanup. A recreated workload adopts its pods instead. */
+export function findOwnersOfOrphansToCleanUp(stores: Stores): string[] {
   const isOwnerDeleted = (pod: Pod) => {
     const formerOwner = inferPodCreator(pod);
     return formerOwner !== undefined && workloadStoreOf(stores, formerOwner.kind).get(formerOwner) === undefined;
   };
   const keys = stores.pods
     .list()
-    .filter((pod) => needsRelease(pod) && isOwnerDeleted(pod))
+    .filter((pod) => needsOrphanCleanup(pod) && isOwnerDeleted(pod))
     .map(getFormerOwnerKey);
   return [...new Set(keys)].filter((key) => key !== undefined);
 }
 
 /** Only meaningful for a workload that has been deleted. */
-export const hasUnreleasedPods = ({ pods }: Stores, key: WorkloadKey): boolean =>
+export const hasOrphansToCleanUp = ({ pods }: Stores, key: WorkloadKey): boolean =>
   [...pods.in(key.namespace).byIndex(ORPHAN_INDEX)].some((pod) => getFormerOwnerKey(pod) === workloadId(key));

@@ -3,7 +3,7 @@
 import type { Stores } from '../../activities/ports.ts';
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { isClaimed, isReserved, isRetired } from '../../core/claims/claim.ts';
-import { shouldReleasePod } from '../../core/pods/adoption.ts';
+import { shouldOrphanPod } from '../../core/pods/adoption.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, hasController } from '../../core/util/ownership.ts';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
@@ -21,7 +21,7 @@ export function changesMembership(stores: Stores, change: StoreChange<Pod>): boo
   return hasChanged(change, (pod) => {
     const { uid, annotations = {} } = pod.metadata;
     return JSON.stringify([
-      ...[uid, controllerOf(pod)?.uid, owner !== undefined && shouldReleasePod(owner, pod)],
+      ...[uid, controllerOf(pod)?.uid, owner !== undefined && shouldOrphanPod(owner, pod)],
       ...[isTerminating(pod), isTerminal(pod), isClaimed(pod), isReserved(pod), isRetired(pod)],
       annotations[NODE_LOST_ANNOTATION],
     ]);

@@ -17,7 +17,7 @@ import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
+import { findOwnersOfOrphansToCleanUp } from './orphaned-pods.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { workloadKey } from './queue-keys.ts';
 
@@ -25,7 +25,7 @@ import { workloadKey } from './queue-keys.ts';
 const SLICE_MS = 20;
 
 export async function findStaleKeys(ports: Ports): Promise<string[]> {
-  return [...(await findStaleWorkloads(ports)), ...findOwnersOfUnreleasedPods(ports.stores)];
+  return [...(await findStaleWorkloads(ports)), ...findOwnersOfOrphansToCleanUp(ports.stores)];
 }
 
 async function findStaleWorkloads(ports: Ports): Promise<string[]> {

@@ -3,7 +3,7 @@ import type { Stores } from '../../activities/ports.ts';
 import { type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { buildWake, type Controller } from '../dispatch/controller.ts';
-import { hasUnreleasedPods } from './orphaned-pods.ts';
+import { hasOrphansToCleanUp } from './orphaned-pods.ts';
 import { WORKLOAD_IDS } from './queue-keys.ts';
 
 export const describeWorkloadWorkflow = (stores: Stores): Controller<WorkloadKind>['workflow'] => ({
@@ -12,7 +12,7 @@ export const describeWorkloadWorkflow = (stores: Stores): Controller<WorkloadKin
   ids: WORKLOAD_IDS,
   start(key, request) {
     const object = workloadStoreOf(stores, key.kind).get(key);
-    if (object === undefined && !hasUnreleasedPods(stores, key)) return 'deleted';
+    if (object === undefined && !hasOrphansToCleanUp(stores, key)) return 'deleted';
     return {
       args: [object === undefined ? { key, isLeftBehind: true } : { key }],
       wake: buildWake(object, request.reason),

@@ -37,8 +37,8 @@ import type { WorkloadContext } from './context.ts';
 import { renderWorkloadDetails } from './details.ts';
 import { registerHandlers } from './handlers.ts';
 import { observeNext } from './observer.ts';
+import { cleanUpOrphanedPods } from './orphan-cleanup.ts';
 import { recordTemplate } from './record-revision.ts';
-import { releaseOrphanedPods } from './release-pods.ts';
 import { buildObserveRequest } from './requests.ts';
 import { beginRollout, endRollout, ensureRolloutRunning, signalProgress, signalSpecChange } from './rollout-client.ts';
 import { syncSpecPause } from './spec-pause.ts';
@@ -58,7 +58,7 @@ const FIRST_ALLOWANCE_TIMEOUT_MS = 3_000;
 
 export interface WorkloadArgs {
   key: WorkloadKey;
-  /** The object is already deleted, and the workflow was started only to release its orphaned pods. */
+  /** The object is already deleted, and the workflow was started only to clean up its orphaned pods. */
   isLeftBehind?: true;
   /** State of the previous run. Only continue-as-new sets it. */
   carried?: CarriedState;
@@ -298,7 +298,7 @@ class Reconciler {
   /** Cleans up after the object. Starts with empty state if a new object has, or may have, the same name. */
   async #finish({ gone }: WorkloadObservation): Promise<void> {
     await endRollout(this.#context);
-    if (this.#state.uid !== '' || this.#hasOrphanedPods) await releaseOrphanedPods(this.#key, this.#state.uid);
+    if (this.#state.uid !== '' || this.#hasOrphanedPods) await cleanUpOrphanedPods(this.#key, this.#state.uid);
     if (!gone || this.#pending.needsReconcile) await continueAsNew({ key: this.#key });
   }
 }

@@ -1,5 +1,5 @@
 /** What `holdfast abort` says about the servers that do not answer the query of `spec.players`. */
-import { describeUnseen, HOW_TO_RELEASE, hasUnseenPlayers } from '../../../core/players/unseen.ts';
+import { describeUnseen, HOW_TO_LET_GO, hasUnseenPlayers } from '../../../core/players/unseen.ts';
 import { isNeverOccupied } from '../../../core/pods/player-state.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -18,7 +18,7 @@ function describeUnseenAtAbort(workload: GameWorkload, pods: readonly Pod[]): st
   return [
     ...describe(
       unseen.filter((pod) => !isNeverOccupied(pod)),
-      `Such a server may have players, so it is kept. To let it go, ${HOW_TO_RELEASE}.`,
+      `Such a server may have players, so it is kept. To let it go, ${HOW_TO_LET_GO}.`,
     ),
     ...describe(
       unseen.filter(isNeverOccupied),

@@ -18,7 +18,7 @@ import {
   REVISION_LABEL,
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
-import { withManagedKeysReleased } from '../autoscaler-annotations.ts';
+import { withManagedKeysDisowned } from '../autoscaler-annotations.ts';
 import { buildContainersPatch } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
@@ -90,7 +90,7 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
   return {
     labels: changedKeys(before?.labels, to.metadata?.labels),
     annotations: {
-      ...withManagedKeysReleased(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
+      ...withManagedKeysDisowned(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
       ...changedKeys(recordDefaultContainer(before), recordDefaultContainer(to.metadata)),
     },
   };

@@ -1,4 +1,4 @@
-/** Adopts matching orphans and releases pods that no longer match the selector. Neither move disrupts the pod. */
+/** Adopts matching orphans and orphans pods that no longer match the selector. Neither move disrupts the pod. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';

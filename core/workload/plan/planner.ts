@@ -229,7 +229,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   const progress = planInPlaceProgress(snapshot, update.chosen, busyUids);
   const withProgress = [...withExtras, ...progress.moves];
 
-  // Remove stale marks, run post-update hooks, release unselected pods and fence unresolved writes.
+  // Remove stale marks, run post-update hooks, orphan unselected pods and fence unresolved writes.
   const unmarks = planUnmarks(snapshot, {
     toDelete,
     update,

@@ -5,7 +5,7 @@ import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
-import { describeUnseen, HOW_TO_RELEASE, hasUnseenPlayers, isReadyWithoutCount } from '../../players/unseen.ts';
+import { describeUnseen, HOW_TO_LET_GO, hasUnseenPlayers, isReadyWithoutCount } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
 import { patchStageOf } from '../../pods/in-place/state.ts';
 import { isNeverOccupied, playerStateOf } from '../../pods/player-state.ts';
@@ -79,7 +79,7 @@ function describeSilence(pod: Pod, workload: GameWorkload): string {
   if (!isAnyRunning(pod, classifyContainers(pod, workload).likely))
     return `${kept}. If its game has stopped, name only the game in spec.players.containers`;
   return isReadyWithoutCount(pod)
-    ? `${kept}. Its readiness probe has passed. To let it go, ${HOW_TO_RELEASE}`
+    ? `${kept}. Its readiness probe has passed. To let it go, ${HOW_TO_LET_GO}`
     : `${kept}. If its game hangs, delete the pod`;
 }
 

@@ -214,7 +214,7 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   omitted?: OmittedPods;
   /** The subset of `pods` without a controller. They are adopted before any other move. */
   orphans?: Pod[];
-  /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
+  /** Owned pods that no longer match the selector and must be orphaned. Not included in `pods`. */
   unselected?: Pod[];
   /** Pods of other owners, or of none, that may use a new pod's claims. Read only if a create or an update depends on them. */
   otherPods?: Pod[];

@@ -1,8 +1,8 @@
 /** Creates, updates and deletes the pods of a GameDeployment on a real API server. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { cleanUpOrphans } from '../../../activities/pods/orphan-cleanup.ts';
 import { openReadinessGate } from '../../../activities/pods/readiness-gate.ts';
-import { releasePods } from '../../../activities/pods/release.ts';
 import { buildReadinessGateOffPatch, buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
 import { conditionOf, getReadinessGateState, isReady, revisionOf } from '../../../core/pods/predicates.ts';
@@ -260,7 +260,7 @@ describe('a deleted workload', () => {
     await eventually('the object is gone', async () => (await driver.observe()).gone);
     const key = { kind: 'GameDeployment' as const, ...ref };
     const recorder = { record: () => undefined };
-    await releasePods({ ...controller.ports, recorder }, { key, uid }, anAttempt());
+    await cleanUpOrphans({ ...controller.ports, recorder }, { key, uid }, anAttempt());
     const items = await driver.pods();
     expect(items.map((pod) => [getReadinessGateState(pod), imagesOf([pod])])).toEqual(
       Array(2).fill(['open', ['game:1']]),

@@ -22,7 +22,7 @@ import type { DeploymentSnapshot } from './types.ts';
 
 /**
  * Counts the pods that need no replacement yet. A Failed pod counts until it is deleted, which is how failed-starts/
- * paces its replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
+ * paces its replacement. A pod that is to be orphaned counts until then, because the pod limit covers all owned pods.
  */
 function countOccupied({ active, terminal, input }: DeploymentSnapshot): number {
   return active.length + input.issued.length + terminal.length + (input.unselected ?? []).filter(isActive).length;

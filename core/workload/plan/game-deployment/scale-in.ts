@@ -54,8 +54,8 @@ function countPausedSurgeDeletes(
 /** Counts the stuck updated pods to delete in place of old pods that the budget keeps in service. */
 function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candidates, fromOld: number): number {
   const { free } = snapshot.budget;
-  const releasable = old.filter(({ isServing, mark }) => !isServing || mark !== undefined).length + Math.max(0, free);
-  const kept = fromOld - releasable;
+  const deletable = old.filter(({ isServing, mark }) => !isServing || mark !== undefined).length + Math.max(0, free);
+  const kept = fromOld - deletable;
   return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, snapshot.input.nowMs)).length);
 }
 

@@ -23,6 +23,6 @@ export const guardExcuses = new Excuses({
     'A forged review can start a hook early, but only on a cordoned node, or for a pod that is outdated or whose owner has too many.',
   ),
   // Waits that need a person
-  personReleasesSilentPod: guards('A server that has answered and then falls silent is kept'),
+  personLetsSilentPodGo: guards('A server that has answered and then falls silent is kept'),
   queryNotProven: guards('and so is a first version that hangs and has no probe'),
 });

@@ -276,7 +276,7 @@ export class Promises {
     const needsPerson = isMute && !this.#goesByItself(pod);
     const isWanted = by !== undefined || this.#cluster.runsOf(pod).length > 0;
     if (isWanted && needsPerson && !isAnnotated(pod) && this.#asksForPerson(pod)) {
-      guardExcuses.apply({ personReleasesSilentPod: facts.hasAnswered || facts.hasShownLife, queryNotProven: true });
+      guardExcuses.apply({ personLetsSilentPodGo: facts.hasAnswered || facts.hasShownLife, queryNotProven: true });
       this.#cluster.annotate(pod);
     }
     const own = by === 'drain' ? LIMITS.eviction : LIMITS.stop;

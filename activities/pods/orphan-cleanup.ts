@@ -22,7 +22,7 @@ import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
-export interface ReleasePorts extends Ports {
+export interface CleanupPorts extends Ports {
   recorder: Pick<EventRecorder, 'record'>;
 }
 
@@ -33,12 +33,12 @@ const RESTART_TIMEOUT_MS = 40_000;
 const POLL_INTERVAL_MS = 1_000;
 
 /**
- * Loops until all pods are released.
+ * Loops until all pods are cleaned up.
  * @throws ApiError if pods cannot be listed.
- * @throws Error if some pods were not released in time, so that Temporal retries. Each of them gets a warning event.
+ * @throws Error if some pods were not cleaned up in time, so that Temporal retries. Each of them gets a warning event.
  */
-export async function releasePods(
-  ports: ReleasePorts,
+export async function cleanUpOrphans(
+  ports: CleanupPorts,
   request: { key: WorkloadKey; uid: string },
   attempt: Attempt,
 ): Promise<void> {
@@ -47,16 +47,16 @@ export async function releasePods(
     const endsAt = ports.monotonicMs() + RESTART_TIMEOUT_MS;
     const tools = { client: ports.client, nowMs: ports.nowMs, fence: { isOpen: () => !signal.aborted } };
     for (;;) {
-      const unreleased = await listUnreleasedPods(ports, request.key, signal);
-      if (unreleased.length === 0) return;
+      const remaining = await listPodsToCleanUp(ports, request.key, signal);
+      if (remaining.length === 0) return;
       const isTimedOut = ports.monotonicMs() >= endsAt;
       // Only wait for restarts in progress. Containers still pending in an ordered update keep their old image.
-      const canRelease = (pod: Pod) => isTimedOut || patchStageOf(pod, ports.nowMs()).stage !== 'restarting';
-      const due = unreleased.filter(canRelease);
-      const failures = await Promise.all(due.map((pod) => release(ports, tools, pod)));
+      const canCleanUp = (pod: Pod) => isTimedOut || patchStageOf(pod, ports.nowMs()).stage !== 'restarting';
+      const due = remaining.filter(canCleanUp);
+      const failures = await Promise.all(due.map((pod) => cleanUp(ports, tools, pod)));
       if (isTimedOut && failures.some((failure) => failure !== null)) {
         for (const [index, pod] of due.entries())
-          recordReleaseFailure(ports, request.key, pod, failures[index] ?? null);
+          recordCleanupFailure(ports, request.key, pod, failures[index] ?? null);
         throw new Error(`pods of ${request.key.name} could not be released yet`);
       }
       await delay(POLL_INTERVAL_MS, undefined, { signal });
@@ -64,21 +64,21 @@ export async function releasePods(
   });
 }
 
-/** Lists the pods that need release and whose names match the workload. */
-async function listUnreleasedPods({ client }: Ports, key: WorkloadKey, signal: AbortSignal): Promise<Pod[]> {
+/** Lists the pods that need a cleanup and whose names match the workload. */
+async function listPodsToCleanUp({ client }: Ports, key: WorkloadKey, signal: AbortSignal): Promise<Pod[]> {
   const { namespace, kind, name } = key;
   const items = await listShared(client, podType, { namespace, labelSelector: identityLabelOf(kind), signal });
   return items.filter((pod) => {
-    return needsRelease(pod) && hasWorkloadIdentity(kind, name, pod);
+    return needsOrphanCleanup(pod) && hasWorkloadIdentity(kind, name, pod);
   });
 }
 
 /** Whether an orphaned pod still has a mark, or a readiness gate that is not True. */
-export const needsRelease = (pod: Pod): boolean =>
+export const needsOrphanCleanup = (pod: Pod): boolean =>
   !hasController(pod) && isActive(pod) && (isMarked(pod) || isGateBlocking(pod));
 
-function recordReleaseFailure(
-  { recorder }: ReleasePorts,
+function recordCleanupFailure(
+  { recorder }: CleanupPorts,
   { kind, name }: WorkloadKey,
   pod: Pod,
   failure: string | null,
@@ -96,8 +96,8 @@ const isMarked = ({ metadata }: Pod): boolean =>
 const isGateBlocking = (pod: Pod): boolean =>
   getReadinessGateState(pod) === 'closed' || getReadinessGateState(pod) === 'absent';
 
-/** Returns null if the pod is released or gone, and otherwise the reason for the failure. */
-async function release(ports: Ports, tools: WriteTools, pod: Pod): Promise<string | null> {
+/** Returns null if the pod is cleaned up or gone, and otherwise the reason for the failure. */
+async function cleanUp(ports: Ports, tools: WriteTools, pod: Pod): Promise<string | null> {
   const unmarked = isMarked(pod) ? await patchPod(tools, pod, unmarkPatch) : { result: 'done' as const, pod };
   if (unmarked.result !== 'done' || unmarked.pod === undefined) return describeFailure(unmarked);
   await deleteHookRuns(ports, tools, pod);

@@ -8,18 +8,18 @@ import { MOVE_QUEUE } from '../queues.ts';
 /**
  * Bounded, because a new object with the same name may be waiting. The dispatcher's resync finds any pods that remain.
  */
-const RELEASE_TIMEOUT = '5 minutes';
+const CLEANUP_TIMEOUT = '5 minutes';
 
 const { releasePods } = proxyActivities<PodActivities>({
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '60 seconds',
-  scheduleToCloseTimeout: RELEASE_TIMEOUT,
+  scheduleToCloseTimeout: CLEANUP_TIMEOUT,
   heartbeatTimeout: '10 seconds',
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds' },
 });
 
 /** `uid` is empty if this run never observed the object. */
-export async function releaseOrphanedPods(key: WorkloadKey, uid: string): Promise<void> {
+export async function cleanUpOrphanedPods(key: WorkloadKey, uid: string): Promise<void> {
   try {
     await releasePods.executeWithOptions({ summary: 'release pods' }, [{ key, uid }]);
   } catch (error) {

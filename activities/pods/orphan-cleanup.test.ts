@@ -7,7 +7,7 @@ import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
-import { releasePods } from './release.ts';
+import { cleanUpOrphans } from './orphan-cleanup.ts';
 
 useTestClock('skipping');
 
@@ -42,7 +42,7 @@ const restarting = (pod: Pod) => {
   pod.metadata.annotations = { 'inplace-update-state': JSON.stringify(state) };
 };
 
-describe('releasePods', () => {
+describe('cleanUpOrphans', () => {
   it('removes marks and their HookRuns', async () => {
     const fixture = new PodActivityFixture();
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete-a' });
@@ -50,7 +50,7 @@ describe('releasePods', () => {
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(annotations).build());
     const { uid } = fixture.cluster.pod('lobby-a')!.metadata;
     putRun(fixture, uid!);
-    await releasePods(portsOf(fixture), request, anAttempt());
+    await cleanUpOrphans(portsOf(fixture), request, anAttempt());
     expect(fixture.cluster.pod('lobby-a')!.metadata.annotations).toEqual({ mine: 'stays' });
     expect(fixture.cluster.all('hookruns')).toEqual([]);
   });
@@ -60,12 +60,12 @@ describe('releasePods', () => {
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete-a' });
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
     putRun(fixture, 'another pod');
-    await releasePods(portsOf(fixture), request, anAttempt());
+    await cleanUpOrphans(portsOf(fixture), request, anAttempt());
     expect(fixture.cluster.pod('lobby-a')!.metadata.annotations).toBeUndefined();
     expect(fixture.cluster.all('hookruns')).toMatchObject([{ metadata: { name: 'predelete-a' } }]);
   });
 
-  it('releases only pods of its own kind if two workloads share a name', async () => {
+  it('cleans up only pods of its own kind if two workloads share a name', async () => {
     const fixture = new PodActivityFixture();
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete' });
     const marked = (name: string, labels: Record<string, string>) => {
@@ -75,7 +75,7 @@ describe('releasePods', () => {
     marked('lobby-a', { 'tkex.bkbcs.tencent.com/gamedeployment-instance-id': 'a' });
     marked('lobby-0', { 'gamestatefulset.kubernetes.io/pod-ordinal': '0' });
     marked('arena-0', { 'gamestatefulset.kubernetes.io/pod-ordinal': '0' });
-    await releasePods(portsOf(fixture), { ...request, key: { ...KEY, kind: 'GameStatefulSet' } }, anAttempt());
+    await cleanUpOrphans(portsOf(fixture), { ...request, key: { ...KEY, kind: 'GameStatefulSet' } }, anAttempt());
     const stillMarked = fixture.cluster
       .all<Pod>('pods')
       .flatMap(({ metadata }) => (metadata.annotations?.['holdfast.dev/move'] === undefined ? [] : [metadata.name]));
@@ -85,14 +85,14 @@ describe('releasePods', () => {
   it('opens the readiness gate of a pod in its grace period', async () => {
     const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').with(inGracePeriod).build());
-    await releasePods(portsOf(fixture), request, anAttempt());
+    await cleanUpOrphans(portsOf(fixture), request, anAttempt());
     expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
   it('waits for the container to restart before opening the readiness gate', async () => {
     const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r2', 'lobby-a').with(restarting).build());
-    const releasing = releasePods(portsOf(fixture), request, anAttempt());
+    const cleanup = cleanUpOrphans(portsOf(fixture), request, anAttempt());
     await eventually(
       'pods were listed twice',
       () => fixture.cluster.requests.filter((r) => r === 'list pods').length > 1,
@@ -104,11 +104,11 @@ describe('releasePods', () => {
         imageID: 'game@sha256:new',
       });
     });
-    await releasing;
+    await cleanup;
     expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
-  it('records an event on a pod that cannot be released, and fails so that Temporal retries', async () => {
+  it('records an event on a pod that cannot be cleaned up, and fails so that Temporal retries', async () => {
     const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').with(inGracePeriod).build());
     const error = apiError('forbidden', 'denied by a webhook');
@@ -116,7 +116,7 @@ describe('releasePods', () => {
     // Make the wait for restarts expire immediately.
     let nowMs = 0;
     fixture.monotonicMs = () => (nowMs += 40_000);
-    await expect(releasePods(portsOf(fixture), request, anAttempt())).rejects.toThrow('could not be released');
+    await expect(cleanUpOrphans(portsOf(fixture), request, anAttempt())).rejects.toThrow('could not be released');
     expect(notes).toMatchObject([
       {
         ...{ type: 'Warning', reason: 'FailedRelease', regarding: { kind: 'Pod', name: 'lobby-a' } },
@@ -140,7 +140,7 @@ describe('releasePods', () => {
         .with((each) => setGateFalse(each, 'r2'))
         .build(),
     );
-    await releasePods(portsOf(fixture), request, anAttempt());
+    await cleanUpOrphans(portsOf(fixture), request, anAttempt());
     expect(fixture.cluster.pod(pod.metadata.name)!.metadata.resourceVersion).toBe(pod.metadata.resourceVersion);
   });
 });
