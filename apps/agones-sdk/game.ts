@@ -162,8 +162,8 @@ export class Game {
     }
     if (!isShared(pod))
       return isClaimedForMatch(pod) && this.listMatches().length === 0 ? buildUnclaimPatch(pod) : undefined;
-    const releases = listClaims(pod).flatMap((claim) => (this.#ended.has(keyOf(claim)) ? [claim.id] : []));
-    return releases.length === 0 ? undefined : buildChangePatch(pod, { claims: [], releases }, nowMs);
+    const unclaims = listClaims(pod).flatMap((claim) => (this.#ended.has(keyOf(claim)) ? [claim.id] : []));
+    return unclaims.length === 0 ? undefined : buildChangePatch(pod, { claims: [], unclaims }, nowMs);
   }
 
   #idOf(kind: OwnClaim['kind']): string {

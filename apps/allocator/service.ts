@@ -74,7 +74,7 @@ export class AllocatorService {
     return this.#serve('release', request.namespace, call, async ({ claimant, openIntent }, signal) => {
       if (request.id === '') throw invalid('id', 'is required');
       const id = toClaimId(request.id);
-      return create(ReleaseResponseSchema, { gameServerNames: await claimant.release(id, signal, openIntent(id)) });
+      return create(ReleaseResponseSchema, { gameServerNames: await claimant.unclaim(id, signal, openIntent(id)) });
     });
   }
 

@@ -87,11 +87,11 @@ async function claim(name: string, { id, ...flags }: ClaimFlags): Promise<CliOut
 }
 
 async function unclaim(name: string, { id, ...flags }: ClaimFlags): Promise<CliOutput> {
-  const release = await withCluster(flags, (client, namespace) => unclaimPods(client, { namespace, name }, id));
+  const unclaimed = await withCluster(flags, (client, namespace) => unclaimPods(client, { namespace, name }, id));
   const describe = (pod: string): string => {
-    const holders = entryOf(release.heldBy ?? {}, pod);
+    const holders = entryOf(unclaimed.heldBy ?? {}, pod);
     return holders ? `pod/${pod} stays claimed by ${formatHolders(holders)}` : `pod/${pod} unclaimed`;
   };
-  const text = release.pods.map(describe).join('\n');
-  return { text: text || `gamedeployment/${name} has no claim ${id}`, data: { id, ...release } };
+  const text = unclaimed.pods.map(describe).join('\n');
+  return { text: text || `gamedeployment/${name} has no claim ${id}`, data: { id, ...unclaimed } };
 }

@@ -28,9 +28,9 @@ it('the leader removes the joins after a release of only the labels', () => {
   expect(planOffer({ pod: pod.build(), nowMs: NOW })).toMatchObject(REMOVAL);
 });
 
-it("a game's own claim keeps its joins, even if somebody releases its ID", () => {
+it("a game's own claim keeps its joins, even if somebody unclaims its ID", () => {
   const pod = claimedAs(OWN, `${OWN} join`);
   expect(planOffer({ pod, nowMs: NOW }) ?? {}).not.toMatchObject(REMOVAL);
-  const { annotations } = buildWholePatch(pod, { claims: [], releases: [OWN] }, NOW, []).metadata;
+  const { annotations } = buildWholePatch(pod, { claims: [], unclaims: [OWN] }, NOW, []).metadata;
   expect(annotations).toEqual({ [JOINS_ANNOTATION]: `${OWN} join` });
 });

@@ -26,7 +26,7 @@ import { type ClaimData, mergeData } from './data.ts';
 
 /** Each update of the pod carries them. */
 export const MAX_JOIN_IDS = 256;
-/** Stands for the joins whose IDs no longer fit. It is no ID, so no release removes it. */
+/** Stands for the joins whose IDs no longer fit. It is no ID, so no unclaim removes it. */
 const EARLIER = '...';
 
 const labelOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
@@ -79,14 +79,14 @@ function formatHolders(ids: readonly string[], claimId: string): string {
   return [...first, ...joins.slice(-MAX_JOIN_IDS)].join(' ');
 }
 
-/** Claims, joins and releases a pod that is not shared. The claim ends only with the release of its last holder. */
+/** Claims, joins and unclaims a pod that is not shared. The claim ends only with the unclaim of its last holder. */
 export function buildWholePatch(
   pod: Pod,
-  { claims, releases }: { claims: readonly ClaimData[]; releases: readonly string[] },
+  { claims, unclaims }: { claims: readonly ClaimData[]; unclaims: readonly string[] },
   nowMs: number,
   autoscalerKeys: readonly string[],
 ): PodPatch {
-  const ids = [...listHolderIds(pod).filter((id) => !releases.includes(id)), ...claims.map(({ id }) => id)];
+  const ids = [...listHolderIds(pod).filter((id) => !unclaims.includes(id)), ...claims.map(({ id }) => id)];
   if (ids.length === 0) return buildUnclaimPatch(pod);
   // The game holds its own claim for as long as it has joins, which would otherwise pass for those of an earlier one.
   if (isByGame(pod) && !ids.includes(labelOf(pod))) ids.unshift(labelOf(pod));

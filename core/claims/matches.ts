@@ -36,7 +36,7 @@ export interface ClaimChange {
   /** On a pod that is not shared, each claim after the pod's first is a join. */
   claims: readonly NewClaim[];
   /** IDs that the pod has. */
-  releases: readonly string[];
+  unclaims: readonly string[];
 }
 
 const TIME_AND_SPACE_BYTES = '2027-01-05T19:00:00.000Z '.length;
@@ -119,7 +119,7 @@ export const findValuesAfter = (pod: Pod, claims: readonly NewClaim[]): Values =
 /** Whether a claim on this pod takes a place, instead of all of it. */
 export const sharesPlaces = (pod: Pod): boolean => (isClaimed(pod) ? isShared(pod) : placesOf(pod) !== undefined);
 
-/** The merge patch of a claimant. It applies only to this version of the pod, so a release cannot end another claim. */
+/** The merge patch of a claimant. It applies only to this version of the pod, so an unclaim cannot end another claim. */
 export function buildChangePatch(
   pod: Pod,
   change: ClaimChange,
@@ -134,14 +134,14 @@ export function buildChangePatch(
 
 /** The pod's own time is that of its newest claim, so no hook can end a match whose players are still on their way. */
 function buildSharedPatch(pod: Pod, change: ClaimChange, nowMs: number, autoscalerKeys: readonly string[]): PodPatch {
-  const { claims, releases } = change;
+  const { claims, unclaims } = change;
   const time = new Date(nowMs).toISOString();
   const keys = (valueFor: (claim: NewClaim) => string): Record<string, string | null> =>
     Object.fromEntries([
-      ...releases.map((id) => [keyOf(id), null]),
+      ...unclaims.map((id) => [keyOf(id), null]),
       ...claims.map((claim) => [keyOf(claim.id), valueFor(claim)]),
     ]);
-  const isKept = claims.length > 0 || listClaimIds(pod).some((id) => !releases.includes(id));
+  const isKept = claims.length > 0 || listClaimIds(pod).some((id) => !unclaims.includes(id));
   return {
     metadata: {
       ...preconditions(pod),

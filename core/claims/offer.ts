@@ -150,7 +150,7 @@ const listRunningClaims = (input: OfferInput): string[] =>
 function hasClaimEnded(input: OfferInput): boolean {
   const { pod } = input;
   if (isClaimedForPlayers(pod)) return isActive(pod) && !needsClaimForPlayers(input);
-  // A claimant may release its part of a shared pod by removing only its own label.
+  // A claimant may unclaim its part of a shared pod by removing only its own label.
   return listRunningClaims(input).length === 0;
 }
 

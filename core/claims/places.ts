@@ -40,7 +40,7 @@ export function isOutdated(pod: Pod, workload: GameDeployment): boolean {
   return revision !== workload.status?.currentRevision || isUpdateTakingOver(workload);
 }
 
-/** A claim that nobody releases would hold its place for as long as other matches keep the pod alive. */
+/** A claim that nobody ends would hold its place for as long as other matches keep the pod alive. */
 export function closesAtMs(pod: Pod, { spec }: GameDeployment): number {
   const seconds = spec.fleet?.claimSeconds;
   const oldestMs = seconds === undefined ? undefined : listClaims(pod)[0]?.atMs;

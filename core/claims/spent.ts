@@ -44,7 +44,7 @@ export function findAbortedRevision({ status = {} }: GameWorkload): string | und
 }
 
 /** A claimant removes only labels, so the annotation of the offer remains. */
-const isReleased = (pod: Pod): boolean =>
+const wasUnclaimed = (pod: Pod): boolean =>
   stateOf(pod) === undefined && pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
 
 /** Without this rule, old servers that come back after each match would keep a rollout from ending. */
@@ -70,7 +70,7 @@ export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   if (isRetired(pod)) return WHY_RETIRED[retiredBy(pod) ?? 'request'];
   if (getMoveMark(pod)?.isFailedStart) return 'it has failed, although its game still runs';
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
-  if (!isReleased(pod)) return undefined;
+  if (!wasUnclaimed(pod)) return undefined;
   // The new process has seen the claim at its start, and may have loaded that match.
   if (hasRestartedSinceOffer(pod)) return 'it restarted during its claim';
   return isRevisionWanted(revision, input) ? undefined : `its claim has ended, and ${revision} is outdated`;

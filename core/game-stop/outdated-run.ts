@@ -8,7 +8,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isReserved } from '../claims/claim.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 
-/** The pod keeps it after a release, until its next offer. Each renewal of a reservation moves it, but brings no player. */
+/** The pod keeps it after an unclaim, until its next offer. Each renewal of a reservation moves it, but brings no player. */
 export const lastClaimOf = (pod: Pod): string | undefined =>
   isReserved(pod) ? undefined : pod.metadata.annotations?.[CLAIMED_AT_ANNOTATION];
 

@@ -215,7 +215,7 @@ describe('the data of a claim', () => {
 });
 
 describe('unclaimPods', () => {
-  test('releases each pod of the ID, also after a conflict and a lost response', async () => {
+  test('unclaims each pod of the ID, also after a conflict and a lost response', async () => {
     const server = serve([pod('p-0', { claim: 'm' }), pod('p-1', { claim: 'm' }), pod('p-2', { claim: 'x' })]);
     server.faults.push(fail('conflict', 409), loseResponse);
     expect(await unclaimPods(server.client, REF, 'm')).toEqual({ pods: ['p-0', 'p-1'] });

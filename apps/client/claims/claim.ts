@@ -1,4 +1,4 @@
-/** Claims and releases for a command that runs once. It lists the fleet once, and explains why a claim has failed. */
+/** Claims and unclaims for a command that runs once. It lists the fleet once, and explains why a claim has failed. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isClaimed } from '../../../core/claims/claim.ts';
@@ -54,19 +54,19 @@ export async function claimPod(
   }
 }
 
-interface Release {
+interface Unclaimed {
   /** The pods that had the claim. Two commands that use one ID at the same time can each get a pod. */
   pods: string[];
   /** For those that were joined and stay claimed, the IDs that still hold them. */
   heldBy?: Record<string, string[]>;
 }
 
-export async function unclaimPods(client: KubernetesClient, ref: ObjectRef, id: string): Promise<Release> {
+export async function unclaimPods(client: KubernetesClient, ref: ObjectRef, id: string): Promise<Unclaimed> {
   const workload = await readGameDeployment(client, ref);
   // A join has no label to list by.
   const claimed = await listPods(client, workload, `${STATE_LABEL}=claimed`);
   const claimant = createClaimant(client, workload, claimed);
-  const pods = await claimant.release(id).catch(async (error: unknown) => {
+  const pods = await claimant.unclaim(id).catch(async (error: unknown) => {
     await requireRole(client, workload, error);
     throw explain(error);
   });

@@ -1,4 +1,4 @@
-/** Claims and releases the pods of one namespace, for the CLI and the allocator. It needs only the role `holdfast-claimant`. */
+/** Claims and unclaims the pods of one namespace, for the CLI and the allocator. It needs only the role `holdfast-claimant`. */
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { comparableDataOf } from '../../../core/claims/data.ts';
 import { isJoined } from '../../../core/claims/joins.ts';
@@ -95,14 +95,14 @@ export class Claimant {
   }
 
   /** Ends the claim, and returns the names of the pods that had it. @throws as `claim` does. */
-  async release(id: string, signal?: AbortSignal, intent?: Intent): Promise<string[]> {
+  async unclaim(id: string, signal?: AbortSignal, intent?: Intent): Promise<string[]> {
     const names = new Set<string>();
-    const releaseAll = async (holders: readonly Pod[]): Promise<boolean> => {
+    const unclaimAll = async (holders: readonly Pod[]): Promise<boolean> => {
       for (const { metadata } of holders) names.add(metadata.name);
-      return (await Promise.all(holders.map((pod) => this.#releasePod(pod, id, signal)))).includes(true);
+      return (await Promise.all(holders.map((pod) => this.#unclaimPod(pod, id, signal)))).includes(true);
     };
     // The claim may be newer than the cache.
-    if (!(await releaseAll(this.#listHolders(id)))) await releaseAll(await this.#readHolders(id, intent));
+    if (!(await unclaimAll(this.#listHolders(id)))) await unclaimAll(await this.#readHolders(id, intent));
     return [...names];
   }
 
@@ -197,7 +197,7 @@ export class Claimant {
   }
 
   /** Returns true if it is this request that has ended the claim. */
-  async #releasePod(holder: Pod, id: string, signal: AbortSignal | undefined): Promise<boolean> {
+  async #unclaimPod(holder: Pod, id: string, signal: AbortSignal | undefined): Promise<boolean> {
     let pod = holder;
     const choose = (): Pod | undefined => {
       signal?.throwIfAborted();
@@ -205,7 +205,7 @@ export class Claimant {
       return latest && findOpenClaim(latest, id) && latest;
     };
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
-      const result = await this.#queue.add({ choose, change: { release: id } });
+      const result = await this.#queue.add({ choose, change: { unclaim: id } });
       if (result.kind !== 'sent' || result.after === undefined) return false;
       if (result.isConfirmed) return true;
       pod = result.after;
@@ -220,7 +220,7 @@ export class Claimant {
     const pod = await readPod(this.#ports.client, target);
     if (!isAtTarget(pod, target)) return pod;
     signal?.throwIfAborted();
-    return (await this.#send(pod, { claims: [{ id, data, actions }], releases: [] })).after;
+    return (await this.#send(pod, { claims: [{ id, data, actions }], unclaims: [] })).after;
   }
 
   async #send(pod: Pod, change: ClaimChange): Promise<Sent> {

@@ -25,7 +25,7 @@ export interface Claim extends Address {
   node?: string;
   revision: string;
   claimedAt: string;
-  /** Only after a join: the IDs that are yet to be released. `id` may no longer be among them. */
+  /** Only after a join: the IDs that are yet to be unclaimed. `id` may no longer be among them. */
   heldBy?: string[];
 }
 

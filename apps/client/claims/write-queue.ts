@@ -14,7 +14,7 @@ export type ReservedOn = (pod: Pod) => readonly NewClaim[];
 interface Write {
   /** Called again each time the chosen pod has been written to. Undefined ends the write. */
   choose(reservedOn: ReservedOn): Pod | undefined;
-  change: { claim: NewClaim } | { release: string };
+  change: { claim: NewClaim } | { unclaim: string };
   /** Whether the change is valid in a patch that has exactly these claims before it. Without this, it always is. */
   fits?(pod: Pod, earlier: readonly NewClaim[]): boolean;
   /** Runs before the patch of exactly this version. False ends the write. */
@@ -113,8 +113,8 @@ export class WriteQueue {
       else entry.resolve({ kind: 'notPrepared' });
     }
     try {
-      const releases = ready.flatMap(({ change }) => ('release' in change ? [change.release] : []));
-      const sent = ready.length > 0 && (await this.#send(pod, { claims: claimsOf(ready), releases }));
+      const unclaims = ready.flatMap(({ change }) => ('unclaim' in change ? [change.unclaim] : []));
+      const sent = ready.length > 0 && (await this.#send(pod, { claims: claimsOf(ready), unclaims }));
       if (sent) for (const entry of ready) entry.resolve({ kind: 'sent', before: pod, ...sent });
     } catch (error) {
       for (const entry of ready) entry.reject(error);

@@ -121,7 +121,7 @@ function examine(
  * With a median start of 10 s, a server is overdue after 22 s. The 2 s are for the rounding of timestamps.
  */
 function areStartingOnTime(suspects: Suspect[], updated: PodView[], batchSize: number, nowMs: number): boolean {
-  // Servers that are down already, and released ones in a fleet, take no slot of the budget.
+  // Servers that are down already, and those of a fleet whose claim has ended, take no slot of the budget.
   if (suspects.length >= batchSize || !suspects.every(({ isStarting }) => isStarting)) return false;
   const starting = new Set(suspects.map(({ view }) => view));
   const startsMs = updated

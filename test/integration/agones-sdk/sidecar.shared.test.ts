@@ -21,7 +21,7 @@ const onMap = (id: string, map: string): NewClaim => ({ id, data: JSON.stringify
 /** Offers the pod as the leader would, and claims it. */
 async function allocate(game: Game, claims: NewClaim[], places: string | null = null): Promise<void> {
   const free = await game.patch({ metadata: { labels: { [STATE_LABEL]: 'free', [OPEN_LABEL]: places } } });
-  await game.patch(buildChangePatch(free, { claims, releases: [] }, Date.now()));
+  await game.patch(buildChangePatch(free, { claims, unclaims: [] }, Date.now()));
 }
 
 function watch({ sdk }: Game) {
@@ -212,7 +212,7 @@ test('a game learns of each match on a shared pod and ends one, and no bad reque
   await expect.poll(async () => listClaimIds(await game.read())).toEqual(['b']);
   // A request marks the server as busy, and the game takes that back.
   const data = JSON.stringify({ labels: { 'agones.dev/sdk-idle': 'false' } });
-  await game.patch(buildChangePatch(await game.read(), { claims: [{ id: 'd', data }], releases: [] }, Date.now()));
+  await game.patch(buildChangePatch(await game.read(), { claims: [{ id: 'd', data }], unclaims: [] }, Date.now()));
   await expect.poll(game.labels).toMatchObject({ 'agones.dev/sdk-idle': 'false' });
   await sdk.setLabel('idle', 'true');
   await expect.poll(async () => viewMetadata(await game.read()).labels['agones.dev/sdk-idle']).toBe('true');

@@ -54,7 +54,7 @@ test('a pod that reads its address gets it before it starts, and no other pod do
 });
 
 describe('sets with one range', () => {
-  test('all become Ready, and keep their numbers through a drain and without the other fleet', async () => {
+  test('all become Ready, and keep their numbers through a drain and without the other set', async () => {
     const sets = ['east', 'west', 'north'];
     await Promise.all(sets.map((set) => cluster.apply(manifest(set, { from: 7000, to: 7099 }))));
     await Promise.all(sets.map(untilReady));

@@ -114,7 +114,7 @@ export class Replica extends AllocatorProcess<AllocationChecker> {
 
   release(id: string, abortsAfterMs = 0): Promise<string> {
     const end = this.world.checker.beginRelease(id);
-    return this.serve('release', abortsAfterMs, (signal) => this.claimant.release(id, signal)).then((outcome) => {
+    return this.serve('release', abortsAfterMs, (signal) => this.claimant.unclaim(id, signal)).then((outcome) => {
       end(outcome === 'granted');
       return outcome;
     });

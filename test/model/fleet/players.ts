@@ -38,22 +38,22 @@ export class ModelPlayers {
     const change = sendPatch(
       api,
       pod.metadata.name,
-      buildChangePatch(pod, { claims: [{ id }], releases: [] }, api.nowMs),
+      buildChangePatch(pod, { claims: [{ id }], unclaims: [] }, api.nowMs),
     );
     if (change !== undefined) this.#checker.checkClaim(change[0], id);
     return change !== undefined;
   }
 
   /** A claimant of a shared pod may remove only its own label, and leave the rest to the leader. */
-  release(pod: Pod, id: string): void {
+  unclaim(pod: Pod, id: string): void {
     const body =
       isShared(pod) && this.#random.chance(0.3)
         ? { metadata: { labels: { [SHARED_CLAIM_PREFIX + id]: null } } }
-        : buildChangePatch(pod, { claims: [], releases: [id] }, this.#api.nowMs);
+        : buildChangePatch(pod, { claims: [], unclaims: [id] }, this.#api.nowMs);
     sendPatch(this.#api, pod.metadata.name, body);
   }
 
-  /** Ends a match by a release, or all of them by an exit of the pod or only of its game, or a restart. */
+  /** Ends a match by an unclaim, or all of them by an exit of the pod or only of its game, or a restart. */
   endMatch(pod: Pod): void {
     if (this.#api.nodeModel?.isDown(pod)) return;
     const id = this.#random.pick(listClaimIds(pod));
@@ -61,7 +61,7 @@ export class ModelPlayers {
     if (roll === 0) this.#exit(pod);
     else if (roll === 1) this.#api.put(pod.metadata.name, withGameExited(pod, this.#api.nowMs));
     else if (roll === 2) this.#restart(pod, BOTH, this.#api.nowMs);
-    else if (id !== undefined) this.release(pod, id);
+    else if (id !== undefined) this.unclaim(pod, id);
   }
 
   /** The match goes on, but the pod is not Ready for a while. */

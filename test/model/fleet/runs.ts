@@ -88,7 +88,7 @@ export function runSharedRollout(seed: number): string[] {
     if (active().filter(isClaimed).length < MISSING) fleet.players.claim(random.pick(active().filter(isFree)));
     for (const pod of active().filter(isClaimed)) {
       const over = listClaimIds(pod).find((id) => api.nowMs - checker.claimTimeOf(id) >= MATCH_S * 1000);
-      if (over !== undefined) fleet.players.release(pod, over);
+      if (over !== undefined) fleet.players.unclaim(pod, over);
       else if (random.chance(0.5)) fleet.players.claim(pod);
     }
   }

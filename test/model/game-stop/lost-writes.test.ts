@@ -85,7 +85,7 @@ it.each([
     await script.run();
     world.api.update(
       script.pod,
-      buildChangePatch(script.pod, { claims: [{ id: 'match' }], releases: [] }, world.api.nowMs),
+      buildChangePatch(script.pod, { claims: [{ id: 'match' }], unclaims: [] }, world.api.nowMs),
     );
     await script.run();
     const findUpdated = () => script.pods.find((pod) => revisionOf(pod) === 'r2');

@@ -240,7 +240,7 @@ export class Run {
   #claim(pod: Pod, kind = 'match'): void {
     const { api } = this.world;
     const id = `${kind}-${this.#processAtClaim.size}`;
-    api.update(pod, buildChangePatch(pod, { claims: [{ id }], releases: [] }, api.nowMs));
+    api.update(pod, buildChangePatch(pod, { claims: [{ id }], unclaims: [] }, api.nowMs));
     this.#recordMatch(pod, id);
   }
 
@@ -290,7 +290,7 @@ export class Run {
     if (id === undefined) return;
     if (isShared(pod) && random.chance(0.3))
       api.update(pod, { metadata: { labels: { [SHARED_CLAIM_PREFIX + id]: null } } });
-    else api.update(pod, buildChangePatch(pod, { claims: [], releases: [id] }, api.nowMs));
+    else api.update(pod, buildChangePatch(pod, { claims: [], unclaims: [id] }, api.nowMs));
     this.world.serverOf(pod).matches.delete(id);
     this.world.log(`${id} releases ${pod.metadata.name}`);
   }

@@ -130,7 +130,7 @@ async function resetFleet(testbed: Testbed, claimsPerPod: number | undefined): P
     const claimed = pods.filter(isClaimed);
     await runConcurrently(claimed.length, async (index) => {
       const pod = claimed[index]!;
-      await patch(cluster, pod, buildChangePatch(pod, { claims: [], releases: listClaimIds(pod) }, Date.now()));
+      await patch(cluster, pod, buildChangePatch(pod, { claims: [], unclaims: listClaimIds(pod) }, Date.now()));
     });
     return pods.filter((pod) => isFree(pod) && placesOf(pod) === claimsPerPod).length === PODS;
   };
@@ -154,7 +154,7 @@ async function runBurst(testbed: Testbed, { replicas, hasIds, claimsPerPod }: Co
     while (next < CLAIMS) {
       const [pod, id] = [free[next]!, `match-${next++}`];
       if (replicas === 0)
-        await patch(testbed.claimant, pod, buildChangePatch(pod, { claims: [{ id }], releases: [] }, Date.now()));
+        await patch(testbed.claimant, pod, buildChangePatch(pod, { claims: [{ id }], unclaims: [] }, Date.now()));
       else if ((await testbed.allocators[caller % replicas]!.grpc('Allocate', request, hasIds ? id : undefined)).code)
         failures += 1;
     }

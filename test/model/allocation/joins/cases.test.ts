@@ -40,8 +40,8 @@ async function startSidecar() {
   const play = async () => {
     for (let ticks = 0; ticks < 20; ticks += 1) await settle(sidecar.tick(undefined));
   };
-  const change = (claims: NewClaim[], releases: string[] = []) =>
-    sendPatch(api, 'a', buildChangePatch(pod(), { claims, releases }, NOW))![1];
+  const change = (claims: NewClaim[], unclaims: string[] = []) =>
+    sendPatch(api, 'a', buildChangePatch(pod(), { claims, unclaims }, NOW))![1];
   await play();
   return { api, pod, outage, sidecar, play, change };
 }

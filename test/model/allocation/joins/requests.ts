@@ -51,7 +51,7 @@ export class JoinReplica extends AllocatorProcess<JoinChecker> {
 
   async release(id: string): Promise<void> {
     const end = this.world.checker.beginRelease(id);
-    const outcome = await this.serve('release', 0, (signal) => this.claimant.release(id, signal, this.openIntent(id)));
+    const outcome = await this.serve('release', 0, (signal) => this.claimant.unclaim(id, signal, this.openIntent(id)));
     end(outcome === 'granted');
   }
 }
