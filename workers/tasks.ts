@@ -162,7 +162,7 @@ export const TASKS = {
   'unanswered-claim-warnings': { runsOn: 'leader', file: 'claims/unanswered.ts' },
   'canary-annotation-warnings': { runsOn: 'leader', file: 'deployment/spec-warnings.ts' },
   'traffic-warnings': { runsOn: 'leader', file: 'deployment/traffic-warnings.ts' },
-  'stray-member-warnings': { runsOn: 'leader', file: 'release/stray-warnings.ts' },
+  'stray-member-warnings': { runsOn: 'leader', file: 'release/misconfigured-warnings.ts' },
   'claim-counts': { runsOn: 'leader', file: 'claims/ends.ts' },
   'empty-buffer-times': { runsOn: 'leader', file: 'claims/empty-buffers.ts' },
   'policy-checks': { runsOn: 'everyReplica', file: 'policy-check.ts' },

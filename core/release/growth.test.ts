@@ -28,7 +28,7 @@ function countWork(perStage: number) {
   };
   const plan = () => {
     const input = release.input();
-    input.clusters[0]!.survey = { strays: [], releases: ['shards'], find };
+    input.clusters[0]!.survey = { misconfigured: [], releases: ['shards'], find };
     // An activity reads the Release from the API server.
     return planRelease({ ...input, release: structuredClone(input.release) });
   };

@@ -50,7 +50,7 @@ class Scenario extends ReleaseScenario {
 
 const completed = () => new Scenario().settle().finishAll();
 
-test('names a stray at once, warns once for each version, and forgets it when it is fixed', () => {
+test('names a misconfigured workload at once, warns once for each version, and forgets it when it is fixed', () => {
   const release = new Scenario().put('new', { annotations: label('shards') }).finishAll();
   expect([release.position, release.warnings]).toEqual(['- ReleaseCompleted', 1]);
   expect(release.message).toContain(`Left out: ${NEW} (MisplacedLabel)`);
@@ -63,7 +63,12 @@ test.each([
   ['a longer name', { labels: label('shards-prod'), annotations: version('2') }, [], 'UnknownRelease'],
   ['only a version', { annotations: version('1') }, [], 'MissingLabel'],
   ['a member of a similar Release', { labels: label('shards2') }, ['shards2'], undefined],
-  ['a stray of another Release', { annotations: { ...label('web'), ...version('2') } }, ['web'], undefined],
+  [
+    'a misconfigured workload of another Release',
+    { annotations: { ...label('web'), ...version('2') } },
+    ['web'],
+    undefined,
+  ],
   ['only the version of another Release', { annotations: version('7') }, ['web'], undefined],
   ['a member of a remote Release', { labels: label('web'), annotations: version('2') }, [], undefined],
 ])('%s', (_, metadata, others, reason) => {

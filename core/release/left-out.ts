@@ -9,10 +9,10 @@ import { truncateList } from '../util/truncate.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
 import { listLeftBehind } from './completion.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { resemblesRelease } from './misconfigured.ts';
 import { listAhead } from './revisions.ts';
-import { resemblesRelease } from './strays.ts';
 import { describeVersion } from './text.ts';
-import type { ClusterView, Member, NamespaceSurvey, SurveyedStray } from './types.ts';
+import type { ClusterView, Member, NamespaceSurvey, SurveyedMisconfiguration } from './types.ts';
 
 /** A tool applies objects one by one. What the rest of an apply could still put right is reported only after this time. */
 export const APPLY_GRACE_MS = 30_000;
@@ -142,8 +142,9 @@ function searchCluster(search: Search, { name, state, survey }: ClusterView): vo
     found.set(key, { reason: 'SkippedCluster', message: 'It was skipped, and its members cannot be read' });
   if (survey !== undefined) {
     findFormerMembers(search, name, survey);
-    for (const stray of survey.strays)
-      if (isMeantForRelease(search, name, survey, stray)) found.set(`${prefixOf(name)}${stray.id}`, stray);
+    for (const misconfiguration of survey.misconfigured)
+      if (isMeantForRelease(search, name, survey, misconfiguration))
+        found.set(`${prefixOf(name)}${misconfiguration.id}`, misconfiguration);
   } else if (search.isSameVersion) {
     // Neither a lost watch nor a restart of the controller may change the list.
     search.unsure = Number.POSITIVE_INFINITY;
@@ -171,22 +172,27 @@ function findFormerMembers(search: Search, cluster: string, survey: NamespaceSur
   }
 }
 
-function isMeantForRelease(search: Search, cluster: string, survey: NamespaceSurvey, stray: SurveyedStray): boolean {
+function isMeantForRelease(
+  search: Search,
+  cluster: string,
+  survey: NamespaceSurvey,
+  misconfiguration: SurveyedMisconfiguration,
+): boolean {
   const { draft } = search;
   const {
     metadata: { name },
     spec,
   } = draft.release;
-  const id = `${prefixOf(cluster)}${stray.id}`;
-  const { release: written } = stray;
+  const id = `${prefixOf(cluster)}${misconfiguration.id}`;
+  const { release: written } = misconfiguration;
   const isStored = search.stored.has(id);
   const wasMember = draft.records.has(id);
-  const hasSameVersion = stray.version === spec.version;
+  const hasSameVersion = misconfiguration.version === spec.version;
   if (written === undefined)
     return isStored || wasMember || hasSameVersion || survey.releases?.every((each) => each === name) === true;
   if (written.toLowerCase() === name) return true;
   if (survey.releases === undefined || survey.releases.includes(written)) return false;
   // Any other name may be that of a Release in another cluster.
   const isAlike = resemblesRelease(written, name, hasSameVersion);
-  return isStored || ((isAlike || wasMember) && isSettled(draft, cluster, stray.editedAtMs));
+  return isStored || ((isAlike || wasMember) && isSettled(draft, cluster, misconfiguration.editedAtMs));
 }

@@ -6,8 +6,8 @@ import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import type { Content } from '../config-maps/template.ts';
+import type { Misconfiguration } from './misconfigured.ts';
 import type { ReleaseReason } from './reasons.ts';
-import type { Stray } from './strays.ts';
 
 export interface ReleaseKey {
   namespace: string;
@@ -115,13 +115,13 @@ export type ClusterView = ClusterState & {
 /** The workloads of a namespace, whether or not they are members. IDs are `<kind>/<name>`. */
 export interface NamespaceSurvey {
   /** Those of any Release. */
-  strays: SurveyedStray[];
+  misconfigured: SurveyedMisconfiguration[];
   /** The Releases that are known to reach the namespace. Undefined if its own cannot be read. */
   releases: string[] | undefined;
   find(id: string): { hasLabel: boolean; editedAtMs: number } | undefined;
 }
 
-export type SurveyedStray = Stray & { id: string; editedAtMs: number };
+export type SurveyedMisconfiguration = Misconfiguration & { id: string; editedAtMs: number };
 
 /** A Command to create, without what only its cluster knows. */
 export interface MemberCommand {

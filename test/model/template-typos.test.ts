@@ -17,7 +17,7 @@ import {
 } from '../../core/preview/shared-config.ts';
 import { warnAboutVolumes } from '../../core/preview/volumes.ts';
 import { resolveWorkloadPrewarm } from '../../core/prewarm/workload-job.ts';
-import { findStray } from '../../core/release/strays.ts';
+import { findMisconfiguration } from '../../core/release/misconfigured.ts';
 import { findMissingChangeCause } from '../../core/revisions/change-cause.ts';
 import { describeWrongClaimTypes } from '../../core/revisions/template-mistakes.ts';
 import { findChange } from '../../core/rollout/change.ts';
@@ -130,7 +130,7 @@ function readEverywhere(fixture: PodActivityFixture, workload: GameWorkload, tar
   findPodPort(pod, 7000, template.spec);
   planOffer({ pod, workload, nowMs: NOW, findTemplate: () => template });
   isExposedToKarpenter(workload);
-  findStray(workload);
+  findMisconfiguration(workload);
   listNeeds(workload);
   findMissingChangeCause(workload, controllerRevisions);
   resolveWorkloadPrewarm({ workload, controllerRevisions, pods: [pod], target, stable: 'r1', isNodeReady: () => true });

@@ -27,7 +27,7 @@ import { readTemporalOptions } from '../temporal/connection.ts';
 import { readVersion } from '../version.ts';
 import { createReleaseController } from './controller.ts';
 import { exposeReleaseMetrics } from './metrics.ts';
-import { warnAboutStrays } from './stray-warnings.ts';
+import { warnAboutMisconfigured } from './misconfigured-warnings.ts';
 
 const KEEP_ALIVE_MS = 30_000;
 const REMOTE_WRITES = { qps: 100, burst: 200 };
@@ -52,7 +52,7 @@ export function setUpReleases(context: FeatureContext): Feature {
     tasks: [
       onEveryReplica('optional-watches', fillOnceInstalled(context, releases, store)),
       onEveryReplica('member-connections', (signal) => keepConnected(ports, signal)),
-      onLeader('stray-member-warnings', () => warnAboutStrays(ports, workloads)),
+      onLeader('stray-member-warnings', () => warnAboutMisconfigured(ports, workloads)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, store)),
     ],
     workers: ({ client }) => [

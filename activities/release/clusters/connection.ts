@@ -51,7 +51,7 @@ export class NamespaceConnection implements MemberCluster {
   readonly #options: ConnectionOptions;
   readonly #cache: MemberCache;
   readonly #watches: Watch[];
-  /** These only serve to find strays, so the cluster is usable without them. */
+  /** These only serve to find misconfigured workloads, so the cluster is usable without them. */
   readonly #otherKinds: Watch[];
   readonly #remoteReleases: Watch | undefined;
   readonly #stopped = new AbortController();

@@ -1,7 +1,7 @@
 /** Caches what a Release needs to know about the workloads beside its members. Each is judged once, as it arrives. */
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import { findStray, type Stray, toUnknownRelease } from '../../../core/release/strays.ts';
-import type { NamespaceSurvey, SurveyedStray } from '../../../core/release/types.ts';
+import { findMisconfiguration, type Misconfiguration, toUnknownRelease } from '../../../core/release/misconfigured.ts';
+import type { NamespaceSurvey, SurveyedMisconfiguration } from '../../../core/release/types.ts';
 import { hasReleaseLabel, releaseOf } from '../../../core/release-label.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
@@ -11,13 +11,13 @@ import type { NamespaceReader, StoreReader } from '../../../kubernetes/store-rea
 
 export const RELEASE_INDEX = 'release';
 const MEMBER_INDEX = 'member';
-const STRAY_INDEX = 'stray';
+const MISCONFIGURED_INDEX = 'misconfigured';
 
 type ManagedMetadata = ObjectMeta & { managedFields?: { time?: string; subresource?: string; fieldsV1?: object }[] };
 type WorkloadStore = StoreReader<KubernetesObject>;
 
 /** What was read from each cached object before it was trimmed. */
-const notes = new WeakMap<KubernetesObject, { stray: Stray | undefined; editedAtMs: number }>();
+const notes = new WeakMap<KubernetesObject, { misconfiguration: Misconfiguration | undefined; editedAtMs: number }>();
 
 /** The members of all Releases. */
 export const listMembersIn = <T extends KubernetesObject>(store: StoreReader<T>, namespace: string): readonly T[] =>
@@ -30,7 +30,7 @@ export const createWorkloadStore = <T extends KubernetesObject>(): ObjectStore<T
     indexes: {
       [RELEASE_INDEX]: (object) => (hasReleaseLabel(object) ? [releaseOf(object)] : []),
       [MEMBER_INDEX]: (object) => (hasReleaseLabel(object) ? [''] : []),
-      [STRAY_INDEX]: (object) => (notes.get(object)?.stray ? [''] : []),
+      [MISCONFIGURED_INDEX]: (object) => (notes.get(object)?.misconfiguration ? [''] : []),
     },
   });
 
@@ -39,8 +39,8 @@ function trimWorkload<T extends KubernetesObject>(object: T): T {
   const { name, namespace, uid, resourceVersion, deletionTimestamp } = object.metadata;
   const identity = { kind: object.kind, metadata: { name, namespace, uid, resourceVersion, deletionTimestamp } };
   const kept = hasReleaseLabel(object) ? object : (identity as T);
-  const stray = isTerminating(object) ? undefined : findStray(object);
-  notes.set(kept, { stray, editedAtMs: findEditTime(object.metadata) });
+  const misconfiguration = isTerminating(object) ? undefined : findMisconfiguration(object);
+  notes.set(kept, { misconfiguration, editedAtMs: findEditTime(object.metadata) });
   return kept;
 }
 
@@ -64,11 +64,11 @@ export function surveyNamespace(
   const names = new Set(stores.flatMap((store) => store.byIndex(MEMBER_INDEX)).map(releaseOf));
   const unknown = [...names].filter((name) => releases?.includes(name) === false);
   const mistaken = stores
-    .flatMap((store) => store.byIndex(STRAY_INDEX, ''))
-    .map((object) => ({ ...notes.get(object)!.stray!, id: idOf(object), editedAtMs: editTimeOf(object) }));
+    .flatMap((store) => store.byIndex(MISCONFIGURED_INDEX, ''))
+    .map((object) => ({ ...notes.get(object)!.misconfiguration!, id: idOf(object), editedAtMs: editTimeOf(object) }));
   return {
     releases,
-    strays: [...mistaken, ...unknown.flatMap((name) => listWithoutRelease(stores, name))],
+    misconfigured: [...mistaken, ...unknown.flatMap((name) => listWithoutRelease(stores, name))],
     find(id) {
       const [kind = '', name = ''] = id.split('/');
       const object = byKind.get(kind)?.get({ namespace, name });
@@ -79,11 +79,11 @@ export function surveyNamespace(
 }
 
 /** They share the time of the latest edit, because their Release may be the last object of a long apply. */
-function listWithoutRelease(stores: NamespaceReader<KubernetesObject>[], release: string): SurveyedStray[] {
+function listWithoutRelease(stores: NamespaceReader<KubernetesObject>[], release: string): SurveyedMisconfiguration[] {
   const objects = stores.flatMap((store) => store.byIndex(RELEASE_INDEX, release));
   const editedAtMs = objects.reduce((latest, object) => Math.max(latest, editTimeOf(object)), 0);
   return objects
-    .filter((object) => !isTerminating(object) && notes.get(object)?.stray === undefined)
+    .filter((object) => !isTerminating(object) && notes.get(object)?.misconfiguration === undefined)
     .map((object) => ({
       ...toUnknownRelease(release, object.metadata.annotations?.[MEMBER_VERSION_ANNOTATION]),
       id: idOf(object),

@@ -24,6 +24,7 @@ import type { Release } from '../../../crds/release/release.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import type { PreviewContext } from './context.ts';
 import { type Draft, type DraftPlan, type Edit, forEach, isAffected, isChanged, keyOf, newPlan } from './drafts.ts';
+import { findMisconfigured } from './misconfigured.ts';
 import {
   findRelease,
   isWaiting,
@@ -34,7 +35,6 @@ import {
   readHookTemplates,
 } from './previews.ts';
 import { addForecast, addMembership, forecastReleases } from './releases.ts';
-import { findStrays } from './strays.ts';
 import type { OtherBlocker } from './types.ts';
 import { findConfigUsers, listEditedSources } from './versioned-config.ts';
 
@@ -103,7 +103,7 @@ async function addReleases(drafts: Draft[], context: PreviewContext): Promise<Ot
     draft.plan.release = takeFindings(draft.plan, await previewStages({ ...context, isRollback }, edit, waiting));
   });
   const releases = touched.map(({ release }) => release);
-  return [...touched.flatMap((each) => addForecast(each, context)), ...(await findStrays(releases, context))];
+  return [...touched.flatMap((each) => addForecast(each, context)), ...(await findMisconfigured(releases, context))];
 }
 
 function addCause(plan: DraftPlan, cause: string): void {

@@ -3,7 +3,7 @@
 import { type Forecast, forecastRelease } from '../../../core/preview/forecast.ts';
 import { expectMember } from '../../../core/preview/member.ts';
 import { findAdmission } from '../../../core/preview/release.ts';
-import { toUnknownRelease } from '../../../core/release/strays.ts';
+import { toUnknownRelease } from '../../../core/release/misconfigured.ts';
 import { listMembers } from '../../../core/release/text.ts';
 import type { Member } from '../../../core/release/types.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';

@@ -76,7 +76,7 @@ test.concurrent.for(['GameDeployment', 'Deployment'] as const)(
   },
 );
 
-test.concurrent('names the strays of the namespace and of the input, but not those of another Release', async () => {
+test.concurrent('names the misconfigured workloads of the namespace and of the input, but not those of another Release', async () => {
   const member = (name: string, release: string) => aMember(name, { release, ring: 'live', version: '1' });
   const ofKind = (kind: string, name: string, release: string) => ({
     ...aManifest(name, { kind: 'Deployment', metadata: { labels: { 'holdfast.dev/release': release } } }),

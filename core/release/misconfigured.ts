@@ -1,4 +1,4 @@
-/** Finds strays: workloads that look meant for a Release, but that it cannot take through its stages as they are written. */
+/** Finds misconfigured workloads: they look meant for a Release, but it cannot take them through its stages as they are written. */
 import { API_GROUP, CANARY_ANNOTATION, COMPUTE_GROUP } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { findSimilar } from '../../crds/similar-name.ts';
@@ -6,7 +6,7 @@ import { controllerOf } from '../util/ownership.ts';
 import { truncateText } from '../util/truncate.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
 
-export interface Stray {
+export interface Misconfiguration {
   reason:
     | 'UnsupportedKind'
     | 'MisplacedLabel'
@@ -48,10 +48,10 @@ const LABELS = 'metadata.labels';
 const ANNOTATIONS = 'metadata.annotations';
 
 /**
- * Takes an object of any kind, live or from a manifest. One without pods is never a stray, because tools put common
+ * Takes an object of any kind, live or from a manifest. One without pods is never misconfigured, because tools put common
  * labels on Services and ConfigMaps too. Whether the named Release exists is for the caller to check.
  */
-export function findStray(object: KubernetesObject): Stray | undefined {
+export function findMisconfiguration(object: KubernetesObject): Misconfiguration | undefined {
   const { apiVersion = '', kind = '' } = object;
   const canBeMember = MEMBER_KINDS.includes(`${apiVersion.split('/')[0]}/${kind}`);
   const levels = listLevels(object, '');
@@ -60,7 +60,7 @@ export function findStray(object: KubernetesObject): Stray | undefined {
   const label = findEntry(levels, RELEASE_LABEL, LABELS);
   const version = findEntry(levels, MEMBER_VERSION_ANNOTATION, ANNOTATIONS);
   if (label === undefined && !version?.value) return undefined;
-  const mistake: Stray | undefined = canBeMember
+  const mistake: Misconfiguration | undefined = canBeMember
     ? (checkLabel(label) ?? checkVersion(version) ?? checkManaged(object))
     : {
         reason: 'UnsupportedKind',
@@ -69,8 +69,8 @@ export function findStray(object: KubernetesObject): Stray | undefined {
   return mistake && { ...mistake, release: label?.value || undefined, version: version?.value };
 }
 
-/** The stray that a correctly labeled workload is if its Release does not exist. */
-export const toUnknownRelease = (release: string, version?: string): Stray => ({
+/** What is wrong with a correctly labeled workload if its Release does not exist. */
+export const toUnknownRelease = (release: string, version?: string): Misconfiguration => ({
   reason: 'UnknownRelease',
   message: `${RELEASE_LABEL} is "${release}", but its namespace has no such Release. Unless one in another cluster admits them, its updates wait forever`,
   release,
@@ -80,7 +80,7 @@ export const toUnknownRelease = (release: string, version?: string): Stray => ({
 const resembles = (written: string, name: string): boolean =>
   written.toLowerCase() === name || findSimilar(written, [name]) !== undefined;
 
-/** A name that only shares a prefix with the Release's counts if the stray also has the Release's version. */
+/** A name that only shares a prefix with the Release's counts if the workload also has the Release's version. */
 export const resemblesRelease = (written: string, name: string, hasVersion: boolean): boolean =>
   resembles(written, name) || (hasVersion && (written.startsWith(name) || name.startsWith(written)));
 
@@ -118,7 +118,7 @@ const resemblesKey = (key: string, wanted: string): boolean =>
     wanted,
   );
 
-function checkLabel(label: Entry | undefined): Stray | undefined {
+function checkLabel(label: Entry | undefined): Misconfiguration | undefined {
   if (label === undefined) {
     const message = `It has a version but no label ${RELEASE_LABEL}, so no Release holds back its updates. Add the label, or remove ${MEMBER_VERSION_ANNOTATION}`;
     return { reason: 'MissingLabel', message };
@@ -135,15 +135,15 @@ function checkLabel(label: Entry | undefined): Stray | undefined {
 }
 
 /** A member without any version is held back, and blocks its stage. */
-const checkVersion = (version: Entry | undefined): Stray | undefined =>
+const checkVersion = (version: Entry | undefined): Misconfiguration | undefined =>
   version && checkPlace(version, MEMBER_VERSION_ANNOTATION, ANNOTATIONS, 'MisplacedVersion');
 
 function checkPlace(
   { path, key }: Entry,
   wanted: string,
   wantedPath: string,
-  reason: Stray['reason'],
-): Stray | undefined {
+  reason: Misconfiguration['reason'],
+): Misconfiguration | undefined {
   const problem = `${key} has no effect in ${path}`;
   if (key !== wanted) return { reason: 'MisspelledKey', message: `${problem}. Write ${wanted} in ${wantedPath}` };
   return path === wantedPath
@@ -151,7 +151,7 @@ function checkPlace(
     : { reason, message: `${problem}. Move it to the workload's own ${wantedPath}` };
 }
 
-function checkManaged({ kind, metadata }: KubernetesObject): Stray | undefined {
+function checkManaged({ kind, metadata }: KubernetesObject): Misconfiguration | undefined {
   if (kind !== 'Deployment' || metadata.annotations?.[CANARY_ANNOTATION] !== undefined) return undefined;
   const message = `A Release can update a Deployment only if it has the annotation ${CANARY_ANNOTATION}, for which "{}" is enough`;
   return { reason: 'Unmanaged', message };

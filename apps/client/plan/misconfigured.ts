@@ -1,6 +1,11 @@
 /** Finds what looks meant for a Release but is not held by it: in the input, and beside the Releases that the apply touches. */
 import { versionOf } from '../../../core/preview/release.ts';
-import { findStray, resemblesRelease, type Stray, toUnknownRelease } from '../../../core/release/strays.ts';
+import {
+  findMisconfiguration,
+  type Misconfiguration,
+  resemblesRelease,
+  toUnknownRelease,
+} from '../../../core/release/misconfigured.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Release } from '../../../crds/release/release.ts';
@@ -12,8 +17,8 @@ import { listAfterApply } from './previews.ts';
 import { listReleases } from './releases.ts';
 import type { OtherBlocker } from './types.ts';
 
-/** An unchanged stray counts too, because the version would pass it by. */
-export async function findStrays(touched: Release[], context: PreviewContext): Promise<OtherBlocker[]> {
+/** An unchanged workload counts too, because the version would pass it by. */
+export async function findMisconfigured(touched: Release[], context: PreviewContext): Promise<OtherBlocker[]> {
   const given = new Set([...[...context.inputs.values()].flat(), ...context.others]);
   const blockers: OtherBlocker[] = [];
   for (const namespace of new Set([...given].map(({ metadata }) => metadata.namespace ?? ''))) {
@@ -25,27 +30,31 @@ export async function findStrays(touched: Release[], context: PreviewContext): P
       local.length === 0 ? [] : [...WORKLOAD_TYPES, jobs],
       namespace,
     )) {
-      const mistake = findStray(object);
-      const stray = mistake ?? findUnknownRelease(object, names);
+      const mistake = findMisconfiguration(object);
+      const problem = mistake ?? findUnknownRelease(object, names);
       // The plans of the member and of its Release name an unmanaged member.
-      if (stray === undefined || stray.reason === 'Unmanaged') continue;
-      if (!((mistake && given.has(object)) || local.some((release) => isMeantFor(release, stray, names)))) continue;
+      if (problem === undefined || problem.reason === 'Unmanaged') continue;
+      if (!((mistake && given.has(object)) || local.some((release) => isMeantFor(release, problem, names)))) continue;
       const { kind = '', metadata } = object;
-      blockers.push({ kind, namespace, name: metadata.name, message: `${refOf(object)}: ${stray.message}.` });
+      blockers.push({ kind, namespace, name: metadata.name, message: `${refOf(object)}: ${problem.message}.` });
     }
   }
   return blockers;
 }
 
-function findUnknownRelease(object: KubernetesObject, names: string[]): Stray | undefined {
+function findUnknownRelease(object: KubernetesObject, names: string[]): Misconfiguration | undefined {
   const name = object.metadata.labels?.[RELEASE_LABEL];
   const canBeMember = MEMBER_TYPES.some(({ kind }) => kind === object.kind);
   return canBeMember && name && !names.includes(name) ? toUnknownRelease(name, versionOf(object)) : undefined;
 }
 
 /** `names` are those of all Releases of the namespace. A name unlike them may be that of a Release in another cluster. */
-function isMeantFor({ metadata: { name }, spec, status }: Release, stray: Stray, names: string[]): boolean {
-  const { release: written, version } = stray;
+function isMeantFor(
+  { metadata: { name }, spec, status }: Release,
+  problem: Misconfiguration,
+  names: string[],
+): boolean {
+  const { release: written, version } = problem;
   const hasVersion = version !== undefined && [spec.version, status?.version].includes(version);
   if (written === undefined) return hasVersion || names.length === 1;
   if (names.includes(written)) return written === name;

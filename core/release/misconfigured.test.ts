@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findStray } from './strays.ts';
+import { findMisconfiguration } from './misconfigured.ts';
 
 const label = { 'holdfast.dev/release': 'shards' };
 const version = { 'holdfast.dev/version': '2' };
@@ -26,7 +26,7 @@ test.each([
   ['the pods of a CronJob', cronJob, 'UnsupportedKind', 'shards'],
   ['a plain Deployment', apps('Deployment'), 'Unmanaged', 'shards'],
 ])('finds %s', (_, object, reason, release) => {
-  expect(findStray(object)).toMatchObject({ reason, release });
+  expect(findMisconfiguration(object)).toMatchObject({ reason, release });
 });
 
 test.each([
@@ -37,7 +37,7 @@ test.each([
   'holdfast.dev.release',
   'holdfast.dev/release-name',
 ])('takes %s for the label', (key) => {
-  expect(findStray(game({ labels: { [key]: 'shards' } }))).toMatchObject({
+  expect(findMisconfiguration(game({ labels: { [key]: 'shards' } }))).toMatchObject({
     reason: 'MisspelledKey',
     release: 'shards',
   });
@@ -55,5 +55,5 @@ test.each([
   ['a Service', { ...apps('Service'), spec: {} }],
   ['an owned ReplicaSet', apps('ReplicaSet', { ...member, ownerReferences: [{ controller: true }] })],
 ])('accepts %s', (_, object) => {
-  expect(findStray(object)).toBeUndefined();
+  expect(findMisconfiguration(object)).toBeUndefined();
 });

@@ -1,7 +1,7 @@
-/** Records a Warning on each stray itself, so that it is reported even where no Release can name it. */
+/** Records a Warning on each misconfigured workload, so that it is reported even where no Release can name it. */
 import { listReaching, type ReleasePorts } from '../../activities/release/ports.ts';
 import { APPLY_GRACE_MS } from '../../core/release/left-out.ts';
-import { findStray, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
+import { findMisconfiguration, type Misconfiguration, toUnknownRelease } from '../../core/release/misconfigured.ts';
 import type { MemberObject } from '../../core/release/types.ts';
 import { releaseOf } from '../../core/release-label.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
@@ -12,13 +12,14 @@ import { warnIfLasting } from '../repeated-scan.ts';
 type Ports = Pick<ReleasePorts, 'recorder' | 'releases' | 'memberClusters'>;
 
 /** Warns when a mistake appears, and once about those that appeared while this replica did not lead. */
-export function warnAboutStrays(ports: Ports, stores: readonly StoreReader<MemberObject>[]): Unsubscribe {
-  const warn = (object: MemberObject, { message }: Stray): void =>
+export function warnAboutMisconfigured(ports: Ports, stores: readonly StoreReader<MemberObject>[]): Unsubscribe {
+  const warn = (object: MemberObject, { message }: Misconfiguration): void =>
     recordWarning(ports.recorder, object, 'Release', { reason: 'LeftOutOfRelease', message: `${message}.` });
   const check = (object: MemberObject, previous?: MemberObject): void => {
-    const stray = findStray(object);
-    const known = stray && previous && findStray(previous);
-    if (stray && (stray.message !== known?.message || stray.version !== known.version)) warn(object, stray);
+    const misconfiguration = findMisconfiguration(object);
+    const known = misconfiguration && previous && findMisconfiguration(previous);
+    if (misconfiguration && (misconfiguration.message !== known?.message || misconfiguration.version !== known.version))
+      warn(object, misconfiguration);
   };
   const stops = stores.map((store) => {
     for (const object of store.list()) check(object);

@@ -4,7 +4,7 @@ import { releaseClusterIndexes } from '../../activities/release/ports.ts';
 import type { MemberObject } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
-import { warnAboutStrays } from './stray-warnings.ts';
+import { warnAboutMisconfigured } from './misconfigured-warnings.ts';
 
 test('warns once about a workload whose Release is in another namespace and does not reach it', () => {
   vi.useFakeTimers();
@@ -32,7 +32,7 @@ test('warns once about a workload whose Release is in another namespace and does
     namespace === 'reached' ? [{ object: store.get({ namespace, name: 'a' }) }] : [];
   const memberClusters = { get: ({ remote }: ClusterRef) => ({ members: () => members(remote?.namespace) }) } as never;
   const record = vi.fn();
-  const stop = warnAboutStrays({ releases, memberClusters, recorder: { record } as never }, [store]);
+  const stop = warnAboutMisconfigured({ releases, memberClusters, recorder: { record } as never }, [store]);
   vi.advanceTimersByTime(30_000);
   expect(record).not.toHaveBeenCalled();
   vi.advanceTimersByTime(300_000);
