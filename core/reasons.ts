@@ -138,7 +138,7 @@ export const REASONS = {
 export type ReadyReason = keyof typeof READY_REASONS;
 export type Reason = keyof typeof REASONS;
 
-/** Empty for any other text, such as the reason of a VM or of a later release. */
+/** Empty for any other text, such as the reason of a VM or of a later version. */
 export const factsOf = (reason = ''): Partial<ReasonFacts> =>
   Object.hasOwn(REASONS, reason) ? REASONS[reason as Reason] : {};
 

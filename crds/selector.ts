@@ -49,7 +49,7 @@ export const objectSelectorSchema = z.object({
     .describe('Label requirements that an object must all meet, in addition to `matchLabels`.'),
 });
 
-/** It keeps keys that have no value, so that they can block a release. */
+/** It keeps keys that have no value, so that they can block a Release. */
 export const stageSelectorSchema = z.object({
   matchLabels: z
     .record(z.string(), anyValue.nullable())

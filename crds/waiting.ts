@@ -4,7 +4,7 @@ import { count, timestamp } from './primitives.ts';
 
 const word = z.string().max(64);
 const text = z.string().max(4096);
-/** Not an enum, so that this CRD accepts the status of a later release that has more commands. */
+/** Not an enum, so that this CRD accepts the status of a later version that has more commands. */
 const verbs = z.array(word).max(16);
 
 const waitSchema = z.object({

@@ -234,7 +234,7 @@ export class Sidecar {
     this.#isSyncing = true;
     try {
       if (this.#needsRead) await this.#send(hasConnected(this.#game.pod) ? {} : FIRST_PATCH);
-      // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up a release.
+      // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up an unclaim.
       try {
         await this.#write(this.#health.planPatch());
         await this.#writeMetadata();

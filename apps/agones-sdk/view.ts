@@ -26,7 +26,7 @@ export class View {
   readonly #watchers = new Set<(server: GameServer) => void>();
   #current = create(GameServerSchema);
   #capacity: number;
-  /** Games take any change of this for a new match, so it outlasts a release. */
+  /** Games take any change of this for a new match, so it outlasts an unclaim. */
   #lastAllocatedMs: number | undefined;
 
   constructor(settings: SdkSettings, game: Game, pending: PendingMetadata, values: GameValues) {

@@ -41,7 +41,7 @@ const callOf = ({ requestHeader, signal, values }: HandlerContext): Call => ({
   signal,
 });
 
-/** Node reads a header as Latin-1. The same ID in a release's body is UTF-8. */
+/** Node reads a header as Latin-1. The same ID in the body of a `Release` call is UTF-8. */
 const decodeHeader = (value: string | undefined): string | undefined =>
   value && Buffer.from(value, 'latin1').toString();
 

@@ -1,4 +1,4 @@
-/** `holdfast status`: follows a rollout or a release, and reports its outcome as an exit code. */
+/** `holdfast status`: follows a rollout or a Release, and reports its outcome as an exit code. */
 
 import type { Command } from 'commander';
 import { UserFacingError } from '../../core/errors.ts';

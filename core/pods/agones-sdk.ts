@@ -218,7 +218,7 @@ export function withRevisionSdk(
   return withAgonesSdk(pod, { ...program, fleet: metadata.name, health, claimsPerPod, rules });
 }
 
-/** Removes the parts of the sidecar that depend on the release, the controller's flags and the namespace, not on the revision. */
+/** Removes the parts of the sidecar that depend on Holdfast's version, the controller's flags and the namespace, not on the revision. */
 export function withoutSdkProgram(pod: Pod): Pod {
   if (!hasAgonesSdk(pod)) return pod;
   // In a pod of 0.7.0, the sidecar is the last init container, and the others lack the variables.

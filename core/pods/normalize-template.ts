@@ -1,6 +1,6 @@
 /**
  * Decides whether two templates describe the same pod. The normalized form is never stored or sent. Revisions keep the
- * template as the user wrote it, so that a later release can improve the comparison without updating pods.
+ * template as the user wrote it, so that a later version can improve the comparison without updating pods.
  *
  * Values that the API server cannot distinguish from an absent field count as absent: nulls, empty lists, maps and
  * strings, and false or zero in non-pointer fields. BCS operators omit these values from their revisions, so a stricter
@@ -43,7 +43,7 @@ export const equalTemplates = (left: PodTemplateSpec, right: PodTemplateSpec): b
 /** Every plan compares the template with each revision. Objects from the API server are never modified. */
 const comparableCache = new WeakMap<PodTemplateSpec, string>();
 
-/** Equal templates produce the same string. Never store it: it may change between releases. */
+/** Equal templates produce the same string. Never store it: it may change between versions. */
 export function comparableTemplate(template: PodTemplateSpec): string {
   const text = comparableCache.get(template) ?? canonicalJson(normalizeTemplate(template));
   comparableCache.set(template, text);

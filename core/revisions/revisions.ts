@@ -1,6 +1,6 @@
 /**
  * A workload's template history, stored as ControllerRevisions. A revision's name is generated once and never
- * recomputed. Templates are matched to revisions by content, using the running release's comparison.
+ * recomputed. Templates are matched to revisions by content, using the running version's comparison.
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -85,7 +85,7 @@ const byAge = (left: RecordedRevision, right: RecordedRevision) =>
 
 /**
  * Finds the revision whose template equals `template`. If several do, the order of preference is:
- * 1. The newest revision, so that no pod is updated when a release starts to treat two revisions as equal.
+ * 1. The newest revision, so that no pod is updated when a new version starts to treat two revisions as equal.
  * 2. The earliest created, regardless of its current number.
  * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
  */

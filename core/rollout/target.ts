@@ -52,7 +52,7 @@ const KINDS = Object.keys(ROLLOUT_TARGETS) as RolloutKind[];
 
 /**
  * A rollout's stored state names its object only by workflow ID.
- * @throws Error for a kind of a later release. The workflow task is then retried until a newer worker picks it up.
+ * @throws Error for a kind of a later version. The workflow task is then retried until a newer worker picks it up.
  */
 export function kindOf({ workload }: { workload: string }): RolloutKind {
   const kind = KINDS.find((each) => workload.startsWith(`${each.toLowerCase()}/`));

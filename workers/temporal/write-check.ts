@@ -3,7 +3,7 @@
  *
  * The check appends a signal to a history, as a reconcile request does: a full database may still overwrite a row. The
  * workflow has no code, because no worker polls its queue. All replicas share its run, which ends by a timeout and is then
- * deleted, so nothing grows, and a release that does not know it has nothing to clean up.
+ * deleted, so nothing grows, and a version that does not know it has nothing to clean up.
  */
 import { type Client, type Connection, isGrpcServiceError } from '@temporalio/client';
 import proto from '@temporalio/proto';

@@ -50,7 +50,7 @@ export function summarizeEffects(plans: ObjectPlan[]): string[] {
   return [...pods, ...describePlayerWaits(plans.flatMap(({ workload }) => workload ?? [])), ...vms, ...checks];
 }
 
-/** Metadata, such as the version annotation, changes with every release and would crowd out the rest. */
+/** Metadata, such as the version annotation, changes with every version and would crowd out the rest. */
 export const summarizeEdits = (plans: ObjectPlan[]): string[] =>
   tally(plans, 'edit', ({ fields, workload }) => {
     const inSpec = fields.filter(({ path }) => !path.startsWith('metadata.'));

@@ -38,7 +38,7 @@ export function withLoadedImage(pod: Pod): Pod {
   return { ...pod, spec: { ...pod.spec, containers } };
 }
 
-/** Removes the parts of the loader that depend on the release, the controller's flags and the nodes, not on the template. */
+/** Removes the parts of the loader that depend on Holdfast's version, the controller's flags and the nodes, not on the template. */
 export function withoutLoaderProgram(spec: PodSpec): PodSpec {
   const initContainers = spec.initContainers?.filter(
     ({ name }) => name !== LOADER_CONTAINER && name !== BUSYBOX_INSTALLER,
