@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { ANNOUNCEMENTS } from '../../core/compute-node/agent-protocol.ts';
-import { GUEST_FROZEN, isGuestFault } from '../../core/compute-node/guest-faults.ts';
+import { isGuestFault } from '../../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import { usesTap } from '../../core/compute-node/pod-network.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
@@ -14,6 +14,7 @@ import { cannotReceive } from './health/faults.ts';
 import { readDefinition, readRequest } from './inputs.ts';
 import { log } from './log.ts';
 import { hasProbeRules } from './network/probe-rules.ts';
+import { removeCoreDumps, withFreezeRecord } from './old-formats.ts';
 import { decide, wantsCdFirst } from './power/decide.ts';
 import { type Summary, summarize } from './power/summarize.ts';
 import {
@@ -116,8 +117,8 @@ export class Reconciler {
 
   async #restore(definition: VmDefinition): Promise<PowerState> {
     const { power, status } = await this.#store.open(definition);
-    this.#status = status;
-    this.#machine.launcher.removeCoreDumps();
+    this.#status = withFreezeRecord(status);
+    removeCoreDumps(this.#setup.directories.run);
     if (power.boot)
       this.#machine.guestAgentOf(power.boot.id, { guestAddresses: status?.guestAddresses, sshKeys: status?.sshKeys });
     this.#transfer = { report: status?.transfer };
@@ -229,7 +230,6 @@ export class Reconciler {
       isRunning: qemu?.state === 'running',
       resumeCount: this.#machine.qmp.resumeCount,
       isCopying: this.#isCopying,
-      wasReportedFrozen: this.#status?.reason === GUEST_FROZEN.reason,
       nowMs: performance.now(),
     });
   }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../test/support/fixtures/vm-scenario.ts';
 import { allocationAnnotation } from './machine-change.ts';
 import { ALLOCATION_ANNOTATION, DEFINITION_ANNOTATION } from './names.ts';
-import { guestMemoryOfRelease02, podMemoryMiB } from './overhead.ts';
+import { podMemoryMiB } from './overhead.ts';
 import { planVm } from './plan.ts';
 import { metadataPatch } from './pod-updates.ts';
 
@@ -119,15 +119,6 @@ test('a running pod that is newer than a restored status keeps its guest and its
   Object.assign(pod.metadata.annotations!, newPod.podMetadata.annotations, { [DEFINITION_ANNOTATION]: '{}' });
   expect(metadataPatch(vm, instance)).toBeUndefined();
   expect(plan({ vm, pod, instance })).toMatchObject({ step: undefined, reasons: ['SpecChanged'] });
-});
-
-test('a placement of 0.2 gets the size of its pod, even if the spec has changed', () => {
-  const old = scenario({});
-  old.vm.status.placement.machine = undefined;
-  old.vm.spec.resources = machine;
-  expect(plan(old).status.placement?.machine).toEqual({ vcpus: 1, memoryMiB: 128, networkMode: 'Bridge' });
-  for (const memoryMiB of [64, 99, 100, 101, 199, 200, 201, 4096, 4_194_304])
-    expect(guestMemoryOfRelease02(memoryMiB + Math.ceil(memoryMiB / 100) + 256)).toBe(memoryMiB);
 });
 
 test('each further vCPU adds to the overhead', () => {

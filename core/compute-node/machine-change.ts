@@ -14,11 +14,10 @@ import { toMachineCdrom, withFileOfSpec } from './cdrom.ts';
 import { explainUnschedulable } from './disks/claim-problems.ts';
 import { withSharing } from './disks/sharing.ts';
 import { emulatedDevicesOf } from './emulated-devices.ts';
-import { ALLOCATION_ANNOTATION, DEFINITION_ANNOTATION } from './names.ts';
-import { type Instance, type PlacedVm, readAnnotation, type StoredVm } from './observation.ts';
-import { guestMemoryOfRelease02 } from './overhead.ts';
+import { ALLOCATION_ANNOTATION } from './names.ts';
+import type { Instance, PlacedVm, StoredVm } from './observation.ts';
+import { hasFirstAllocation, withMachine } from './old-formats.ts';
 import { targetNodeOf } from './pod/node-affinity.ts';
-import type { VmDefinition } from './protocol.ts';
 import { withVolumeClaimsOfSpec } from './restore/overrides.ts';
 
 /** A quota can take a moment to notice that the old pod is gone. */
@@ -40,12 +39,11 @@ const describeMachine = ({
   'spec.resources': { vcpus, memoryMiB },
   'spec.cpuModel': cpuModel ?? null,
   'spec.network.mode': networkMode,
-  // Undefined for virtio, which keeps the hashes of earlier releases.
+  // The hash is stored, so a field that a VM does not use stays undefined.
   'spec.network.model': networkModel,
   'spec.diskBus': diskBus,
   'spec.dataDisks': dataDisks.map(({ name, claimName }) => ({ name, claimName })),
   'spec.readinessProbe': readinessProbe ?? null,
-  // Undefined keeps the hash that earlier releases gave a machine without a CD.
   'spec.cdrom': toMachineCdrom(cdrom),
 });
 
@@ -95,9 +93,8 @@ export function upcomingPlacement({ status: { placement, nextPlacement } }: Plac
   return nextPlacement === undefined ? placement : { ...placement, ...nextPlacement };
 }
 
-/** A pod without the annotation was created by 0.2, and so for the placement. */
 export const isPodOfPlacement = ({ status: { placement } }: StoredVm, pod: Pod): boolean =>
-  (annotationOf(pod) ?? allocationAnnotation(placement)) === allocationAnnotation(placement);
+  hasFirstAllocation(pod) || annotationOf(pod) === allocationAnnotation(placement);
 
 export function isPodOutdated(vm: PlacedVm, pod: Pod): boolean {
   const { placement, nextPlacement } = vm.status;
@@ -129,17 +126,6 @@ export function recordChange(vm: PlacedVm, instance: Instance, nowMs: number): C
   return message === undefined
     ? { ...settled, nextPlacement: next }
     : { ...settled, refusedChange: { ...attempt, message } };
-}
-
-/** The spec may have changed since 0.2 placed the VM, so it is the last resort. */
-function withMachine({ spec, status: { placement } }: PlacedVm, pod: Pod | undefined): Placement {
-  if (placement.machine !== undefined) return placement;
-  const { vcpus: defined, network } = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION) ?? {};
-  // 0.2 had two modes, and only Bridge can have been changed since.
-  const networkMode = (network?.mode ?? spec.network.mode) === 'User' ? 'User' : 'Bridge';
-  const isValid = defined !== undefined && Number.isInteger(defined) && defined >= 1 && defined <= 255;
-  const vcpus = placement.pinnedCPUs?.length ?? (isValid ? defined : spec.resources.vcpus);
-  return { ...placement, machine: { vcpus, memoryMiB: guestMemoryOfRelease02(placement.memoryMiB), networkMode } };
 }
 
 /** Placement knows neither quotas nor admission policies, and kube-scheduler does not know its reservations. */

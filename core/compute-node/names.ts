@@ -32,7 +32,7 @@ export const POWER_REQUEST_ANNOTATION = `${KEY_PREFIX}power-request`;
 export const POWER_STATUS_ANNOTATION = `${KEY_PREFIX}power-status`;
 /** The image that was last requested. The pod spec can differ, because admission webhooks rewrite image names. */
 export const AGENT_IMAGE_ANNOTATION = `${KEY_PREFIX}agent-image`;
-/** The allocation that a pod was created for. Pods of 0.2 have none. */
+/** The allocation that a pod was created for. */
 export const ALLOCATION_ANNOTATION = `${KEY_PREFIX}allocation`;
 /** "true" on the target pod of a migration if it only receives the disk, and another pod will run the guest. */
 export const RECEIVER_ANNOTATION = `${KEY_PREFIX}receiver`;

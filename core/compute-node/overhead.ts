@@ -10,6 +10,3 @@ const VCPU_MEMORY_MIB = 8;
 /** The page tables grow with the guest. */
 export const podMemoryMiB = ({ vcpus, memoryMiB }: Pick<Machine, 'vcpus' | 'memoryMiB'>): number =>
   memoryMiB + Math.ceil(memoryMiB / 100) + (vcpus - 1) * VCPU_MEMORY_MIB + QEMU_MEMORY_MIB + AGENT_MEMORY_MIB;
-
-/** Holdfast 0.2 stored only the memory of the pod, which was 256 MiB and 1% more than the guest's. */
-export const guestMemoryOfRelease02 = (podMiB: number): number => Math.floor(((podMiB - 256) * 100) / 101);

@@ -11,7 +11,7 @@ import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
 import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
-import { importedSizeGiB } from './disks/growth.ts';
+import { importedSizeGiB } from './disks/old-formats.ts';
 import { recordUnendedFreeze } from './freeze-status.ts';
 import { latestInterruption } from './interruption.ts';
 import { recordChange } from './machine-change.ts';

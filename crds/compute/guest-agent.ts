@@ -40,7 +40,7 @@ export const consistencySchema = z.object({
   consistency: z
     .enum(['Frozen', 'Stopped', 'Crash'])
     .describe(
-      "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent for the backups of releases before 0.7.",
+      "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent if the backup has not recorded it.",
     ),
   freezeError: z.string().max(1024).optional().describe('Why the file systems were not frozen.'),
   freezeReason: z

@@ -3,6 +3,7 @@
 import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
 import { isDiscarded } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
+import { creatorOf } from '../../../core/compute-node/disks/old-formats.ts';
 import {
   DISK_OWNER_ANNOTATION,
   EXPIRING_DISK_LABEL,
@@ -200,9 +201,9 @@ const namedDisksOf = (claim: PersistentVolumeClaim): Disk[] =>
 
 function disksOf(claim: PersistentVolumeClaim): Disk[] {
   if (isTerminating(claim)) return [];
-  const { namespace = '', name, labels = {} } = claim.metadata;
-  // A backup can be restored into another namespace, and the claims of 0.2 have no annotation.
-  const owner = { name: labels[NAME_LABEL] ?? '', ...readVolumeClaimOwner(claim), namespace };
+  const { namespace = '', name } = claim.metadata;
+  // A backup can be restored into another namespace.
+  const owner = { ...(readVolumeClaimOwner(claim) ?? creatorOf(claim)), namespace };
   return [{ name, namespace, claimName: name, owner }];
 }
 

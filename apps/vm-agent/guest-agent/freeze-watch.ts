@@ -73,7 +73,7 @@ export class FreezeWatch {
 
   /** Call it before the guest is asked. @throws Error if a power cut could erase the record. */
   async begin(): Promise<void> {
-    this.#open('awaited');
+    this.#open();
     const isStored = await this.#memory.flush();
     this.#wait = { totalMs: 0, quietMs: 0 };
     if (isStored) return;
@@ -81,12 +81,12 @@ export class FreezeWatch {
     throw new Error('The storage of spec.root is too full or too slow to record the freeze');
   }
 
-  /** The guest is frozen without a record, as by an agent of 0.7. */
-  adopt(isStuck: boolean): void {
+  /** The guest may be frozen although no freeze is open, as when its guest agent says so. */
+  adopt(): void {
     const { policy = {}, record } = this.#memory.read();
     // The end of this freeze would take the place of one that has failed.
-    if (this.isOpen || (!isStuck && findUnendedFreeze(policy, record) !== undefined)) return;
-    this.#open(isStuck ? 'stuck' : 'awaited');
+    if (this.isOpen || findUnendedFreeze(policy, record) !== undefined) return;
+    this.#open();
   }
 
   /** The guest has confirmed the freeze. */
@@ -123,9 +123,13 @@ export class FreezeWatch {
     if (writtenBytes - wait.writtenBytes >= FLUSH_BYTES) Object.assign(wait, { writtenBytes, quietMs: 0 });
   }
 
-  #open(state: FreezeRecord['state']): void {
+  #open(): void {
     this.#wait = { totalMs: 0, quietMs: 0 };
-    this.#memory.write({ startedAt: formatRfc3339(Date.now()), bootCount: this.#memory.read().bootCount, state });
+    this.#memory.write({
+      startedAt: formatRfc3339(Date.now()),
+      bootCount: this.#memory.read().bootCount,
+      state: 'awaited',
+    });
   }
 
   #enter(state: FreezeRecord['state']): void {

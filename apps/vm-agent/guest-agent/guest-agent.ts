@@ -26,8 +26,6 @@ interface GuestAgentInput {
   resumeCount: number;
   /** Whether a backup may be under way. A freeze ends with it. */
   isCopying: boolean;
-  /** The last status, which may be that of an agent of 0.7, has the reason GuestFrozen. */
-  wasReportedFrozen?: boolean;
   /** From a monotonic clock. */
   nowMs: number;
 }
@@ -68,7 +66,7 @@ export class GuestAgent {
   step(input: GuestAgentInput): void {
     const { definition, isRunning, resumeCount, isCopying, nowMs } = input;
     if (!isCopying) this.#freeze?.task.release();
-    if (this.#setup.flag.isSet()) this.#watch.adopt(input.wasReportedFrozen === true);
+    if (this.#setup.flag.isSet()) this.#watch.adopt();
     this.#watch.step(isRunning, this.#freeze?.task.isHolding === true, nowMs);
     if (!isRunning || this.#taskCount > 0) return;
     const isSettled = Boolean(this.report.guestAddresses?.length) && !this.#watch.isOpen;

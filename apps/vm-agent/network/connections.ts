@@ -53,7 +53,7 @@ export class GuestConnections {
     socket.on('error', (error) => log('connection list error', { error: error.message }));
   }
 
-  /** Undefined in a pod without the rules, such as one that Holdfast 0.3 set up. */
+  /** Undefined in a pod without the rules, which not every kernel can load. */
   static async open(runDirectory: string): Promise<GuestConnections | undefined> {
     const socket = createSocket({ type: 'udp4', recvBufferSize: 2 ** 22 });
     try {

@@ -17,7 +17,7 @@ export async function setUpProbeRules(guest: Neighbor): Promise<void> {
   await runProgram('ip', ['address', 'replace', PROBE_SOURCE, 'scope', 'host', 'dev', 'lo']);
 }
 
-/** False in a pod that an agent before 0.7 has set up. The address comes last, so it shows that all is there. */
+/** A pod starts without them if they cannot be loaded. The address comes last, so it shows that all is there. */
 export const hasProbeRules = (): boolean =>
   networkInterfaces().lo?.some(({ address }) => address === PROBE_SOURCE) === true;
 

@@ -1,8 +1,10 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
+
 import { LIVENESS_PROBE_FAILED } from '../../../core/compute-node/guest-faults.ts';
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
 import { backoffMs } from '../failure.ts';
 import { BOOT_MS } from '../health/faults.ts';
+import { hasUnwatchedStart } from '../old-formats.ts';
 import type { Boot, Decision, ExitCause, GuestSigns, PowerObservation, PowerState, Shutdown } from './types.ts';
 
 /** A guest that is still booting misses the power button. */
@@ -114,8 +116,8 @@ function decideWhileOn(previous: BootedState, request: PowerRequest, observation
 
 /** A driver on the network card means that a system runs. What that reads afterwards says nothing about its start. */
 function recordMedium(state: BootedState, { medium, network }: Partial<GuestSigns> = {}): BootedState {
-  // Nobody has watched the start of this guest, which may have read much of its CD since. A mistake would turn its probe off.
-  if (state.boot.isMediumKnown === undefined && medium !== 'disk') return state;
+  // Such a guest may have read much of its CD since. A mistake would turn its probe off.
+  if (hasUnwatchedStart(state.boot) && medium !== 'disk') return state;
   const isSettled = state.boot.isMediumKnown || medium === undefined;
   const isFromCd = (isSettled ? state.boot.isFromCd : medium === 'cd') || undefined;
   if (network !== 'down' && network !== 'up') return updateBoot(state, { isFromCd });

@@ -31,7 +31,7 @@ export interface Boot {
   isCdFirst?: boolean;
   /** The guest was started from its CD. This can change until `isMediumKnown`. */
   isFromCd?: boolean;
-  /** Absent if an agent before 0.8 has started the guest. */
+  /** False from the start of the guest until its system runs. */
   isMediumKnown?: boolean;
   shutdown?: Shutdown;
   ioError?: IoError & { resumedAtMs: number };

@@ -38,8 +38,6 @@ export const CPU_MODEL_PATTERN = /^(?=.{1,253}$)[A-Za-z0-9][-\w.]*(,[-+][a-z0-9]
 
 /** Linux offers only the modes of which two screens fit, so this allows 1920x1080. */
 const VIDEO_MEMORY_MIB = 16;
-/** What the agents before 0.8 give every guest. */
-export const EARLIER_VIDEO_MEMORY_MIB = 4;
 
 export const SANDBOX = ['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'];
 

@@ -3,7 +3,7 @@
  *
  * Commands are lines in the FIFO `control`. Each qemu process has files named `boot-<id>.<suffix>`:
  *   queued, cpus         the agent's qemu arguments, one per line, and the host CPUs
- *   console              where its output begins in the console's log. Only the agent uses it, since 0.8.
+ *   console              where its output begins in the console's log. Only the agent uses it.
  *   started              `queued`, renamed by the launcher
  *   pins                 the agent's lines of `<thread> <cpu>`
  *   pinned, pin-failed   the launcher's answer to `pins`
@@ -12,6 +12,7 @@
  *
  * The files `has-vhost-net`, `has-vnc`, `has-guest-agent`, `uefi-code` and `uefi-template` exist if the vm container has those features.
  */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { GRACE_PERIOD_EXCEEDED, POWER_LOST } from '../../../core/compute-node/interruption-causes.ts';
@@ -20,6 +21,7 @@ import { messageOf } from '../failure.ts';
 import { readShared, writeAtomically, writeToFifo } from '../files.ts';
 import type { FreezeFlag } from '../guest-agent/freeze.ts';
 import { log } from '../log.ts';
+import { forgetLostVhost, removeCoreDumps } from '../old-formats.ts';
 import type { ExitCause, PowerObservation } from '../power/types.ts';
 import { CONTAINER_KILLED, CONTAINER_STOPPED, exitCause } from './exit-cause.ts';
 
@@ -83,16 +85,9 @@ export class Launcher {
     return isAlive ? { state: 'started' } : { state: 'exited', cause: this.#explainUnrecordedExit(isStarted) };
   }
 
-  /** Launchers before 0.6 allow core dumps, which take the pod's memory. The node's `core_pattern` names them. */
-  removeCoreDumps(): void {
-    for (const name of readdirSync(this.#directory))
-      if (/^core|\.core$/.test(name)) rmSync(join(this.#directory, name), { force: true, recursive: true });
-  }
-
-  /** Launchers before 0.6 test /dev/vhost-net only once, so only qemu's error shows that the container has lost it. */
-  forgetLostVhost(id: number): void {
-    if (readShared(this.#file(id, 'exit'))?.includes('open vhost char device failed'))
-      rmSync(join(this.#directory, 'has-vhost-net'), { force: true });
+  cleanUpAfter(id: number): void {
+    removeCoreDumps(this.#directory);
+    forgetLostVhost(this.#directory, readShared(this.#file(id, 'exit')));
   }
 
   /** Removes the files of earlier processes, which must have exited. */

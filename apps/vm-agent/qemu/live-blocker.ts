@@ -1,6 +1,8 @@
 /** Tells from the arguments of a qemu process, which an earlier agent may have started, why it cannot migrate live. */
+
 import type { PowerStatus } from '../../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
+import { findUnsafeMemory } from '../old-formats.ts';
 import { readDataDisks } from './data-disks.ts';
 
 export const NO_DIRECT_IO = 'NoDirectIo';
@@ -16,12 +18,5 @@ export function findLiveBlocker(qemuArguments: readonly string[]): PowerStatus['
       reason: NO_DIRECT_IO,
       message: `The disk of ${diskField(cached.name)} is open without direct I/O, so two nodes could see different data. Its storage must support O_DIRECT, and the size of a raw disk must be a multiple of 4 KiB`,
     };
-  // Agents that give the size in MiB do not add TCG_EXTRA_MEMORY_KIB.
-  if (valuesOf(qemuArguments, '-accel')[0]?.startsWith('tcg') && !valuesOf(qemuArguments, '-m')[0]?.endsWith('k'))
-    return {
-      reason: 'RestartRequired',
-      message:
-        'An earlier agent started this emulated guest, and qemu could corrupt its memory in a live migration. Restart the VM once',
-    };
-  return undefined;
+  return findUnsafeMemory(valuesOf(qemuArguments, '-accel')[0], valuesOf(qemuArguments, '-m')[0]);
 }

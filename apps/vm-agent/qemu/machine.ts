@@ -149,8 +149,7 @@ export class Machine {
   async observe(bootId: number, definition: VmDefinition): Promise<QemuObservation> {
     const observed = this.launcher.observeProcess(bootId);
     if (observed.state === 'exited') {
-      this.launcher.removeCoreDumps();
-      this.launcher.forgetLostVhost(bootId);
+      this.launcher.cleanUpAfter(bootId);
       this.growth.reset();
       this.dataDiskGrowth.reset();
       this.#sataGrowth.reset();

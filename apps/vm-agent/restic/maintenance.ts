@@ -1,10 +1,12 @@
 /** Removes stale locks, verifies, applies retention and frees space, in that order. */
+
 import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../../core/compute-node/restic/protocol.ts';
 import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../../core/compute-node/restic/record.ts';
 import { listExpired } from '../../../core/compute-node/restic/retention.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import { causeOf, messageOf, VmError } from '../failure.ts';
+import { isOwnWithoutTag } from '../old-formats.ts';
 import type { TaskContext } from './context.ts';
 import { prune } from './prune.ts';
 import { firstOfEachVm, lacksFiles, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
@@ -71,18 +73,18 @@ async function removeStaleLocks(restic: Restic, endedHostPrefix: string | undefi
   if ((await listIds(restic, 'locks')).every((id) => locks.includes(id))) await restic.run(['unlock', '--remove-all']);
 }
 
-/** This cluster's snapshots, the newest first. One without a cluster tag counts only once the controller has read its record. */
+/** This cluster's snapshots, the newest first. */
 async function listOwn(restic: Restic, { clusterUids, foreign }: OwnRetention, known: string[]): Promise<Snapshot[]> {
-  const [ownTags, knownIds, foreignIds] = [new Set(clusterUids.map(clusterTag)), new Set(known), new Set(foreign)];
+  const [ownTags, knownIds] = [new Set(clusterUids.map(clusterTag)), new Set(known)];
   return (await readInventory(restic)).own.filter(({ id, tags }) => {
     const tag = tags?.find(isClusterTag);
-    return tag === undefined ? knownIds.has(id) && !foreignIds.has(shortId(id)) : ownTags.has(tag);
+    return tag === undefined ? isOwnWithoutTag(id, knownIds, foreign) : ownTags.has(tag);
   });
 }
 
 const isClusterTag = (tag: string): boolean => tag.startsWith(CLUSTER_TAG_PREFIX);
 
-/** Leaves out the cluster, so that snapshots of 0.4.0 and of a cluster that was taken over give way to new ones. */
+/** Leaves out the cluster, so that the snapshots of a cluster that was taken over give way to new ones. */
 const groupOf = ({ hostname, tags = [] }: Snapshot): string =>
   [hostname, ...tags.filter((tag) => !isClusterTag(tag)).sort()].join();
 

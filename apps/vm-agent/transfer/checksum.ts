@@ -1,4 +1,5 @@
 /** The checksum of a backup in a claim. It is stored with the backup, so its definition must not change. */
+
 import { spawn } from 'node:child_process';
 import { createHash, type Hash } from 'node:crypto';
 import { once } from 'node:events';
@@ -7,9 +8,9 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { DISK_DAMAGED } from '../../../core/compute-node/transfer.ts';
-import { inspectImage } from '../disk/inspect.ts';
 import { findRootDisk } from '../disk/root-disk.ts';
 import { VmError } from '../failure.ts';
+import { checkWithoutChecksum } from '../old-formats.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
 
 const BLOCK_BYTES = 2 ** 16;
@@ -87,22 +88,6 @@ async function* listDataExtents(path: string, signal: AbortSignal): AsyncGenerat
 export async function verifyDisk(directory: string, expected: string | undefined, signal: AbortSignal): Promise<void> {
   // Even without a checksum the disk is read first, because qemu-img check has one exit code for damage and for read errors.
   const actual = await computeChecksum(directory, signal);
-  if (expected === undefined) return await checkStructure(directory, signal);
+  if (expected === undefined) return await checkWithoutChecksum(directory, signal);
   if (actual !== expected) throw new VmError(DISK_DAMAGED, 'The disk does not have the checksum of the backup');
-}
-
-/** For a backup from before 0.5. A raw disk has no structure to check. */
-async function checkStructure(directory: string, signal: AbortSignal): Promise<void> {
-  const disk = findRootDisk(directory);
-  if (disk?.format !== 'qcow2') return;
-  const damaged = new VmError(DISK_DAMAGED, 'The qcow2 file is truncated or damaged. See qemu-img check');
-  // qemu-img opens the files that a header names.
-  await inspectImage(disk.path, 'The backup').catch((error: unknown) => {
-    throw error instanceof VmError ? damaged : error;
-  });
-  const args = ['check', '--force-share', '-q', '-f', 'qcow2', disk.path];
-  const [code, cause] = await once(spawn('qemu-img', args, { signal, stdio: 'ignore' }), 'close');
-  if (code === 1 || code === 2) throw damaged;
-  // Exit code 3 reports leaked clusters, which only waste space.
-  if (code !== 0 && code !== 3) throw new Error(`qemu-img check ended with ${cause ?? `exit code ${code}`}`);
 }

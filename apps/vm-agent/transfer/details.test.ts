@@ -24,7 +24,7 @@ const current = [...machineArguments(INPUT), ...['-device', TABLET, '-global', W
 
 const ofRelease02 = (accelerator: string, cpu: string): string[] => [
   ...['-machine', 'pc-q35-7.2,memory-backend=ram,sata=off', '-accel', accelerator, '-cpu', cpu],
-  ...['-smp', '2,sockets=1', '-m', '512', '-uuid', uuid, ...CARD],
+  ...['-smp', '2,sockets=1', '-m', '512', '-uuid', uuid, '-device', 'VGA,addr=1,vgamem_mb=4', ...CARD],
 ];
 
 test('the hardware is read from the arguments of this agent and of 0.2', () => {

@@ -3,7 +3,7 @@ import type { NodeReport } from '../../../core/compute-node/protocol.ts';
 import { hasCdromDrive } from '../cdrom/drive.ts';
 import { GUEST_AGENT_PORT } from '../guest-agent/port.ts';
 import { type Card, readCard } from '../network/card.ts';
-import { EARLIER_VIDEO_MEMORY_MIB, firmwareOf, TABLET, WATCHDOG } from '../qemu/arguments.ts';
+import { firmwareOf, TABLET, WATCHDOG } from '../qemu/arguments.ts';
 import { type GuestDataDisk, readDataDisks } from '../qemu/data-disks.ts';
 import { diskBusOf } from '../qemu/disk-devices.ts';
 import { valuesOf } from '../qemu/live-blocker.ts';
@@ -48,7 +48,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     hasTablet: devices.includes(TABLET),
     hasWatchdog: valuesOf(qemuArguments, '-global').includes(WATCHDOG),
     hasGuestAgentPort: devices.includes(GUEST_AGENT_PORT),
-    videoMemoryMiB: Number(/^VGA,.*vgamem_mb=(\d+)/m.exec(devices.join('\n'))?.[1] ?? EARLIER_VIDEO_MEMORY_MIB),
+    videoMemoryMiB: Number(/^VGA,.*vgamem_mb=(\d+)/m.exec(devices.join('\n'))?.[1]),
     ...readCard(devices),
     diskBus: diskBusOf(qemuArguments),
     hasCdromDrive: hasCdromDrive(qemuArguments) || undefined,

@@ -1,11 +1,7 @@
-/** Brings the root disk to `spec.root.sizeGiB`: first its claim, and then the disk itself, which the agent grows. */
-import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
-import { DEFINITION_ANNOTATION } from '../names.ts';
-import { type Instance, type PlacedVm, readAnnotation, type Vm } from '../observation.ts';
-import type { VmDefinition } from '../protocol.ts';
-import { isNodeLocal, rootDiskOf, usesExistingDisk, type VolumeClaim } from './disk.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
+import { isNodeLocal, rootDiskOf, type VolumeClaim } from './disk.ts';
 import { CLAIMS_UNKNOWN } from './resolve.ts';
 import { diskSizeFor, volumeClaimGiBFor } from './volume-claim-size.ts';
 
@@ -32,13 +28,6 @@ export function importSizeGiB(vm: PlacedVm, instance: Claims): number | undefine
   if (sizeGiB === undefined || claim === undefined) return sizeGiB;
   const roomGiB = Math.floor(diskSizeFor(claim.capacityMiB ?? claim.requestMiB) / 1024);
   return roomGiB === 0 ? undefined : Math.min(sizeGiB, roomGiB);
-}
-
-/** For agents of 0.2, which report no size: the one that the pod was told to create. */
-export function importedSizeGiB(vm: Vm, pod: Pod | undefined): number | undefined {
-  const sizeGiB = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION)?.sizeGiB ?? 0;
-  const isValid = Number.isInteger(sizeGiB) && sizeGiB >= 1 && sizeGiB <= (vm.spec.root.sizeGiB ?? 0);
-  return isValid && vm.status.bootCount > 0 && !usesExistingDisk(vm) ? sizeGiB : undefined;
 }
 
 /** The request that the root claim should get now. Another tool may manage a claim that Holdfast did not create. */

@@ -57,7 +57,7 @@ export const TOOLS_DIRECTORY = '/vm/tools';
 
 export const DEFINITION_FILE = 'definition.json';
 export const REQUEST_FILE = 'power-request.json';
-/** The agent image that is requested now, and the one that was when the agent started. Pods of earlier releases have neither. */
+/** The agent image that is requested now, and the one that was when the agent started. An agent without them never exits for an upgrade. */
 export const AGENT_IMAGE_FILE = 'agent-image';
 export const AGENT_IMAGE_VARIABLE = 'AGENT_IMAGE';
 

@@ -1,6 +1,8 @@
 /** Several clusters can write to one repository. Each expires and counts only its own backups. */
+
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { takingClusterOf } from '../backup/old-formats.ts';
 import { KEY_PREFIX } from '../names.ts';
 
 /**
@@ -12,14 +14,12 @@ export const TAKE_OVER_ANNOTATION = `${KEY_PREFIX}take-over`;
 export const listTakenOver = (repository: ComputeBackupRepository | undefined): string[] =>
   repository?.metadata.annotations?.[TAKE_OVER_ANNOTATION]?.split(/[\s,]+/).filter(Boolean) ?? [];
 
-/** The cluster that took the backup, unless that is `clusterUid` or was taken over. A backup of 0.4.0 names no cluster. */
+/** The cluster that took the backup, unless that is `clusterUid` or was taken over. */
 export function foreignClusterOf(
-  { status }: ComputeNodeBackup,
+  backup: ComputeNodeBackup,
   clusterUid: string | undefined,
   repository: ComputeBackupRepository | undefined,
 ): string | undefined {
-  const takenBy = status?.snapshot?.vm.clusterUid;
-  return takenBy === undefined || takenBy === clusterUid || listTakenOver(repository).includes(takenBy)
-    ? undefined
-    : takenBy;
+  const takenBy = takingClusterOf(backup, clusterUid);
+  return [clusterUid, ...listTakenOver(repository)].includes(takenBy) ? undefined : takenBy;
 }

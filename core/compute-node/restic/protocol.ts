@@ -116,7 +116,7 @@ export interface OwnRetention {
   rules: RetentionRule[];
   /** This cluster, and those that it has taken over. */
   clusterUids: string[];
-  /** Short IDs of the known snapshots of other clusters. One that an agent of 0.4.0 took has its cluster only in the record. */
+  /** Short IDs of the known snapshots of other clusters. It decides for those without a cluster tag. */
   foreign: string[];
 }
 

@@ -1,4 +1,4 @@
-/** The content of a restic snapshot. It is stored in users' buckets, so every later release must read it. */
+/** The content of a restic snapshot. It is stored in users' buckets, so every later release must read it, and new fields are optional. */
 import type { RecordedVm } from '../../../crds/compute/backup-snapshot.ts';
 import type { Consistency } from '../../../crds/compute/guest-agent.ts';
 
@@ -26,9 +26,7 @@ export interface SnapshotRecord {
   attempt: string;
   /** RFC 3339 time of the instant that the disks show. */
   takenAt: string;
-  /** Absent before 0.7. */
   capture?: Consistency;
-  /** The agent of 0.4.0 lists all fields of this object, but no others that were added to the record since. */
   vm: RecordedVm;
   files: RecordedFile[];
   /** Base64. It can hold secrets, so it never enters a status, an annotation or a history as it is. */

@@ -9964,7 +9964,7 @@ spec:
                     - Frozen
                     - Stopped
                     - Crash
-                  description: "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent for the backups of releases before 0.7."
+                  description: "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent if the backup has not recorded it."
                 freezeError:
                   description: Why the file systems were not frozen.
                   type: string

@@ -1,0 +1,21 @@
+/**
+ * Reads the root disks that 0.2 has created. Their files are as today's, but it recorded neither their size nor their owner.
+ * A directory gets its owner when a VM next uses it, and is listed without one until then.
+ */
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { DEFINITION_ANNOTATION, NAME_LABEL } from '../names.ts';
+import { readAnnotation, type Vm } from '../observation.ts';
+import type { VmDefinition } from '../protocol.ts';
+import { usesExistingDisk } from './disk.ts';
+
+/** An agent reports the size only once qemu has run. Until then, it is the one that the pod was told to create. */
+export function importedSizeGiB(vm: Vm, pod: Pod | undefined): number | undefined {
+  const sizeGiB = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION)?.sizeGiB ?? 0;
+  const isValid = Number.isInteger(sizeGiB) && sizeGiB >= 1 && sizeGiB <= (vm.spec.root.sizeGiB ?? 0);
+  return isValid && vm.status.bootCount > 0 && !usesExistingDisk(vm) ? sizeGiB : undefined;
+}
+
+/** For a claim without `DISK_OWNER_ANNOTATION`: the VM that has created it. */
+export const creatorOf = ({ metadata }: KubernetesObject): { name: string } => ({
+  name: metadata.labels?.[NAME_LABEL] ?? '',
+});
