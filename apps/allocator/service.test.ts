@@ -11,9 +11,9 @@ useTestClock('manual');
 /** The API server hangs until the test ends the outage. */
 function start() {
   const outage = Promise.withResolvers<string[]>();
-  const release = vi.fn(() => outage.promise);
+  const unclaim = vi.fn(() => outage.promise);
   const ports = {
-    namespaces: { get: () => ({ name: 'games', claimant: { release }, openIntent() {} }) },
+    namespaces: { get: () => ({ name: 'games', claimant: { unclaim }, openIntent() {} }) },
     metrics: { countRequest() {}, setOpenRequests() {} },
   };
   const service = new AllocatorService(ports as unknown as ServicePorts, {} as never);
@@ -28,16 +28,16 @@ function start() {
         () => 'served',
         ({ code }: ConnectError) => code,
       );
-  return { outage, release, send, waiting: Array.from({ length: MAX_OPEN_REQUESTS }, send) };
+  return { outage, unclaim, send, waiting: Array.from({ length: MAX_OPEN_REQUESTS }, send) };
 }
 
 test('refuses a request beyond the limit at once, and serves again after the outage', async () => {
-  const { outage, release, send, waiting } = start();
+  const { outage, unclaim, send, waiting } = start();
   expect(await send()).toBe(Code.Unavailable);
-  expect(release).toHaveBeenCalledTimes(MAX_OPEN_REQUESTS);
+  expect(unclaim).toHaveBeenCalledTimes(MAX_OPEN_REQUESTS);
   outage.reject(new ApiError('connection reset', { reason: 'network', sent: true }));
   expect(new Set(await Promise.all(waiting))).toEqual(new Set([Code.Unavailable]));
-  release.mockResolvedValue([]);
+  unclaim.mockResolvedValue([]);
   expect(await send()).toBe('served');
 });
 
