@@ -20,6 +20,7 @@ import type { Task } from './tasks.ts';
 import type { TemporalNeed } from './temporal/health-check.ts';
 import type { TemporalSession } from './temporal/session.ts';
 import type { TaskWorkers } from './temporal/task-workers.ts';
+import { createOldRunScan } from './upgrade/old-runs.ts';
 
 interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' | 'temporalHealth'> {
   /** The caches behind `ports.stores`. */
@@ -118,7 +119,7 @@ export class Manager {
       .map((controller) => (served ? confineController(served, controller) : controller));
     const stopTerminating = served && terminateUnserved(served, temporal.client, log);
     const onHistoryLost = (workflowId: string): void => reportLostHistory(ports, workflowId);
-    this.#dispatchers = new Dispatchers(controllers, { ...ports, onHistoryLost });
+    this.#dispatchers = new Dispatchers(controllers, { ...ports, onHistoryLost }, [createOldRunScan(ports)]);
     return () => {
       stopTerminating?.();
       this.#dispatchers?.stop();

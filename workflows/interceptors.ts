@@ -1,45 +1,35 @@
-/**
- * Lets the worker find runs whose state no longer matches their history (docs/adr/0051), and gives activities their
- * fairness key. No part adds an event to a history.
- */
+/** Lets the worker find runs that must be rebuilt (docs/adr/0051). No part adds an event to a history. */
 import {
   proxySinks,
   type Sinks,
   type WorkflowInterceptorsFactory,
   type WorkflowInternalsInterceptor,
-  type WorkflowOutboundCallsInterceptor,
   workflowInfo,
 } from '@temporalio/workflow';
-import { priorityOf } from './fairness.ts';
+import { isOldRun, OLD_RUN_CAUSE } from './old-formats.ts';
 
 export interface RunSinks extends Sinks {
-  runs: { wasReset(): void; tookTask(atMs: number): void };
+  runs: { mustBeReplaced(cause: string): void; tookTask(atMs: number): void };
 }
 
 /** The other workflows hold no state and take no command that could do harm twice. */
 const NEVER_RESET: readonly string[] = ['workload', 'rollout', 'release', 'computeNode'];
 
-export const interceptors: WorkflowInterceptorsFactory = () => {
-  const { workflowType, runId, originalExecutionRunId } = workflowInfo();
-  const isReset = runId !== originalExecutionRunId && NEVER_RESET.includes(workflowType);
-  return { internals: [isReset ? refuseTasks() : reportTasks()], outbound: [addFairnessKey()] };
-};
+export const interceptors: WorkflowInterceptorsFactory = () => ({ internals: [chooseTaskInterceptor()] });
 
-/** A workflow that 0.7.0 started has no key to pass on, even after continue-as-new. A replay does not compare keys. */
-const addFairnessKey = (): WorkflowOutboundCallsInterceptor => ({
-  scheduleActivity: (input, next) =>
-    next({ ...input, options: { ...input.options, priority: priorityOf(workflowInfo().workflowId) } }),
-});
+function chooseTaskInterceptor(): WorkflowInternalsInterceptor {
+  const { workflowType, runId, originalExecutionRunId, memo, priority } = workflowInfo();
+  if (isOldRun(workflowType, memo, priority)) return { activate: () => refuseTask(OLD_RUN_CAUSE) };
+  if (runId === originalExecutionRunId || !NEVER_RESET.includes(workflowType)) return reportTasks();
+  // A run that was reset has lost its latest decisions, and Temporal sends it the earlier commands again.
+  return { activate: (input, next) => (input.activation.isReplaying ? next(input) : refuseTask('was reset')) };
+}
 
-/** A run that was reset has lost its latest decisions, and Temporal sends it the earlier commands again. */
-const refuseTasks = (): WorkflowInternalsInterceptor => ({
-  activate(input, next) {
-    if (input.activation.isReplaying) return next(input);
-    proxySinks<RunSinks>().runs.wasReset();
-    // This fails only the workflow task, so its retry calls the sink again.
-    throw new Error('this run was reset, and is being replaced by one that takes its state from Kubernetes');
-  },
-});
+/** Fails only the workflow task, so its retry calls the sink again. */
+function refuseTask(cause: string): never {
+  proxySinks<RunSinks>().runs.mustBeReplaced(cause);
+  throw new Error(`this run ${cause}, and is being replaced by one that takes its state from Kubernetes`);
+}
 
 /** See workers/rebuild/lost-tasks.ts. A task for a query, or for an update that is then rejected, is never stored. */
 function reportTasks(): WorkflowInternalsInterceptor {

@@ -1,6 +1,6 @@
 /** The dispatchers of one term as leader, and the scans of Temporal that they share. */
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
-import type { Controller } from './controller.ts';
+import type { Controller, Scan } from './controller.ts';
 import { createDeletedScan, type DeletedScanPorts } from './deleted-scan.ts';
 import { Dispatcher, type DispatcherPorts } from './dispatcher.ts';
 import { startScans } from './scan-schedule.ts';
@@ -12,7 +12,12 @@ export class Dispatchers {
   /** True from the start of a scan for terminated workflows until one succeeds. */
   #isScanUnanswered = false;
 
-  constructor(controllers: readonly Controller[], ports: DispatcherPorts & Pick<DeletedScanPorts, 'onHistoryLost'>) {
+  /** `otherScans` may find the keys of any controller. */
+  constructor(
+    controllers: readonly Controller[],
+    ports: DispatcherPorts & Pick<DeletedScanPorts, 'onHistoryLost'>,
+    otherScans: Scan[] = [],
+  ) {
     const { temporal, nowMs } = ports;
     this.#dispatchers = controllers.map((controller) => new Dispatcher(controller, ports));
     const terminated = createTerminatedScan(temporal, controllers, nowMs);
@@ -26,6 +31,7 @@ export class Dispatchers {
       createUnmatchedScan(temporal, controllers),
       { ...terminated, find: findTerminated },
       createDeletedScan(ports, controllers),
+      ...otherScans,
     ];
     const onFound = (key: string): void => {
       for (const dispatcher of this.#dispatchers) dispatcher.resync(key);

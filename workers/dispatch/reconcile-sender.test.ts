@@ -6,6 +6,7 @@ import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aStoreStub } from '../../test/support/fixtures/store-stub.ts';
 import { hookRunId } from '../../workflows/ids.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
+import { FORMAT_MEMO } from '../../workflows/old-formats.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { sendRequest } from './reconcile-sender.ts';
 import type { ReconcileRequest } from './work-queue.ts';
@@ -60,10 +61,15 @@ test('sets the task queue, summary, memo and search attribute that the controlle
       taskQueue: 'holdfast',
       priority: { fairnessKey: 'default' },
       staticSummary: 'GameDeployment default/lobby',
-      memo: versionMemo(),
+      memo: { ...versionMemo(), ...FORMAT_MEMO },
       typedSearchAttributes,
     },
-    { taskQueue: 'holdfast', staticSummary: 'HookRun default/run', memo: undefined, typedSearchAttributes: undefined },
+    {
+      taskQueue: 'holdfast',
+      staticSummary: 'HookRun default/run',
+      memo: FORMAT_MEMO,
+      typedSearchAttributes: undefined,
+    },
   ]);
 });
 

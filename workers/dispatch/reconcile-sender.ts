@@ -4,6 +4,7 @@ import type { Client } from '@temporalio/client';
 import { TypedSearchAttributes } from '@temporalio/common';
 import { priorityOf } from '../../workflows/fairness.ts';
 import { wake } from '../../workflows/messages.ts';
+import { FORMAT_MEMO } from '../../workflows/old-formats.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import { ignoreNotFound } from '../temporal/errors.ts';
@@ -33,7 +34,7 @@ export async function sendRequest(
     signalArgs: [start.wake],
     typedSearchAttributes:
       workload === undefined ? undefined : new TypedSearchAttributes([{ key: workloadAttribute, value: workload }]),
-    memo,
+    memo: { ...memo, ...FORMAT_MEMO },
     staticSummary: summary,
     staticDetails: details,
   });

@@ -76,7 +76,7 @@ export function createTerminatedScan(
 export const typesOf = ({ workflow: { type, childType } }: Controller): string[] =>
   childType ? [type, childType] : [type];
 
-export const queryOf = (types: string[], filter: string): string =>
+export const queryOf = (types: readonly string[], filter: string): string =>
   `WorkflowType IN (${[...new Set(types)].map((type) => `'${type}'`).join(', ')}) AND ${filter}`;
 
 export async function listRuns({ workflow }: Workflows, types: string[], filter: string): Promise<Run[]> {

@@ -1,4 +1,4 @@
-/** Connects the workflow worker to the checks for runs that were reset, or whose latest tasks Temporal has lost. */
+/** Connects the workflow worker to the checks for runs that refuse their tasks, or whose latest tasks Temporal has lost. */
 import type { InjectedSinks } from '@temporalio/worker';
 import type { RunSinks } from '../../workflows/interceptors.ts';
 import { GRPC, grpcErrorOf } from '../temporal/errors.ts';
@@ -22,7 +22,7 @@ export function watchForStaleRuns(
   const tasks = new LostTasks({ find, replace: (run) => replaceRun(ports, run, cause), onError }, cacheSize);
   // These return at once, because the workflow task waits for its sinks.
   const runs: InjectedSinks<RunSinks>['runs'] = {
-    wasReset: { fn: (run) => void replaceRun(ports, run, 'was reset').catch(onError) },
+    mustBeReplaced: { fn: (run, why) => void replaceRun(ports, run, why).catch(onError), callDuringReplay: true },
     tookTask: {
       fn: ({ workflowId, runId, historyLength: eventId }, atMs) => tasks.record({ workflowId, runId, eventId, atMs }),
     },

@@ -8,6 +8,7 @@ import { createRolloutState, firstAllowanceOf } from '../../core/rollout/initial
 import { priorityOf } from '../../workflows/fairness.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { commandSignal, supersede } from '../../workflows/messages.ts';
+import { FORMAT_MEMO } from '../../workflows/old-formats.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { type RolloutArgs, rolloutArgs } from '../../workflows/rollout/start.ts';
 import { type LostHistoryPorts, reportLostHistory } from '../rebuild/lost-history.ts';
@@ -59,7 +60,6 @@ const wouldLosePause = ({ start }: RolloutArgs): boolean =>
   !start.pausedByUser &&
   createRolloutState(start, Date.now()).view.pause?.reason === 'PausedByCanaryPauseStep';
 
-/** Earlier releases replay a signal the same way, which would not be so for a new field of the input. */
 async function startPaused(workflow: Client['workflow'], options: ReturnType<typeof buildStartOptions>): Promise<void> {
   await workflow.signalWithStart('rollout', {
     ...options,
@@ -77,7 +77,7 @@ function buildStartOptions(args: RolloutArgs, change: Change | undefined) {
     taskQueue: WORKFLOW_QUEUE,
     priority: priorityOf(rolloutId(args.key)),
     args: [args],
-    memo: { ...memo },
+    memo: { ...memo, ...FORMAT_MEMO },
     workflowIdConflictPolicy: 'FAIL' as const,
     workflowIdReusePolicy: 'ALLOW_DUPLICATE' as const,
     staticSummary: summarizeRollout(args.start),

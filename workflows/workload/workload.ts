@@ -32,6 +32,7 @@ import {
 } from '../../core/workload/state-updates.ts';
 import { noteCommand } from '../audit/commands.ts';
 import { takesNotes, writeNote } from '../audit/notes.ts';
+import { FORMAT_MEMO } from '../old-formats.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
 import type { WorkloadContext } from './context.ts';
 import { renderWorkloadDetails } from './details.ts';
@@ -79,7 +80,7 @@ export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Pr
 }
 
 const continueAsNew = (args: WorkloadArgs): Promise<never> =>
-  makeContinueAsNewFunc<typeof workload>({ memo: versionMemo() })(args);
+  makeContinueAsNewFunc<typeof workload>({ memo: { ...versionMemo(), ...FORMAT_MEMO } })(args);
 
 class Reconciler {
   readonly #key: WorkloadKey;

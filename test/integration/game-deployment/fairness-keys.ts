@@ -4,19 +4,12 @@ import type { WorkloadScenarios } from './fixture.ts';
 import { createPausedCanary } from './pauses.ts';
 
 export const fairnessKeys: WorkloadScenarios = {
-  'workflows and each of their activities have the namespace as their fairness key': async (fixture) => {
+  'workflows have the namespace as their fairness key': async (fixture) => {
     const ns = await fixture.namespace('fair');
     await createPausedCanary(ns);
-    const readKeys = async (id: string) => {
-      const { events } = await fixture.temporalClient.workflow.getHandle(id).fetchHistory();
-      return (events ?? [])
-        .flatMap(
-          (event) => event.workflowExecutionStartedEventAttributes ?? event.activityTaskScheduledEventAttributes ?? [],
-        )
-        .map(({ priority }) => priority?.fairnessKey);
-    };
-    const keys = [...(await readKeys(ns.workloadId('lobby'))), ...(await readKeys(ns.rolloutId('lobby')))];
-    expect(keys.length).toBeGreaterThan(2);
-    expect(new Set(keys)).toEqual(new Set([ns.name]));
+    for (const id of [ns.workloadId('lobby'), ns.rolloutId('lobby')]) {
+      const { priority } = await fixture.temporalClient.workflow.getHandle(id).describe();
+      expect(priority?.fairnessKey).toBe(ns.name);
+    }
   },
 };

@@ -16,6 +16,7 @@ import type { hookRun } from '../../../workflows/hooks/hook-run.ts';
 import { HOOK_RUN_WORKFLOW, type HookRunInput, hookRunStart } from '../../../workflows/hooks/start.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { wake } from '../../../workflows/messages.ts';
+import { FORMAT_MEMO } from '../../../workflows/old-formats.ts';
 import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -156,6 +157,7 @@ export class HookFixture {
     const start = hookRunStart({ namespace: NAMESPACE, name, uid, generation, ...input });
     return this.client.workflow.signalWithStart<typeof hookRun, [Wake]>(HOOK_RUN_WORKFLOW, {
       ...start,
+      memo: FORMAT_MEMO,
       signal: wake,
       signalArgs: [{ uid, generation, reason }],
     });
