@@ -20,7 +20,7 @@ export interface MoveQueue {
   items: Move[];
   /** Requested moves that are no longer planned and can no longer be committed. */
   dropped: Move[];
-  /** Moves that are no longer planned, but that an earlier attempt may have sent and that may still be committed. */
+  /** Moves that are no longer planned, but that an earlier wave may have sent and that may still be committed. */
   inFlight: Move[];
   /** Absent if the workload is gone, terminating or recreated with another UID. */
   observed?: MoveSources;
@@ -39,24 +39,16 @@ export async function buildMoveQueue(
   attempt: Attempt,
   isLaterRound: boolean,
 ): Promise<MoveQueue> {
-  const isFirst = attempt.number === 1 && !isLaterRound;
-  const isFresh = isFirst && Math.abs(ports.nowMs() - request.asOfMs) <= MAX_PLAN_AGE_MS;
+  const isFresh = !isLaterRound && Math.abs(ports.nowMs() - request.asOfMs) <= MAX_PLAN_AGE_MS;
   const observed = isFresh ? getCachedMoveSources(ports, request) : undefined;
   if (observed !== undefined)
     return { items: request.items, dropped: [], inFlight: [], observed, asOfMs: request.asOfMs };
-  return replan(ports, request, attempt, isLaterRound);
+  return replan(ports, request, attempt);
 }
 
-async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLaterRound: boolean): Promise<MoveQueue> {
-  const isRetry = attempt.number > 1;
-  const context = buildReplanContext(request, isRetry);
-  const unresolved = [...context.unresolved, ...(request.siblings ?? [])];
-  const stateRequest = {
-    ...request,
-    context: { ...context, unresolved },
-    quorum: isRetry && !isLaterRound,
-    isWithinWave: true,
-  };
+async function replan(ports: Ports, request: MoveRequest, attempt: Attempt): Promise<MoveQueue> {
+  const context = buildReplanContext(request);
+  const stateRequest = { ...request, context, quorum: false, isWithinWave: true };
   const result = await readObservedState(ports, stateRequest, attempt.signal);
   if (result.state !== 'live') return { items: [], dropped: request.items, inFlight: [], asOfMs: request.asOfMs };
   const { observed } = result;
@@ -64,7 +56,7 @@ async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLa
   const matches = request.items.map((item) => ({ item, move: stillPlanned(item, planned.get(moveKey(item))) }));
   const items = matches.flatMap(({ move }) => move ?? []);
   const rest = matches.flatMap(({ item, move }) => (move === undefined ? [item] : []));
-  const wasSent = possiblySent(request, attempt);
+  const wasSent = possiblySent(request);
   const inFlight = rest.filter((item) => wasSent(item) && mayStillCommit(item, observed.input.pods));
   return {
     items,
@@ -87,19 +79,21 @@ function stillPlanned(item: Move, move: Move | undefined): Move | undefined {
 const versionOf = (move: Move): string | undefined => ('uid' in move ? move.resourceVersion : undefined);
 
 /**
- * Builds a context in which the planner picks the same pods and names again. Names of requested creates count as
- * issued, and moves that an earlier attempt may have sent count as unresolved.
+ * Builds a context in which the planner picks the same pods and names again. The requested creates count as issued
+ * and unresolved.
  */
-function buildReplanContext({ context, items, stableRevision }: MoveRequest, isRetry: boolean): PlanContext {
+function buildReplanContext({ context, items, stableRevision }: MoveRequest): PlanContext {
   const creates = items.filter((item) => item.act === 'create');
   const createNames = new Set(creates.map(({ pod }) => pod));
   const issued = context.issued.filter(({ pod }) => !createNames.has(pod));
-  const sent = isRetry ? items : creates;
   return {
     ...context,
     stableRevision: context.stableRevision ?? stableRevision,
     issued: [...issued, ...creates.map(toIssuedPod)],
-    unresolved: [...withoutPods(context.unresolved, sent), ...sent.map((item) => toUnresolvedWrite(item, 'unknown'))],
+    unresolved: [
+      ...withoutPods(context.unresolved, creates),
+      ...creates.map((item) => toUnresolvedWrite(item, 'unknown')),
+    ],
   };
 }
 
@@ -108,9 +102,8 @@ function withoutPods(unresolved: UnresolvedWrite[], items: Move[]): UnresolvedWr
   return unresolved.filter(({ pod }) => !pods.has(pod));
 }
 
-/** Returns a predicate for moves that an earlier attempt or wave may have sent without getting a response. */
-export function possiblySent({ context }: MoveRequest, attempt: Attempt): (item: Move) => boolean {
-  if (attempt.number > 1) return () => true;
+/** Returns a predicate for moves that an earlier wave may have sent without getting a response. */
+export function possiblySent({ context }: MoveRequest): (item: Move) => boolean {
   const unresolvedKeys = new Set(context.unresolved.map(writeKey));
   return (item) => unresolvedKeys.has(writeKey(item));
 }

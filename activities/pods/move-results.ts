@@ -19,12 +19,10 @@ export class MoveResultCollector {
   readonly #skipped: string[] = [];
   #rejection: string | undefined;
   readonly #wasPossiblySent: (item: Move) => boolean;
-  #needsConsistentRead: boolean;
+  #needsConsistentRead = false;
 
-  /** A retry does not know what earlier attempts wrote, so it always forces a consistent read afterward. */
-  constructor(isRetry: boolean, wasPossiblySent: (item: Move) => boolean) {
+  constructor(wasPossiblySent: (item: Move) => boolean) {
     this.#wasPossiblySent = wasPossiblySent;
-    this.#needsConsistentRead = isRetry;
   }
 
   /** Records a resourceVersion that the stores must reach before the next plan. */
@@ -52,7 +50,7 @@ export class MoveResultCollector {
         else this.#skipped.push(writeKey(item));
         return;
       case 'moved':
-        // This attempt did not send the write, but an earlier one may have, and it may still be committed.
+        // This wave did not send the write, but an earlier one may have, and it may still be committed.
         if (this.#wasPossiblySent(item) && outcome.pod === undefined) {
           this.add(item, { result: 'unknown' });
           return;

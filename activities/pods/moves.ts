@@ -50,8 +50,8 @@ interface AttemptControl {
 }
 
 async function runAttempt(ports: Ports, request: MoveRequest, control: AttemptControl): Promise<MoveResult> {
-  const { attempt, fence } = control;
-  const results = new MoveResultCollector(attempt.number > 1, possiblySent(request, attempt));
+  const { fence } = control;
+  const results = new MoveResultCollector(possiblySent(request));
   const tools: WriteTools = { client: ports.client, fence, nowMs: ports.nowMs };
   let alive: Promise<boolean> | undefined;
   const shared: AttemptContext = {

@@ -1,9 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { revisionOf } from '../../core/pods/predicates.ts';
-import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
@@ -161,61 +160,26 @@ describe('a batch with writes that got no response', () => {
   });
 });
 
-describe('a batch with sibling batches in its wave', () => {
-  const createFixture = () =>
-    new PodActivityFixture({ replicas: 2, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
-  const close = (pod: Pod): Move => {
-    return { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
-  };
-  const runLate = (fixture: PodActivityFixture, item: Move, siblings: UnresolvedWrite[]) =>
-    runMoves(fixture.ports, fixture.moveRequest([item], { siblings, asOfMs: fixture.nowMs - 5_001 }), anAttempt());
+describe('a late move that an earlier wave may have sent', () => {
+  function runLate(fixture: PodActivityFixture, item: Move) {
+    const context = fixture.context({ unresolved: [toUnresolvedWrite(item, 'unknown')] });
+    const request = fixture.moveRequest([item], { context, asOfMs: fixture.nowMs - 5_001 });
+    return runMoves(fixture.ports, request, anAttempt()).then(summaryOf);
+  }
 
-  it('counts their moves against the budget when replanning', async () => {
-    const fixture = createFixture();
-    const [own, other] = ['lobby-a', 'lobby-b'].map((name) => fixture.adopt(aPod('r1', name).build()));
-    const sent = toUnresolvedWrite(close(other!), 'unknown');
-    expect(summaryOf(await runLate(fixture, close(own!), [sent]))).toEqual({ done: 0, moved: 1, unresolved: [] });
-  });
-
-  it('does not count a sibling move whose pod has already changed', async () => {
-    const fixture = createFixture();
-    const [own, other] = ['lobby-a', 'lobby-b'].map((name) => fixture.adopt(aPod('r1', name).build()));
-    const sent = toUnresolvedWrite(close(other!), 'unknown');
-    fixture.cluster.touch('lobby-b');
-    expect(summaryOf(await runLate(fixture, close(own!), [sent]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-  });
-});
-
-describe('a second attempt', () => {
-  it('uses a consistent read and requires one for the next observation', async () => {
+  it.each([
+    ['stays unresolved if it may still be committed', false, { moved: 0, unresolved: ['delete lobby-a unknown'] }],
+    ['is resolved if its pod has a newer resourceVersion', true, { moved: 1, unresolved: [] }],
+  ])('%s', async (_, isTouched, want) => {
     const fixture = new PodActivityFixture({ replicas: 1 });
-    const result = await run(fixture, [create], anAttempt(2));
-    expect(fixture.cluster.requests).toContain('list pods');
-    expect([result.done, result.quorum]).toEqual([1, true]);
-  });
-
-  it('leaves a move of the first attempt unresolved if it may still be committed', async () => {
-    const fixture = new PodActivityFixture({ replicas: 1 });
-    const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
-    const item: Move = { act: 'delete', ...moveTargetOf(pod), spends: true };
-    expect(summaryOf(await run(fixture, [item], anAttempt(2)))).toEqual({
-      done: 0,
-      moved: 0,
-      unresolved: ['delete lobby-a unknown'],
-    });
-  });
-
-  it('resolves a move whose pod has a newer resourceVersion', async () => {
-    const fixture = new PodActivityFixture({ replicas: 1 });
-    const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
-    const item: Move = { act: 'delete', ...moveTargetOf(pod), spends: true };
-    fixture.cluster.touch('lobby-a');
-    expect(summaryOf(await run(fixture, [item], anAttempt(2)))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    const item: Move = { act: 'delete', ...moveTargetOf(fixture.adopt(aPod('r2', 'lobby-a').build())), spends: true };
+    if (isTouched) fixture.cluster.touch('lobby-a');
+    expect(await runLate(fixture, item)).toEqual({ done: 0, ...want });
   });
 
   it('does nothing if the workload is gone', async () => {
     const fixture = new PodActivityFixture();
     fixture.cluster.remove('gamedeployments', 'lobby');
-    expect(summaryOf(await run(fixture, [create], anAttempt(2)))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    expect(await runLate(fixture, create)).toEqual({ done: 0, moved: 1, unresolved: [] });
   });
 });

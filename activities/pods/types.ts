@@ -1,4 +1,4 @@
-/** Payloads of the activities that write to pods. Workflow histories store them, so field names must not change. */
+/** What `runMoves` takes and returns, and the activity that writes to pods outside a wave. */
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { Fence, PlanContext, WorkloadKey } from '../workload/types.ts';
 import type { WriteOutcome } from './write-outcome.ts';
@@ -11,11 +11,6 @@ export interface MoveRequest {
   updateRevision: string;
   stableRevision: string;
   items: Move[];
-  /**
-   * Disruptive moves that other activities of the same wave are running. Replanning counts them against the budget
-   * until they are observed.
-   */
-  siblings?: UnresolvedWrite[];
   /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
@@ -31,7 +26,7 @@ export interface MoveResult {
   written: Record<string, string>;
   gone: string[];
   /**
-   * The next observation must use a consistent read. Set after a retry, after an unknown outcome, or if a name issued
+   * The next observation must use a consistent read. Set after an unknown outcome, or if a name issued
    * for a create did not result in a pod of this workload.
    */
   quorum: boolean;
@@ -39,14 +34,7 @@ export interface MoveResult {
   refusal?: string;
 }
 
-/** Only runs of workflow version 5 schedule the activities that take a `MoveRequest`. */
 export interface PodActivities {
-  createPods(request: MoveRequest): Promise<MoveResult>;
-  deletePods(request: MoveRequest): Promise<MoveResult>;
-  updatePodsInPlace(request: MoveRequest): Promise<MoveResult>;
-  markPods(request: MoveRequest): Promise<MoveResult>;
-  /** Adopts orphaned pods, and orphans pods that no longer match the selector. */
-  adoptPods(request: MoveRequest): Promise<MoveResult>;
   /** After an orphaning delete, removes marks and opens the readiness gates of partly updated pods. */
   releasePods(request: { key: WorkloadKey; uid: string }): Promise<void>;
 }

@@ -23,7 +23,7 @@ it.each<[Step[]]>([[[]], [[{ partition: 3 }, { pause: {} }]]])('is handed over f
 it.each<[string, Step[], Partial<RolloutStart>]>([
   ['a paused spec', [], { pausedByUser: true }],
   ['a run that replaces a lost one', [], { resumeAt: { stepIndex: 0, paused: false, aborted: false } }],
-  ['a workload of version 5', [], { handedOverAtMs: undefined }],
+  ['a run that was restarted', [], { handedOverAtMs: undefined }],
 ])('is signaled for %s', (_, steps, changes) => {
   const { rollout, first } = start(steps, changes);
   expect([first, rollout.sent.length]).toEqual([undefined, 1]);

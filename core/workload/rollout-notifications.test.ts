@@ -5,9 +5,7 @@ import {
   collectRolloutSignals,
   collectSpecChange,
   currentBasis,
-  isAllowanceStricter,
   isReachedSent,
-  isStillAllowed,
   TRANSIENT_BLOCKER_MS,
 } from './rollout-notifications.ts';
 import { newWorkloadState, type RolloutLink, type WorkloadState } from './state.ts';
@@ -170,39 +168,6 @@ describe('while other pods are being updated', () => {
         buildObservation({ reached: false, moves, blockers: [waiting] }),
       ).blocked,
     ).toBeUndefined();
-  });
-});
-
-describe('a wave', () => {
-  it.each<[string, Partial<Allowance> | null, Partial<Allowance> | null, boolean]>([
-    ['stops on a pause', {}, { paused: true }, true],
-    ['stops when the target revision changes', {}, { revision: 'r1' }, true],
-    ['stops when the partition increases', {}, { partition: 4 }, true],
-    ['stops when the partitions cannot be compared', {}, { partition: '50%' }, true],
-    ['continues at the next step', {}, { partition: 1 }, false],
-    ['continues on resume', { paused: true }, {}, false],
-    ['continues if only the view changed', {}, {}, false],
-    ['continues on the first allowance', null, {}, false],
-    ['stops if the first allowance is paused', null, { paused: true }, true],
-  ])('%s', (_title, planned, current, want) => {
-    const state = stateWith(link(5, planned));
-    const basis = currentBasis(state);
-    state.rollout = link(6, current);
-    expect(isAllowanceStricter(state, basis)).toBe(want);
-  });
-});
-
-describe('planned moves', () => {
-  it.each<[string, RolloutLink | null, boolean]>([
-    ['are applied if only the view changed', link(6), true],
-    ['are dropped after a pause', link(6, { paused: true }), false],
-    ['are dropped after an abort', link(6, { revision: 'r1', partition: 0 }), false],
-    ['are dropped while another rollout is starting', link(0, null, 8), false],
-  ])('%s', (_title, rollout, want) => {
-    const state = stateWith(link(5));
-    const basis = currentBasis(state);
-    state.rollout = rollout;
-    expect(isStillAllowed(state, basis)).toBe(want);
   });
 });
 

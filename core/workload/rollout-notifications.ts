@@ -5,7 +5,7 @@
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import { factsOf } from '../reasons.ts';
 import type { Blocked, Counts, Revise } from '../rollout/messages.ts';
-import type { Allowance, Safeguards, Step } from '../rollout/types.ts';
+import type { Safeguards, Step } from '../rollout/types.ts';
 import type { Blocker, Move } from './plan/types.ts';
 import { getBlockerKey, isActionableBlocker } from './plan/wave.ts';
 import { liftedPause } from './spec-pause.ts';
@@ -75,22 +75,6 @@ export const mustDelayCreates = (state: WorkloadState, moves: Move[]): boolean =
 /** A paused rollout does not need `reached`, so it counts as sent. */
 export const isReachedSent = ({ sent }: WorkloadState, basis: PlanBasis): boolean =>
   basis.isPaused || sent.reached === keyOf(basis);
-
-/** If false, the moves must be planned again. */
-export const isStillAllowed = (state: WorkloadState, basis: PlanBasis): boolean =>
-  allowanceText(state) === basis.allowance;
-
-/** True if the current allowance permits less than the one a wave was planned under. The wave must then stop. */
-export function isAllowanceStricter({ rollout }: WorkloadState, basis: PlanBasis): boolean {
-  const planned = JSON.parse(basis.allowance) as Allowance | null;
-  const current = rollout?.allowance ?? null;
-  if (planned === null || current === null) return current?.paused === true;
-  if (current.revision !== planned.revision) return true;
-  if (current.paused !== planned.paused) return current.paused;
-  if ((current.canaryPods ?? 0) < (planned.canaryPods ?? 0)) return true;
-  const areNumbers = typeof current.partition === 'number' && typeof planned.partition === 'number';
-  return areNumbers ? current.partition > planned.partition : current.partition !== planned.partition;
-}
 
 /** Blockers that every restart or deletion causes for a short time. */
 const TRANSIENT_REASONS: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating', 'WaitsForVolume']);

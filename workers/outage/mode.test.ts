@@ -134,7 +134,7 @@ test('waits only for the last creates of a leader that has released the Lease, a
 test.each([
   ['during the hand-over', 0],
   ['after the hand-over', 10],
-])('a create activity from before the outage adds no pod if it runs %s', async (_, seconds) => {
+])('a create from before the outage adds no pod if it runs %s', async (_, seconds) => {
   const context = fixture.context({ allowance: null });
   const { moves, asOfMs } = await observeOnce(fixture.ports, fixture.observeRequest({ context }), anAttempt().signal);
   const issued = moves.flatMap((move) => (move.act === 'create' ? [toIssuedPod(move)] : []));
@@ -142,7 +142,7 @@ test.each([
   await pass(36);
   downSinceMs = undefined;
   await pass(seconds);
-  await runMoves(fixture.ports, fixture.moveRequest(moves, { context: { ...context, issued }, asOfMs }), anAttempt(2));
+  await runMoves(fixture.ports, fixture.moveRequest(moves, { context: { ...context, issued }, asOfMs }), anAttempt());
   expect(creates()).toHaveLength(1);
 });
 

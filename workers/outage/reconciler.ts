@@ -17,7 +17,6 @@ import {
   withoutOutageCondition,
   withPodCounts,
 } from '../../core/workload/outage/status.ts';
-import { MOVES_PER_ACTIVITY } from '../../core/workload/plan/payload-size.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
@@ -32,6 +31,8 @@ import {
 import { equalStatus } from '../../core/workload/status/status.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
+
+const MAX_MOVES_PER_WAVE = 200;
 
 /** Longer than the 4.5 s for which the previous owner of the pods may create them based on one observation. */
 export const HAND_OVER_MS = 5_000;
@@ -128,7 +129,7 @@ export class OutageReconciler {
 
   async #apply({ workload, input, asOfMs }: ObservedState, plan: Plan, signal: AbortSignal): Promise<void> {
     const state = this.#state;
-    const moves = plan.moves.slice(0, MOVES_PER_ACTIVITY);
+    const moves = plan.moves.slice(0, MAX_MOVES_PER_WAVE);
     recordIssuedNames(state, moves);
     const { stableRevision, updateRevision } = input;
     const target = { key: this.#key, uid: this.#uid, stableRevision, updateRevision };

@@ -34,7 +34,7 @@ function createScan(runs: OpenRun[], fail = () => {}) {
 
 const VM = { type: 'computeNode', workflowId: 'computenode/a/db' };
 
-test.each([
+test.each<[string, OpenRun, string[]]>([
   ['without a format or a fairness key', VM, ['describe', 'terminate']],
   ['with an empty fairness key', { ...VM, priority: { fairnessKey: '' } }, ['describe', 'terminate']],
   ['of 0.8.0', { ...VM, priority: { fairnessKey: 'a' } }, ['describe']],

@@ -1,19 +1,18 @@
 /**
  * Pods that are missing when a rollout starts are created according to its first allowance, not at the old revision.
  */
-import { beforeEach, describe, expect, it } from 'vitest';
-import type { WorkloadObservation } from '../../activities/workload/types.ts';
+import { describe, expect, it } from 'vitest';
 import type { Move } from '../../core/workload/plan/types.ts';
 import {
   allowance,
   buildObservation,
   buildState,
   callNames,
+  callsTo,
   closeGateMove,
   fixture,
-  moveSucceeded,
+  runUntilWaves,
   runWorkload,
-  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
@@ -21,11 +20,10 @@ const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: 
 const stableState = () => buildState({ rollout: null, updateRevision: 'r1' });
 const FIRST_ALLOWANCE_TIMEOUT_MS = 3_000;
 
-/** Runs the workflow and returns its rollout starts, waits and pod writes in order. */
-async function runWithMoves(moves: Move[], more: Partial<WorkloadObservation> = {}): Promise<string[]> {
-  fixture.activities.createPods = () => moveSucceeded;
-  await runWorkload([buildObservation({ moves, isQuiet: false, ...more }), buildObservation()], stableState());
-  return callNames().filter((name) => ['startRollout', 'wait', 'createPods', 'updatePodsInPlace'].includes(name));
+/** Runs the workflow and returns its rollout starts, waits and waves in order. */
+async function runWithMoves(moves: Move[]): Promise<string[]> {
+  await runUntilWaves(buildObservation({ moves, isQuiet: false }), stableState());
+  return callNames().filter((name) => ['startRollout', 'wait', 'applyWaves'].includes(name));
 }
 
 describe('a template change before any pod has been ready', () => {
@@ -41,23 +39,21 @@ describe('a template change before any pod has been ready', () => {
   });
 });
 
-describe('pod creation when a rollout starts in version 5', () => {
-  beforeEach(useVersion5);
-
-  it('waits for the first allowance and is planned again', async () => {
+describe('pod creation when a rollout starts without handing over its first allowance', () => {
+  it('waits for that allowance, and is planned with it', async () => {
     const view = { phase: 'Progressing', message: '' };
     const signal = { uid: 'u', number: 2, sequence: 1, allowance: allowance({ partition: 0 }), view };
     fixture.activities.wait = () => fixture.handlers.get('allow')?.(signal);
-    expect((await runWithMoves([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'wait']);
-    expect(callNames()).not.toContain('createPods');
-    expect(fixture.calls.find(([name]) => name === 'wait')).toEqual(['wait', FIRST_ALLOWANCE_TIMEOUT_MS]);
+    expect(await runWithMoves([create])).toEqual(['startRollout', 'wait', 'applyWaves']);
+    expect(callsTo('wait')).toEqual([FIRST_ALLOWANCE_TIMEOUT_MS]);
+    expect(callsTo('applyWaves')).toMatchObject([{ context: { allowance: signal.allowance } }]);
   });
 
   it('proceeds if no allowance arrives in time', async () => {
-    expect((await runWithMoves([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'createPods']);
+    expect(await runWithMoves([create])).toEqual(['startRollout', 'wait', 'applyWaves']);
   });
 
   it('causes no wait if no pod is missing', async () => {
-    expect((await runWithMoves([closeGateMove])).slice(0, 2)).toEqual(['startRollout', 'updatePodsInPlace']);
+    expect(await runWithMoves([closeGateMove])).toEqual(['startRollout', 'applyWaves']);
   });
 });

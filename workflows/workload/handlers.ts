@@ -18,7 +18,6 @@ import { answerMemoryQuery } from '../memory.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
 import { allow, commandSignal, commandUpdate, rejectionFailure, wake } from '../messages.ts';
 import type { WorkloadContext } from './context.ts';
-import type { WaveRunner } from './wave-runner.ts';
 
 const DESCRIPTIONS: Record<HookCommand, string> = {
   retry: 'Runs failed lifecycle hooks again; {by?, reason?, pod?}',
@@ -27,8 +26,8 @@ const DESCRIPTIONS: Record<HookCommand, string> = {
 };
 
 /** Call before the first await. */
-export function registerHandlers(context: WorkloadContext, waves: WaveRunner): void {
-  setHandler(wake, (message: unknown) => onWake(context, waves, message), {
+export function registerHandlers(context: WorkloadContext): void {
+  setHandler(wake, (message: unknown) => onWake(context, message), {
     description: 'Reconcile request: the workload or its pods changed',
   });
   setHandler(allow, (message: unknown) => onAllow(context, message), {
@@ -95,13 +94,14 @@ function applyHookCommand(
   return response;
 }
 
-function onWake(context: WorkloadContext, waves: WaveRunner, message: unknown): void {
+function onWake(context: WorkloadContext, message: unknown): void {
   context.state.signals += 1;
   context.pending.requestReconcile();
   if (!isWake(message) || message.reason !== 'resync') return;
   context.pending.requestResync();
   context.state.dryRun.isOutdated = true;
-  waves.onResync();
+  // The rollout may have been terminated, and `applyWaves` would keep updating pods under its last allowance.
+  context.interrupt?.();
 }
 
 /** A new allowance interrupts the observation or wave, which used the old one. */
@@ -116,7 +116,7 @@ function reconcileNow(context: WorkloadContext): void {
   context.interrupt?.();
 }
 
-/** `text` becomes a notice. Before rewording one, see `REWORDINGS` in carried-state.ts. */
+/** `text` becomes a notice. Notices are in the status digest, so rewording one needs a new workflow version. */
 function ignoreMessage(context: WorkloadContext, text: string): void {
   reportIgnoredSignal(text);
   addWorkloadNotice(context.state, text);

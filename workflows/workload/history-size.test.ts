@@ -1,7 +1,5 @@
 /** Tests the activities and signals that the workload workflow skips to keep its history small (docs/adr/0018). */
-import { beforeEach, describe, expect, it, vi } from 'vitest';
-import type { WorkloadObservation } from '../../activities/workload/types.ts';
-import type { Blocker } from '../../core/workload/plan/types.ts';
+import { describe, expect, it, vi } from 'vitest';
 import {
   ActivityFailure,
   allow,
@@ -11,12 +9,10 @@ import {
   callsTo,
   closeGateMove,
   fixture,
-  moveSucceeded,
-  reportResult,
   requestReconcile,
+  runUntilWaves,
   runWorkload,
   TemporalFailure,
-  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 import { VERSION_MEMO_KEY, WORKLOAD_VERSION } from './version.ts';
 
@@ -26,14 +22,12 @@ describe('a template without a revision', () => {
   const unrecorded = buildObservation({ updateRevision: null, generation: 2 });
 
   it('is recorded, and the observation returned by recordRevision is used', async () => {
-    useVersion5();
     fixture.activities.recordRevision = () => ({
       ...{ updateRevision: 'r2', written: {} },
       seen: buildObservation({ generation: 2, moves: [closeGateMove] }),
     });
-    await runWorkload([unrecorded], buildState());
+    expect(await runUntilWaves(unrecorded, buildState())).toMatchObject([{ handled: { generation: 2 } }]);
     expect(callsTo('recordRevision')).toMatchObject([{ look: { uid: 'u', context: { stableRevision: 'r1' } } }]);
-    expect(callNames()).toContain('updatePodsInPlace');
   });
 
   it.each([
@@ -46,8 +40,10 @@ describe('a template without a revision', () => {
       written: {},
       seen: buildObservation({ moves: [closeGateMove], ...changes }),
     });
+    const lookNow = vi.fn(() => undefined);
+    fixture.activities.lookNow = lookNow;
     await runWorkload([unrecorded], buildState());
-    expect(callNames()).not.toContain('updatePodsInPlace');
+    expect(lookNow).toHaveBeenCalledTimes(2);
   });
 });
 
@@ -70,16 +66,12 @@ describe('a rollout that has just been started', () => {
   });
 
   it('may send its first allowance before startRollout returns', async () => {
-    useVersion5();
     fixture.activities.startRollout = () => {
       allow(1)();
       return { number: 1, restarted: false, isOver: false, isNew: true };
     };
-    await runWorkload(
-      [buildObservation({ moves: [closeGateMove] }), buildObservation({ moves: [closeGateMove] })],
-      stableState(),
-    );
-    expect(callNames()).toContain('updatePodsInPlace');
+    const requests = await runUntilWaves(buildObservation({ moves: [closeGateMove] }), stableState());
+    expect(requests).toMatchObject([{ context: { allowance: { revision: 'r2' } } }]);
   });
 
   it('does not block the status if it sends no allowance', async () => {
@@ -144,46 +136,6 @@ describe('a status that is about to be superseded', () => {
   it('is skipped for a wave that has just started', async () => {
     await runWorkload([buildObservation({ moves: [closeGateMove] })], buildState());
     expect(statusWrites()).toEqual([]);
-  });
-});
-
-describe('the status of a wave in version 5', () => {
-  const broken = { reason: 'ImagePullBackOff', message: 'lobby-a cannot pull its image' } as unknown as Blocker;
-  /** Applies `changes` to a second wave, because the status of the first is debounced. */
-  const runWaves = async (changes: Partial<WorkloadObservation>) => {
-    vi.useFakeTimers({ now: 0 });
-    const late = () => {
-      vi.setSystemTime(60_000);
-      return buildObservation({ moves: [closeGateMove], ...changes });
-    };
-    await runWorkload([buildObservation({ moves: [closeGateMove] }), late], buildState()).finally(() =>
-      vi.useRealTimers(),
-    );
-  };
-  const writeOrder = () => callNames().filter((name) => /^(moves applied|report|local report)$/.test(name));
-
-  beforeEach(() => {
-    useVersion5();
-    const note = (name: string) => fixture.calls.push([name, undefined]);
-    fixture.activities.updatePodsInPlace = async () => {
-      for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
-      note('moves applied');
-      return moveSucceeded;
-    };
-    fixture.activities['local report'] = () => {
-      note('local report');
-      return reportResult();
-    };
-  });
-
-  it('is written after the wave by a local activity', async () => {
-    await runWaves({});
-    expect(writeOrder()).toEqual(['moves applied', 'moves applied', 'report', 'local report']);
-  });
-
-  it('is written during the wave by a regular activity if a blocker needs the user', async () => {
-    await runWaves({ blockers: [broken] });
-    expect(writeOrder()).toEqual(['moves applied', 'report', 'moves applied']);
   });
 });
 

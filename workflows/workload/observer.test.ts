@@ -6,17 +6,14 @@ import {
   allow,
   buildObservation,
   buildState,
-  callNames,
   callsTo,
   closeGateMove,
   END_OF_RUN,
   fixture,
-  moveSucceeded,
   reportResult,
   requestReconcile,
   runWorkload,
   TemporalFailure,
-  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 /** Makes the `lookNow` local activity return these responses in order. Returns the list that collects its requests. */
@@ -48,13 +45,6 @@ async function countLongPolls(observations: WorkloadObservation[] = [], state = 
 }
 
 describe('a workload', () => {
-  it('applies the moves of a local observation without a long poll in version 5', async () => {
-    useVersion5();
-    fakeLocalObservations(buildObservation({ moves: [closeGateMove] }));
-    expect(await countLongPolls()).toBe(1);
-    expect(callNames()).toContain('updatePodsInPlace');
-  });
-
   it('long-polls if there is nothing to do yet', async () => {
     const requests = fakeLocalObservations(undefined);
     expect(await countLongPolls()).toBe(1);
@@ -75,17 +65,6 @@ describe('a workload', () => {
     };
     await countLongPolls();
     expect(requests).toHaveLength(2);
-  });
-
-  it('observes locally again after an allowance stops a wave in version 5', async () => {
-    useVersion5();
-    fixture.activities.updatePodsInPlace = () => {
-      allow(6, { paused: true })();
-      return moveSucceeded;
-    };
-    const requests = fakeLocalObservations(buildObservation({ moves: [closeGateMove] }), undefined);
-    expect(await countLongPolls()).toBe(1);
-    expect(requests).toMatchObject([{}, { context: { allowance: { paused: true } } }]);
   });
 
   it('does not long-poll with a stale request if an allowance arrives during a local observation', async () => {

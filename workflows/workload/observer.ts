@@ -25,7 +25,7 @@ const { observe } = proxyActivities<WorkloadActivities>({
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /** Returns undefined if a message interrupted it. */
-export type Observe = (request: ObserveRequest) => Promise<WorkloadObservation | undefined>;
+type Observe = (request: ObserveRequest) => Promise<WorkloadObservation | undefined>;
 
 /** Returns undefined if a message interrupted the observation. */
 export async function observeNext(

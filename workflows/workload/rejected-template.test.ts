@@ -6,12 +6,11 @@ import type { WorkloadState } from '../../core/workload/state.ts';
 import {
   buildObservation,
   buildState,
-  callNames,
   callsTo,
   fixture,
   requestReconcile,
+  runUntilWaves,
   runWorkload,
-  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
@@ -34,17 +33,16 @@ describe('a rejected initial template', () => {
 
   beforeEach(() => {
     fixture.activities.recordRevision = () => ({ updateRevision: 'r1', written: {}, invalid: REJECTION });
-    fixture.activities.createPods = () => ({ done: 1, moved: 0, unresolved: [], written: {}, gone: [], quorum: false });
   });
 
   it('is validated again after another field is edited, and its pods are created', async () => {
-    useVersion5();
     fixture.activities.recordRevision = () => ({
       ...{ updateRevision: 'r1', written: {} },
       seen: firstCreation({ generation: 2, moves: [create] }),
     });
-    await runWorkload([firstCreation({ generation: 2 })], rejectedState());
-    expect(callNames()).toContain('createPods');
+    const [request] = await runUntilWaves(firstCreation({ generation: 2 }), rejectedState());
+    expect(request?.handled).toMatchObject({ generation: 2 });
+    expect(request?.context.invalid).toBeUndefined();
     expect(countDryRuns()).toBe(1);
   });
 

@@ -24,7 +24,6 @@ import { blocked, podsReady, progressed, revise, supersede } from '../messages.t
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
 import type { WorkloadContext } from './context.ts';
-import type { RolloutOptions } from './wave-runner.ts';
 
 /** The timeout is long because the activity waits for the previous run to close. */
 const { startRollout } = proxyActivities<RolloutActivities>({
@@ -56,7 +55,6 @@ export async function beginRollout(
   { key, state }: WorkloadContext,
   choice: RolloutChoice,
   observation: WorkloadObservation,
-  options: RolloutOptions,
 ): Promise<boolean> {
   const { recovered } = observation;
   // A return has no step to recover, but that of a member has a gate.
@@ -75,7 +73,7 @@ export async function beginRollout(
     ...resumeAt,
     ...takePodChanges(state),
     ...(recovered && { isRecovery: true }),
-    ...options,
+    takesFirstAllowance: true,
   };
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
   // Link first: the rollout's first allowance can arrive before the activity returns.

@@ -36,19 +36,15 @@ const { report } = proxyActivities<WorkloadActivities>({
 
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'report'>>(LOCAL_ACTIVITY_OPTIONS);
 
-type Send = WorkloadActivities['report'];
-
 const SUMMARY = 'write the status';
 
-export const sendRemotely: Send = (request) => report.executeWithOptions({ summary: SUMMARY }, [request]);
-
-const sendLocalFirst: Send = (request) =>
+const sendLocalFirst: WorkloadActivities['report'] = (request) =>
   runLocalFirst(
     () => localActivities.report.executeWithOptions({ summary: SUMMARY }, [request]),
-    () => sendRemotely(request),
+    () => report.executeWithOptions({ summary: SUMMARY }, [request]),
   );
 
-export interface ReportOptions {
+interface ReportOptions {
   isMoving: boolean;
   /** A blocker needs the attention of the user or the rollout. */
   isUrgent: boolean;
@@ -132,11 +128,7 @@ export class StatusReporter {
   }
 
   /** Writes the status, unless it is unchanged or rate-limited. */
-  async report(
-    observation: WorkloadObservation,
-    { isMoving, isUrgent }: ReportOptions,
-    send: Send = sendLocalFirst,
-  ): Promise<void> {
+  async report(observation: WorkloadObservation, { isMoving, isUrgent }: ReportOptions): Promise<void> {
     this.#trackMoving(isMoving);
     if (isMoving && !isUrgent && this.#isTooEarly(observation.moves.length > 0)) return;
     this.#deferredSinceMs = undefined;
@@ -152,7 +144,7 @@ export class StatusReporter {
       this.#reportedDeadline = deadline;
       return;
     }
-    const written = await this.#write(isMoving, send);
+    const written = await this.#write(isMoving);
     if (written === undefined) pending.requestStatusRepair();
     else {
       pending.finishStatusRepair();
@@ -176,13 +168,13 @@ export class StatusReporter {
   }
 
   /** Returns undefined if nothing was written. After a failure the events are kept for the next write. */
-  async #write(moving: boolean, send: Send): Promise<ReportResult | undefined> {
+  async #write(moving: boolean): Promise<ReportResult | undefined> {
     const { key, state } = this.#context;
     const { uid, fence } = state;
     const events = state.events.splice(0);
     const request = { key, uid, context: buildPlanContext(state), fence, moving, events, ...buildStatusContext(state) };
     try {
-      return await send(request);
+      return await sendLocalFirst(request);
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error;
       state.events = [...events, ...state.events].slice(0, MAX_PENDING_EVENTS);

@@ -3,7 +3,6 @@
 /** The version is stored in the memo, because a `patched()` marker would add two history events to every run. */
 export const VERSION_MEMO_KEY = 'holdfastRules';
 
-/** 5 is the oldest released version. */
 export const WORKLOAD_VERSION = 6;
 
 export const versionMemo = (): Record<string, number> => ({ [VERSION_MEMO_KEY]: WORKLOAD_VERSION });
@@ -13,7 +12,3 @@ export function assertSupportedVersion(memo: Record<string, unknown> | undefined
   const version = Number(memo?.[VERSION_MEMO_KEY]);
   if (version > WORKLOAD_VERSION) throw new Error(`this worker does not support workflow version ${version}`);
 }
-
-/** Version 5 schedules activities for each wave. Later versions run `applyWaves`. */
-export const isVersion5 = (memo: Record<string, unknown> | undefined): boolean =>
-  !(Number(memo?.[VERSION_MEMO_KEY]) > 5);

@@ -42,7 +42,6 @@ describe('applyWaves', () => {
       return moving;
     };
     expect(await runWaves([])).toMatchObject([{ handled: { generation: 1 }, status: { updateRevision: 'r2' } }]);
-    expect(callNames()).not.toContain('updatePodsInPlace');
   });
 
   it('starts right after a new rollout, with the allowance that startRollout returned', async () => {

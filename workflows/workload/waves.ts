@@ -29,7 +29,6 @@ import type { WorkloadContext } from './context.ts';
 import { waitForChanges } from './observer.ts';
 import { buildPlanContext, buildStatusContext } from './requests.ts';
 import type { StatusReporter } from './status-reporter.ts';
-import type { WaveRunner } from './wave-runner.ts';
 
 /** Longer than the 4.5 s for which an activity may disrupt pods based on one observation. */
 const FENCING_DELAY_MS = 5_000;
@@ -54,19 +53,8 @@ export interface WaveSinks extends Sinks {
 /** For an activity that may still be writing, and whose writes are not known. */
 export const waitOutWrites = (summary: string): Promise<void> => sleep(FENCING_DELAY_MS, { summary });
 
-/** The current version applies all moves while it waits. */
-export const createWaveRunner = (context: WorkloadContext, status: StatusReporter): WaveRunner => ({
-  wait: (request) => applyWavesAndObserve(context, status, request),
-  applyAndReport: (_basis, plan, report) => report((options) => status.report(plan, options)),
-  // A stream of reconcile requests must not keep `applyWaves` from starting.
-  hasPendingMoves: ({ moves }) => moves.length > 0 && !context.pending.isResync,
-  // The rollout may have been terminated, and `applyWaves` would keep updating pods under its last allowance.
-  onResync: () => context.interrupt?.(),
-  rolloutOptions: { takesFirstAllowance: true },
-});
-
 /** Returns the observation that ended the activity, or undefined if the workload must be observed again. */
-async function applyWavesAndObserve(
+export async function applyWavesAndObserve(
   context: WorkloadContext,
   status: StatusReporter,
   request: ObserveRequest,
@@ -124,7 +112,7 @@ async function run(
   }
 }
 
-/** Only a timeout carries the checkpoint. Other failures come from a workflow reset or a worker of an older release. */
+/** Only a timeout carries the checkpoint. Other failures come from a workflow reset, or from an error in the activity. */
 async function recover(state: WorkloadState, { cause }: ActivityFailure): Promise<void> {
   if (cause instanceof TimeoutFailure) {
     const checkpoint = cause.lastHeartbeatDetails as WavesCheckpoint | undefined;

@@ -1,5 +1,5 @@
 /** Tests what the workload workflow does between two observations. */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ObserveRequest, WorkloadObservation } from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
@@ -13,10 +13,9 @@ import {
   callsTo,
   closeGateMove,
   fixture,
-  moveSucceeded,
+  runUntilWaves,
   runWorkload,
   spec,
-  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 describe('an allowance that arrives between observing and applying', () => {
@@ -27,53 +26,10 @@ describe('an allowance that arrives between observing and applying', () => {
     expect(callsTo('signal podsReady')).toMatchObject([{ number: 1, sequence: 5, partition: 1 }]);
   });
 
-  it('drops the planned wave if it is paused in version 5', async () => {
-    useVersion5();
+  it('is the one that the wave gets', async () => {
     fixture.activities['signal revise'] = allow(6, { paused: true });
-    const edited = { ...spec, stepsHash: 'other' };
-    await runWorkload([buildObservation({ moves: [closeGateMove], spec: edited })], buildState());
-    expect(callNames()).not.toContain('updatePodsInPlace');
-  });
-
-  it('keeps the planned wave if only the view changed in version 5', async () => {
-    useVersion5();
-    fixture.activities['signal revise'] = allow(6);
-    const edited = { ...spec, stepsHash: 'other' };
-    await runWorkload([buildObservation({ moves: [closeGateMove], spec: edited })], buildState());
-    expect(callNames()).toContain('updatePodsInPlace');
-  });
-});
-
-describe('an allowance that arrives during a wave of version 5', () => {
-  const requests: ObserveRequest[] = [];
-  const capture = (request: ObserveRequest) => {
-    requests.push(structuredClone(request));
-    return buildObservation();
-  };
-  const duringWave = (sendAllowance: () => void) => {
-    fixture.activities.updatePodsInPlace = () => {
-      sendAllowance();
-      return Promise.reject(new ActivityFailure());
-    };
-  };
-
-  beforeEach(() => {
-    useVersion5();
-    requests.splice(0);
-  });
-
-  it('cancels the wave if it is paused, and leaves writes without a result unresolved', async () => {
-    duringWave(allow(6, { paused: true }));
-    await runWorkload([buildObservation({ moves: [closeGateMove] }), capture], buildState());
-    expect(requests).toMatchObject([{ quorum: true, context: { allowance: { paused: true } } }]);
-    expect(requests[0]?.context.unresolved).toMatchObject([{ act: 'close-gate', pod: 'lobby-a', outcome: 'unknown' }]);
-  });
-
-  it('does not cancel the wave if only the view changed', async () => {
-    duringWave(allow(6));
-    await expect(runWorkload([buildObservation({ moves: [closeGateMove] }), capture], buildState())).rejects.toThrow(
-      ActivityFailure,
-    );
+    const edited = buildObservation({ moves: [closeGateMove], spec: { ...spec, stepsHash: 'other' } });
+    expect(await runUntilWaves(edited, buildState())).toMatchObject([{ context: { allowance: { paused: true } } }]);
   });
 });
 
@@ -167,21 +123,9 @@ describe('consecutive observations', () => {
     });
   });
 
-  it('back off after waves without progress in version 5', async () => {
-    useVersion5();
-    fixture.activities.updatePodsInPlace = () => ({ ...moveSucceeded, done: 0, moved: 1 });
-    await runWorkload(Array(4).fill(buildObservation({ moves: [closeGateMove] })), buildState());
-    expect(callsTo('wait')).toEqual([500, 1_000, 2_000]);
-  });
-
-  it('retry a failed status write without stopping the wave in version 5', async () => {
-    useVersion5();
+  it('retry a failed status write', async () => {
     fixture.activities.report = () => Promise.reject(new ActivityFailure());
-    await runWorkload(
-      [buildObservation({ moves: [closeGateMove] }), buildObservation(), buildObservation()],
-      buildState(),
-    );
-    expect(callNames().filter((name) => name === 'updatePodsInPlace')).toHaveLength(1);
+    await runWorkload([buildObservation(), buildObservation()], buildState());
     expect(callsTo('wait')).toContain(30_000);
   });
 });

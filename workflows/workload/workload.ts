@@ -44,10 +44,8 @@ import { buildObserveRequest } from './requests.ts';
 import { beginRollout, endRollout, ensureRolloutRunning, signalProgress, signalSpecChange } from './rollout-client.ts';
 import { syncSpecPause } from './spec-pause.ts';
 import { StatusReporter } from './status-reporter.ts';
-import { assertSupportedVersion, isVersion5, versionMemo } from './version.ts';
-import { createVersion5WaveRunner } from './version-5/wave-runner.ts';
-import type { WaveRunner, WriteStatus } from './wave-runner.ts';
-import { createWaveRunner, waitOutWrites } from './waves.ts';
+import { assertSupportedVersion, versionMemo } from './version.ts';
+import { applyWavesAndObserve, waitOutWrites } from './waves.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
@@ -69,14 +67,11 @@ type RecordedObservation = WorkloadObservation & { updateRevision: string };
 
 /** Workflow `<kind>/<namespace>/<name>`. It runs as long as the object exists. */
 export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Promise<void> {
-  const { memo } = workflowInfo();
-  assertSupportedVersion(memo);
+  assertSupportedVersion(workflowInfo().memo);
   const state = carried ? fromCarriedState(carried) : newWorkloadState();
   const context: WorkloadContext = { key, state, pending: new PendingWork(state), commands: [] };
-  const status = new StatusReporter(context);
-  const waves = (isVersion5(memo) ? createVersion5WaveRunner : createWaveRunner)(context, status);
-  registerHandlers(context, waves);
-  await new Reconciler(context, status, waves, isLeftBehind === true).run();
+  registerHandlers(context);
+  await new Reconciler(context, isLeftBehind === true).run();
 }
 
 const continueAsNew = (args: WorkloadArgs): Promise<never> =>
@@ -88,19 +83,17 @@ class Reconciler {
   readonly #state: WorkloadState;
   readonly #pending: PendingWork;
   readonly #status: StatusReporter;
-  readonly #waves: WaveRunner;
   readonly #hasOrphanedPods: boolean;
   #hasFencedPreviousRun = false;
   /** Keeps a steady stream of reconcile requests from deferring every status write. */
   #wasStatusDeferred = false;
 
-  constructor(context: WorkloadContext, status: StatusReporter, waves: WaveRunner, hasOrphanedPods: boolean) {
+  constructor(context: WorkloadContext, hasOrphanedPods: boolean) {
     this.#key = context.key;
     this.#context = context;
     this.#state = context.state;
     this.#pending = context.pending;
-    this.#status = status;
-    this.#waves = waves;
+    this.#status = new StatusReporter(context);
     this.#hasOrphanedPods = hasOrphanedPods;
   }
 
@@ -122,7 +115,7 @@ class Reconciler {
       if (plan === undefined) continue;
 
       // Report to the rollout and in the status.
-      await this.#waves.applyAndReport(basis, plan, (writeStatus) => this.#report(basis, plan, writeStatus));
+      await this.#report(basis, plan);
 
       await this.#waitForNextPass(plan);
     }
@@ -141,7 +134,9 @@ class Reconciler {
   /** Returns undefined if a message interrupted the observation. */
   async #observe(basis: PlanBasis): Promise<WorkloadObservation | undefined> {
     this.#pending.startObservation();
-    const observation = await observeNext(this.#context, this.#observeRequest(basis), this.#waves.wait);
+    const observation = await observeNext(this.#context, this.#observeRequest(basis), (request) =>
+      applyWavesAndObserve(this.#context, this.#status, request),
+    );
     if (observation !== undefined) this.#state.needsConsistentRead = false;
     this.#pending.finishObservation();
     return observation;
@@ -220,8 +215,7 @@ class Reconciler {
     // Leftover pods of other revisions still need a rollout without steps, unless a scale to zero deletes them.
     if (!skipsRollout || observation.asked?.replicas !== 0) {
       const choice = chooseRollout(state, observation);
-      if (choice !== null)
-        hasNewAllowance = await beginRollout(this.#context, choice, observation, this.#waves.rolloutOptions);
+      if (choice !== null) hasNewAllowance = await beginRollout(this.#context, choice, observation);
       else if (this.#pending.isResync) await ensureRolloutRunning(this.#context, observation);
       this.#pending.finishResync();
     }
@@ -231,7 +225,7 @@ class Reconciler {
   }
 
   /** Signals the rollout and writes the status. */
-  async #report(basis: PlanBasis, observation: WorkloadObservation, writeStatus: WriteStatus): Promise<void> {
+  async #report(basis: PlanBasis, observation: WorkloadObservation): Promise<void> {
     recordRestartWarning(this.#state, observation.blockers);
     const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
     const expectsAllowance = await signalProgress(this.#context, basis, observation);
@@ -239,7 +233,7 @@ class Reconciler {
     setCurrentDetails(renderWorkloadDetails(this.#key, this.#state, observation));
     // Another reconcile would overwrite this status immediately.
     if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return;
-    await writeStatus({ isMoving: !this.#isIdle(observation), isUrgent });
+    await this.#status.report(observation, { isMoving: !this.#isIdle(observation), isUrgent });
   }
 
   #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: WorkloadObservation): boolean {
@@ -255,8 +249,9 @@ class Reconciler {
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
   async #waitForNextPass(observation: WorkloadObservation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
-    if (this.#waves.hasPendingMoves(observation) || !this.#pending.needsReconcile)
-      this.#pending.waitInNextObservation();
+    // A stream of reconcile requests must not keep `applyWaves` from starting.
+    const hasPendingMoves = observation.moves.length > 0 && !this.#pending.isResync;
+    if (hasPendingMoves || !this.#pending.needsReconcile) this.#pending.waitInNextObservation();
     if (observation.moves.length === 0) this.#state.noProgressCount = 0;
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }

@@ -33,8 +33,8 @@ it('a rejected write without its message is still reported', () => {
 
 it.each([
   { title: '1,000 creates with names of 63 characters', length: 63, pending: 0, want: 1_000 },
-  { title: '1,000 creates with names of 253 characters', length: 253, pending: 0, want: 500 },
-  { title: 'the same after 1,000 rejected writes', length: 253, pending: 1_000, want: 250 },
+  { title: '1,000 creates with names of 253 characters', length: 253, pending: 0, want: 1_000 },
+  { title: 'the same after 1,000 rejected writes', length: 253, pending: 1_000, want: 500 },
 ])('$title: a wave of $want', ({ length, pending, want }) => {
   const unresolved = limitMessages(names(pending, length).map((pod) => rejected(pod, 'patch-metadata')));
   const moves = names(1_000, length).map(create);

@@ -1,17 +1,15 @@
 /**
- * Keeps a wave within Temporal's message limit. One workflow task schedules all activities of a wave, and the server
- * terminates the workflow if that task exceeds 4 MB. Each request repeats the unresolved writes and the issued names.
+ * Keeps a wave within Temporal's message limits. Its moves, the unresolved writes and the issued names are in several
+ * payloads of one workflow task, and the server terminates the workflow if that task exceeds 4 MB.
  */
 import { isDisruptiveMove } from './disruption.ts';
 import type { IssuedPod, Move, UnresolvedWrite } from './types.ts';
 import { toIssuedPod, toUnresolvedWrite } from './unresolved-writes.ts';
 
-export const MOVES_PER_ACTIVITY = 200;
-
 /** Half the server's limit, which leaves room for the other fields of each request. */
 const MAX_WAVE_BYTES = 2_000_000;
-/** The observation's marker and the status report can be in the same workflow task. */
-const OTHER_REQUESTS = 2;
+/** The observation's marker, the status report and the request for `applyWaves` can be in the same workflow task. */
+const PAYLOADS_PER_TASK = 3;
 const MIN_WAVE_SIZE = 25;
 /** Conditions and events show only the first message. The others take its place as writes are resolved. */
 const MAX_MESSAGES = 10;
@@ -33,15 +31,11 @@ interface PendingWrites {
   issued: IssuedPod[];
 }
 
-/** An upper bound, which assumes that each type of move has its own activities. */
+/** An upper bound, which assumes that no write of the wave gets an answer. */
 function estimateBytes(moves: Move[], pending: PendingWrites): number {
-  const groups = Object.values(Object.groupBy(moves, ({ act }) => act));
-  const activities = groups.reduce((sum, { length }) => sum + Math.ceil(length / MOVES_PER_ACTIVITY), 0);
   const issued = moves.filter((move) => move.act === 'create').map(toIssuedPod);
-  const siblings = moves.filter(isDisruptiveMove).map((move) => toUnresolvedWrite(move, 'unknown'));
-  const repeatedBytes = JSON.stringify([pending, issued, siblings]).length;
-  // The moves are in the observation's marker and in the requests.
-  return (activities + OTHER_REQUESTS) * repeatedBytes + 2 * JSON.stringify(moves).length;
+  const unanswered = moves.filter(isDisruptiveMove).map((move) => toUnresolvedWrite(move, 'unknown'));
+  return PAYLOADS_PER_TASK * JSON.stringify([pending, issued, unanswered]).length + 2 * JSON.stringify(moves).length;
 }
 
 /** Halves the wave until it fits. This takes very long pod names, or hundreds of unresolved writes. */

@@ -8,7 +8,6 @@ import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FaultProxy, startFaultProxy } from '../../support/faults/proxy.ts';
-import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { PodDriver, startClusterWithNodes } from './pod-driver.ts';
 import { startTestController, type TestController } from './test-controller.ts';
 import { createWorkload } from './workloads.ts';
@@ -115,18 +114,5 @@ describe('a disconnected pod watch', () => {
     proxy.resumeWatch('pods');
     await driver.settle();
     await eventually('the pod is gone', async () => (await driver.pods()).length === 0);
-  });
-});
-
-describe('a retried attempt', () => {
-  it('does not repeat the writes of the first attempt', async () => {
-    const driver = await start('repeated', { replicas: 2 });
-    const observation = await driver.observe();
-    await driver.move(observation);
-    const retried = await driver.move(observation, anAttempt(2));
-    expect(retried).toMatchObject({ done: 0, quorum: true, unresolved: [] });
-    driver.state.needsConsistentRead = true;
-    await driver.settle();
-    expect(await driver.pods()).toHaveLength(2);
   });
 });

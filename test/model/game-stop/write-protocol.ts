@@ -67,7 +67,7 @@ export class WriteProtocol {
       issued: pruneIssuedPods(state.issued, pods, { unresolved, isQuorum: false, retired }),
     });
     recordIssuedNames(state, moves);
-    const results = new MoveResultCollector(false, (move) => unresolved.map(writeKey).includes(writeKey(move)));
+    const results = new MoveResultCollector((move) => unresolved.map(writeKey).includes(writeKey(move)));
     const fence = new WriteFence({
       attempt: ATTEMPT,
       monotonicMs: () => 0,
