@@ -19,8 +19,6 @@ import type { CommandInput, RolloutCommand } from '../core/rollout/types.ts';
 export const wake = defineSignal<[Wake]>('wake');
 export const allow = defineSignal<[Allow]>('allow');
 export const podsReady = defineSignal<[Reached]>('podsReady');
-/** The name of `podsReady` up to 0.5.0. */
-export const reached = defineSignal<[Reached]>('reached');
 export const blocked = defineSignal<[Blocked]>('blocked');
 export const progressed = defineSignal<[Progressed]>('progressed');
 export const deadlineExceeded = defineSignal<[DeadlineExceeded]>('deadlineExceeded');

@@ -12,7 +12,7 @@ export const HOOK_QUEUE = 'holdfast-hooks';
 export const PREWARM_QUEUE = 'holdfast-prewarm';
 /** The requests of Notifiers. */
 export const NOTIFICATION_QUEUE = 'holdfast-notifications';
-/** Only release 0.1.0 polls it, to elect its leader. */
+/** Nothing polls it, so the activity of the cluster identity workflow stays scheduled. */
 export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
 /** Nothing polls it. The health check's workflow only stores signals. */
 export const WRITE_CHECK_QUEUE = 'holdfast-write-check';

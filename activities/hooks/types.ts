@@ -63,7 +63,7 @@ export interface FinishedHookRun {
   /** The controller owner of the run. */
   workload?: { kind: string; name: string };
   metrics?: MetricProgress[];
-  /** From `describeMeasured`. Absent in the histories of 0.5.0 and earlier. */
+  /** From `describeMeasured`. */
   measured?: string[];
   finishedAtMs?: number;
   /** Such as "3 players", if the run has stopped waiting for them. */

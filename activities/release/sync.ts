@@ -27,13 +27,12 @@ export function syncRelease(
   ports: ReleasePorts,
   key: ReleaseKey,
   signal: AbortSignal,
-  cursor?: NoteCursor,
+  cursor: NoteCursor,
 ): Promise<ReleaseReport | null> {
   return withRelease(ports, key, signal, async (release) => {
     const input = readInput(ports, release);
     const plan = planRelease(input);
     const stored = await performActions(ports, await storeStatus(ports, release, plan, signal), plan, signal);
-    if (cursor === undefined) return toReport(stored, plan);
     const next = listReleaseNotes(stored, input.clusters, cursor);
     const isMoved = !isDeepStrictEqual(next.cursor, cursor);
     return { ...toReport(stored, plan), notes: next.notes, ...(isMoved && { cursor: next.cursor }) };
@@ -49,15 +48,14 @@ export async function storeCommand(
 ): ReturnType<ReleaseActivities['applyReleaseCommand']> {
   const deadlineMs = ports.nowMs() + UNDECIDED_TIMEOUT_MS;
   const { verb: name, atMs } = command;
-  const stamp = atMs === undefined ? {} : { lastCommandTime: new Date(atMs).toISOString() };
+  const stamp = { lastCommandTime: new Date(atMs).toISOString() };
   for (;;) {
     const result = await withRelease(ports, key, signal, async (release) => {
       const { lastCommand, lastCommandTime } = release.status ?? {};
       // A restored workflow gives its next command the ID of one that it has lost, so the time must match too.
-      const isSameTime = atMs === undefined || lastCommandTime === undefined || Date.parse(lastCommandTime) === atMs;
+      const isSameTime = lastCommandTime === undefined || Date.parse(lastCommandTime) === atMs;
       if (lastCommand?.id === command.id && isSameTime) return { response: lastCommand.response };
-      if (atMs !== undefined && (await isRepeatedCommand(ports, { name, atMs }, lastCommandTime)))
-        return { rejection: REPEATED_COMMAND };
+      if (await isRepeatedCommand(ports, { name, atMs }, lastCommandTime)) return { rejection: REPEATED_COMMAND };
       const applied = applyReleaseCommand(readInput(ports, release), command);
       if ('response' in applied) {
         await storeStatus(ports, release, { ...applied.plan, status: { ...applied.plan.status, ...stamp } }, signal);
@@ -65,7 +63,7 @@ export async function storeCommand(
       }
       if (applied.mayChange && ports.nowMs() < deadlineMs) return undefined;
       // Its repetition could meet a pause, and end it.
-      const isChanged = atMs !== undefined && release.status !== undefined;
+      const isChanged = release.status !== undefined;
       await storeStatus(ports, release, { status: { ...release.status, ...stamp }, isChanged, events: [] }, signal);
       return { rejection: applied.rejection };
     });
@@ -89,7 +87,7 @@ async function withRelease<T>(
   }, Number.POSITIVE_INFINITY);
 }
 
-function toReport(release: Release, { wait, events, commands }: ReleasePlan): ReleaseReport {
+function toReport(release: Release, { wait, events, commands }: ReleasePlan): Omit<ReleaseReport, 'notes'> {
   const { spec, status = {} } = release;
   const { reason = wait.reason, message = wait.message } = status.conditions?.[0] ?? {};
   const stageIndex = spec.stages.findIndex(({ name }) => name === status.currentStage);

@@ -7,7 +7,7 @@ export interface ReleaseArgs {
   key: ReleaseKey;
   /** Those of the spec. A deleted Release no longer tells where its members are. */
   clusters: ReleaseCluster[];
-  /** Absent if 0.5.0 or an earlier release started the run. */
+  /** Only continue-as-new sets it. */
   cursor?: NoteCursor;
 }
 
@@ -22,8 +22,8 @@ export interface ReleaseReport extends Pick<ReleaseStatus, 'version' | 'phase'> 
   changes: string[];
   /** Markdown for the Temporal UI. */
   details: string;
-  /** What happened after the sync's cursor. Absent in the histories of 0.5.0 and earlier. */
-  notes?: string[];
+  /** What happened after the sync's cursor. */
+  notes: string[];
   /** Absent if it is unchanged. */
   cursor?: NoteCursor;
   clusters: ReleaseCluster[];
@@ -31,7 +31,7 @@ export interface ReleaseReport extends Pick<ReleaseStatus, 'version' | 'phase'> 
 
 export interface ReleaseActivities {
   /** Returns null if the Release is gone. */
-  syncRelease(key: ReleaseKey, cursor?: NoteCursor): Promise<ReleaseReport | null>;
+  syncRelease(key: ReleaseKey, cursor: NoteCursor): Promise<ReleaseReport | null>;
   applyReleaseCommand(key: ReleaseKey, command: ReleaseCommand): Promise<{ response: string } | { rejection: string }>;
   /** Tells the members that have an open rollout. Returns what could not be told. */
   abandonMembers(key: ReleaseKey, clusters: ReleaseCluster[]): Promise<string[]>;

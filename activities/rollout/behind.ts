@@ -27,7 +27,7 @@ export const isRolloutOver = ({ key, revision }: RolloutHookRequest, object: Gam
 /** @throws RolloutBehindError (retryable) if the rollout seems to be behind. It is then rebuilt, or the status catches up. */
 export function assertRolloutIsCurrent(
   { onBehind }: Pick<Ports, 'onBehind'>,
-  { key, memory }: { key: RolloutKey; memory?: RolloutMemory },
+  { key, memory }: { key: RolloutKey; memory: RolloutMemory },
   object: GameWorkload | Deployment,
 ): void {
   if (!isRolloutBehind(memory, findStoredDecision(key, object))) return;

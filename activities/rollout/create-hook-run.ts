@@ -62,7 +62,7 @@ export async function createHookRun(ports: StepHookPorts, params: CreateRunParam
   const { key, revision, stableRevision } = request;
   const [canary, stable] = await Promise.all([
     readPodLabel(ports, key, revision),
-    stableRevision && readPodLabel(ports, key, stableRevision),
+    readPodLabel(ports, key, stableRevision),
   ]);
   const defaults = rolloutArguments(key, { canary, stable });
   const built = buildHookRun({ template, step: hook, owner: workload, purpose, defaults });

@@ -52,7 +52,9 @@ function bindCreate(
 ) {
   const ports = { client, recorder: { record: () => undefined }, log: { warn } } as unknown as StepHookPorts;
   const steps = { stepIndex: 0, stepsHash: hashSteps(stepsOf(spec)) };
-  const request = { key: KEY, uid: 'w', revision: 'lobby-2', ...steps, number: 1, attempt: 1 };
+  const revisions = { revision: 'lobby-2', stableRevision: 'lobby-1' };
+  const memory = { sequences: [], position: '' };
+  const request = { key: KEY, uid: 'w', ...revisions, memory, ...steps, number: 1, attempt: 1 };
   const { signal } = new AbortController();
   return (number: number) => createStepHookRun(ports, request, { number, signal } as never);
 }

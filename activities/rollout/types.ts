@@ -16,17 +16,15 @@ export interface StoreAllowanceRequest extends StoredAllowance {
   key: RolloutKey;
   uid: string;
   toRevision: string;
-  /** Absent if an earlier release scheduled the activity. */
-  memory?: RolloutMemory;
+  memory: RolloutMemory;
 }
 
 export interface RolloutHookRequest {
   key: RolloutKey;
   uid: string;
   revision: string;
-  /** These two are absent if an earlier release scheduled the activity. */
-  stableRevision?: string;
-  memory?: RolloutMemory;
+  stableRevision: string;
+  memory: RolloutMemory;
   /**
    * The rollout number. Distinguishes this rollout's HookRun from one that an earlier rollout left with the same name.
    */

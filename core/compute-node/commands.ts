@@ -54,7 +54,7 @@ export interface RecoverCommand extends RecoverCommandInput {
   atMs: number;
 }
 
-export const RESTORE_COMMANDS = ['restore', 'undoRestore'] as const;
+const RESTORE_COMMANDS = ['restore', 'undoRestore'] as const;
 export type RestoreCommandName = (typeof RESTORE_COMMANDS)[number];
 
 /** The result's `sequence` is that of `status.recovery`. */

@@ -26,8 +26,8 @@ import { describeSkipped, listMembers } from './text.ts';
 export interface ReleaseCommand {
   /** Unique for each signal or update. */
   id: string;
-  /** When the workflow took it. Absent if an earlier release scheduled the activity. */
-  atMs?: number;
+  /** When the workflow took it. */
+  atMs: number;
   verb: RolloutCommand;
   input: CommandInput;
 }

@@ -50,9 +50,3 @@ test.each([
 ])('judges a rollout that %s', (_, state, decision, expected) => {
   expect(isRolloutBehind(memoryOf(state), decision)).toBe(expected);
 });
-
-test('a run that continues from the state of an earlier release knows its last allowance', () => {
-  const carried = withKnownSequences({ ...paused, sequences: undefined }, undefined);
-  expect(isRolloutBehind(memoryOf(command(carried, 'resume', 200_000)), stored(paused))).toBe(false);
-  expect(isRolloutBehind(memoryOf(carried), stored(aborted))).toBe(true);
-});

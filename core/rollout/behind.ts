@@ -38,15 +38,10 @@ const positionOf = (revision: string, { stepIndex, phase, pause, release }: Roll
 export const sequenceOf = ({ sequence, view }: { sequence: number; view: RolloutView }): number =>
   sequence === 1 ? (view.movesSinceMs ?? 1) : sequence;
 
-/**
- * A run knows the time of its start, so that it is behind even if all its decisions were lost. The state of a release
- * before 0.6.0 has no list, or an outdated one.
- */
-export function withKnownSequences(state: RolloutState, startedAtMs: number | undefined): RolloutState {
-  const known = startedAtMs === undefined ? (state.sequences ?? []) : [startedAtMs];
-  const isSent = startedAtMs === undefined || state.sentSequence === state.sequence;
-  const sent = sequenceOf({ sequence: state.sentSequence, view: state.view });
-  return { ...state, sequences: isSent ? rememberSequence(known, sent) : known };
+/** A new run knows the time of its start, so that it is behind even if all its decisions were lost. */
+export function withKnownSequences(state: RolloutState, startedAtMs: number): RolloutState {
+  const isSent = state.sentSequence === state.sequence;
+  return { ...state, sequences: isSent ? rememberSequence([startedAtMs], sequenceOf(state)) : [startedAtMs] };
 }
 
 export const memoryOf = ({ sequences = [], fromRevision, toRevision, view, aborted }: RolloutState): RolloutMemory => ({

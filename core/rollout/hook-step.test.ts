@@ -118,10 +118,6 @@ describe('a hook step with canary pods', () => {
     expect(rollout.reach(2).created).toEqual([{ stepIndex: 2, attempt: 1 }]);
   });
 
-  test('starts at once in a rollout of workflow version 6', () => {
-    expect(afterPause({ rulesVersion: 6 }).created).toHaveLength(1);
-  });
-
   test('starts at once when their partition is reached', () => {
     expect(new RolloutScenario([{ partition: 2 }, { hook }]).advanceTime(5).reach(2).created).toHaveLength(1);
   });

@@ -26,8 +26,8 @@ export function hookEntry(state: RolloutState, attempt: number): string {
 }
 
 /** A hook that runs while every pod is meant to be old has no canary to wait for. */
-const needsCanary = ({ rulesVersion, allowance }: RolloutState): boolean =>
-  rulesVersion >= 7 && (!keepsAllOld(allowance) || allowance.traffic !== undefined);
+const needsCanary = ({ allowance }: RolloutState): boolean =>
+  !keepsAllOld(allowance) || allowance.traffic !== undefined;
 
 /** Whether the HookRun is held back until the canary pods are available. It would judge the old pods alone. */
 export const isHookWaitingForPods = (state: RolloutState): boolean =>

@@ -71,13 +71,7 @@ describe('progressDeadlineSeconds', () => {
     expect(isExceeded(withDeadline().reach(1).advanceTime(1000))).toBe(false);
   });
 
-  const HOOK_BLOCKERS = [
-    'GateWaiting',
-    'GateFailed',
-    'HookTemplateMissing',
-    'HookArgumentUnresolved',
-    'NotImplemented',
-  ];
+  const HOOK_BLOCKERS = ['GateWaiting', 'GateFailed', 'HookTemplateMissing', 'HookArgumentUnresolved'];
 
   test.each([...HOOK_BLOCKERS, 'Suspended', 'WaitsForDeletion'])('stops counting while blocked by %s', (reason) => {
     const rollout = withDeadline().advanceTime(50).block(reason).advanceTime(1000);

@@ -49,8 +49,7 @@ export function changeLimit(state: RolloutState, seconds: number | null, nowMs: 
 
 function isStoppedByBlocker({ blocked }: RolloutState): boolean {
   if (blocked === undefined || blocked.runsClock) return false;
-  // `NotImplemented` is only in the histories of earlier releases.
-  return factsOf(blocked.reason).stopsClock || blocked.reason === 'NotImplemented';
+  return factsOf(blocked.reason).stopsClock === true;
 }
 
 const isStoppedByUserOrHook = (state: RolloutState): boolean =>

@@ -87,12 +87,6 @@ describe('a return to the stable revision', () => {
     for (const command of commands) rollout.send(command);
     expect(rollout.reach(0).result?.outcome).toBe('Completed');
   });
-
-  test('stays aborted in workflow version 8', () => {
-    const rollout = returning({ rulesVersion: 8, hasPodsToReturn: undefined });
-    rollout.send('abort');
-    expect(rollout.reach(0).state.view.phase).toBe('Aborted');
-  });
 });
 
 describe('after the last pod', () => {

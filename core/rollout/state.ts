@@ -19,12 +19,7 @@ import type {
   StepLogEntry,
 } from './types.ts';
 
-/**
- * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
- * oldest released version. Since 7, a hook step waits for the canary pods. 8 adds `safeguards`, `skipReason` and
- * `release`, which an older worker would ignore. Since 9, a member's return to its stable revision can wait too,
- * and steps can have weights. 10 writes notes. Since 11, steps can have `canaryPods`.
- */
+/** The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. */
 export const ROLLOUT_VERSION = 11;
 
 /** The parts of a step, in execution order. Only a step with traffic has `check`. After the last step there is only `partition`. */
@@ -209,13 +204,8 @@ export const isAwaitingAdmission = (state: RolloutState): boolean =>
   state.release?.gate === 'Waiting' && state.aborted === undefined;
 
 /** A member's return to its stable revision. It has nothing that an abort could undo, and so needs no confirmation. */
-export const isMemberReturn = ({
-  rulesVersion,
-  release,
-  rolledBack,
-  fromRevision,
-  toRevision,
-}: RolloutState): boolean => rulesVersion >= 9 && release !== undefined && rolledBack && fromRevision === toRevision;
+export const isMemberReturn = ({ release, rolledBack, fromRevision, toRevision }: RolloutState): boolean =>
+  release !== undefined && rolledBack && fromRevision === toRevision;
 
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>

@@ -59,7 +59,6 @@ export interface WorkloadState {
   unresolved: UnresolvedWrite[];
   issued: IssuedPod[];
   backOff: CreateBackOff;
-  /** Absent in the state of 0.4.0 and earlier. */
   startFailures?: StartFailures;
   /** Consecutive waves in which no write succeeded. */
   noProgressCount: number;

@@ -3,7 +3,7 @@ import { currentUpdateInfo, proxyLocalActivities, workflowInfo } from '@temporal
 import type { SenderActivities } from '../../activities/commands/verify-sender.ts';
 import { describeCommand, type SentCommand, toSentCommand, type Verification } from '../../core/audit/sender.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
-import { takesNotes, writeNote } from './notes.ts';
+import { markNotes, writeNote } from './notes.ts';
 
 const { verifySender } = proxyLocalActivities<SenderActivities>(LOCAL_ACTIVITY_OPTIONS);
 
@@ -11,15 +11,17 @@ const { verifySender } = proxyLocalActivities<SenderActivities>(LOCAL_ACTIVITY_O
 export const receiveCommand = (verb: string, payload: unknown): SentCommand =>
   toSentCommand(verb, payload, currentUpdateInfo()?.id);
 
-/** Takes a string as the reason. For an update with a validator, which left no trace of a string that it rejected. */
+/** Takes a string as the reason. */
 export const toReason = (payload: unknown): unknown => (typeof payload === 'string' ? { reason: payload } : payload);
 
-/** The same for other handlers. Releases up to 0.5.0 rejected a string, and their histories must replay that way. */
-export const withStringAsReason = (payload: unknown): unknown =>
-  typeof payload === 'string' && takesNotes() ? toReason(payload) : payload;
+/** `toReason` for the handlers in which recorded histories have the marker of notes. */
+export function withStringAsReason(payload: unknown): unknown {
+  if (typeof payload === 'string') markNotes();
+  return toReason(payload);
+}
 
 /**
- * Call it from the workflow's main loop, only if `takesNotes`, and after the command has taken effect, because it may wait
+ * Call it from the workflow's main loop, after the command has taken effect, because it may wait
  * for the API server. See `describeCommand` for `what`.
  */
 export async function noteCommand(sent: SentCommand, what?: string): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Stays open so that its memo records which cluster the Temporal namespace belongs to. The activity remains scheduled,
- * at no cost, because no worker polls its queue. It is kept for release 0.1.0, whose leader is the process that runs it.
+ * at no cost, because no worker polls its queue. Open runs have it in their histories.
  * The released name of the workflow, activity and task queue is `doorbell`.
  */
 import { ActivityCancellationType, continueAsNew, proxyActivities, setCurrentDetails } from '@temporalio/workflow';

@@ -8,9 +8,8 @@ import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-n
 import { quote } from '../../core/audit/text.ts';
 import { type Noted, noteDeletion, noteFacts } from '../../core/compute-node/audit/notes.ts';
 import { continued, describeVerb, refused } from '../../core/compute-node/audit/sentences.ts';
-import { RESTORE_COMMANDS } from '../../core/compute-node/commands.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { takesNotes, writeNote } from '../audit/notes.ts';
+import { markNotes, writeNote } from '../audit/notes.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from './step-loop.ts';
 import { VM_SUMMARIES } from './summaries.ts';
@@ -36,12 +35,16 @@ export async function computeNode(key: VmKey, carried?: Noted): Promise<VmProgre
     }
   };
   const { continuedFromExecutionRunId: earlierRun } = workflowInfo();
-  if (earlierRun !== undefined && takesNotes()) writeNote(continued(earlierRun, carried?.facts));
+  if (earlierRun !== undefined) {
+    markNotes();
+    writeNote(continued(earlierRun, carried?.facts));
+  }
   const result = await runSteps<VmProgress>(key, {
     async run(step) {
       const name = step ?? 'syncVm';
       const progress = await activities[name].executeWithOptions({ summary: VM_SUMMARIES[name] }, [key]);
-      if (takesNotes()) takeNotes(progress);
+      markNotes();
+      takeNotes(progress);
       return progress;
     },
     display,
@@ -49,16 +52,8 @@ export async function computeNode(key: VmKey, carried?: Noted): Promise<VmProgre
     maxRetryMs: MAX_RETRY_MS,
     carry: () => noted,
     openCommandQueue() {
-      // 0.5.0 continued as new after these updates, and its histories must replay.
-      let hasRestoreUpdate = false;
-      const queue = receiveCommands((name) => {
-        hasRestoreUpdate ||= RESTORE_COMMANDS.some((each) => each === name);
-      });
-      return {
-        hasPending: () => queue.length > 0,
-        drain: () => recordCommands(key, queue),
-        needsNewRun: () => hasRestoreUpdate && !takesNotes(),
-      };
+      const queue = receiveCommands();
+      return { hasPending: () => queue.length > 0, drain: () => recordCommands(key, queue) };
     },
   });
   return { ...result, ...deletion };
@@ -70,11 +65,10 @@ async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void>
     const verb = typeof command === 'string' ? `invalid signal ${quote(sent.verb, 64)}` : command.name;
     const summary = `Check and store the command: ${verb}`;
     const result = await activities.recordVmCommand.executeWithOptions({ summary }, [key, command]);
+    markNotes();
     // Before the response, because a Command that is marked as rejected no longer proves its sender.
-    if (takesNotes()) {
-      await noteCommand(sent, typeof command === 'string' ? verb : describeVerb(command));
-      if (!result.accepted) writeNote(refused(verb, result.message));
-    }
+    await noteCommand(sent, typeof command === 'string' ? verb : describeVerb(command));
+    if (!result.accepted) writeNote(refused(verb, result.message));
     next.resolve(result);
     await condition(() => queue.length > 0 || allHandlersFinished());
   }

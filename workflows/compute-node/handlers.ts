@@ -11,7 +11,7 @@ import {
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { truncateText } from '../../core/util/truncate.ts';
-import { receiveCommand, withStringAsReason } from '../audit/commands.ts';
+import { receiveCommand, toReason, withStringAsReason } from '../audit/commands.ts';
 import { commandUpdate } from './messages.ts';
 
 type Name = VmCommand['name'];
@@ -24,7 +24,7 @@ export interface QueuedCommand {
 }
 
 /** Returns the queue, in order of arrival. Other signals must already have their handlers. */
-export function receiveCommands(onUpdate: (name: Name) => void): QueuedCommand[] {
+export function receiveCommands(): QueuedCommand[] {
   const queue: QueuedCommand[] = [];
   let atMs = 0;
   const parse = (name: Name, payload: unknown): VmCommand | string => {
@@ -41,7 +41,6 @@ export function receiveCommands(onUpdate: (name: Name) => void): QueuedCommand[]
   });
   for (const name of VM_COMMANDS) {
     const enqueue = (payload?: unknown): Promise<PowerCommandResult> => {
-      onUpdate(name);
       const sent = receiveCommand(name, payload);
       return new Promise((resolve) => queue.push({ command: parse(name, payload), sent, resolve }));
     };
@@ -59,6 +58,6 @@ function parseInput(name: Name, payload: unknown): object | string {
 }
 
 function validate(name: Name, payload: unknown): void {
-  const input = parseInput(name, typeof payload === 'string' ? { reason: payload } : payload);
+  const input = parseInput(name, toReason(payload));
   if (typeof input === 'string') throw new Error(input);
 }

@@ -30,8 +30,6 @@ interface CommandQueue {
   hasPending(): boolean;
   /** Returns once the queue is empty and every update has its result. */
   drain(): Promise<void>;
-  /** True if this run's history should not be kept. */
-  needsNewRun(): boolean;
 }
 
 interface StepLoop<Step, Progress> {
@@ -62,7 +60,7 @@ export async function runSteps<Progress extends { next?: string }>(
   for (;;) {
     if (commands !== undefined) await commands.drain();
     // No command is pending here, and the next run starts with a sync, so no work needs to be carried over.
-    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS || commands?.needsNewRun())
+    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS)
       await continueAsNew(key, ...(loop.carry ? [loop.carry()] : []));
     needsReconcile = false;
     const progress = await loop.run(step);

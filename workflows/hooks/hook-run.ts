@@ -25,7 +25,7 @@ import type {
 } from '../../activities/hooks/types.ts';
 import { quote } from '../../core/audit/text.ts';
 import type { Finished, Wake } from '../../core/rollout/messages.ts';
-import { takesNotes, writeNote } from '../audit/notes.ts';
+import { markNotes, writeNote } from '../audit/notes.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
@@ -141,7 +141,7 @@ class HookRunner {
   noteEnd(end: HookRunGone | FinishedHookRun): void {
     if (this.#isNoted) return;
     this.#isNoted = true;
-    if (!takesNotes()) return;
+    markNotes();
     const notes =
       end.phase === 'Gone'
         ? listDeletionNotes(this.#input, this.#measured, Date.now())

@@ -10,7 +10,7 @@ export interface HookRunInput {
   uid: string;
   /** The workload whose canary step waits for this HookRun, if any. */
   step?: { kind: string; name: string };
-  /** Absent if the HookRun was gone at the start, or if 0.5.0 or an earlier release started the workflow. */
+  /** Absent if the HookRun was gone at the start. */
   occasion?: HookOccasion;
   /** The generation already known. A `wake` for a higher one restarts the activity. */
   generation?: number;

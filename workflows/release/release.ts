@@ -20,7 +20,7 @@ import { quote } from '../../core/audit/text.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Wait } from '../../core/rollout/next-action.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { takesNotes, writeNote } from '../audit/notes.ts';
+import { markNotes, writeNote } from '../audit/notes.ts';
 import { wake } from '../messages.ts';
 import { RELEASE_QUEUE } from '../queues.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute } from '../search-attributes.ts';
@@ -93,8 +93,9 @@ class ReleaseLoop {
         typeof command === 'string'
           ? { rejection: command }
           : await activities.applyReleaseCommand.executeWithOptions({ summary }, [this.#key, command]);
+      markNotes();
       // Before the response, because a Command that is marked as rejected no longer proves its sender.
-      if (takesNotes()) await noteOutcome(sent, result);
+      await noteOutcome(sent, result);
       next.resolve(result);
     }
   }
@@ -102,12 +103,12 @@ class ReleaseLoop {
   async #sync(): Promise<ReleaseReport | null> {
     const cursor = this.#cursor ?? { sinceMs: Date.now() };
     const report = await activities.syncRelease(this.#key, cursor);
-    // Only a report with notes is from a release that has read the cursor.
-    if (report?.notes !== undefined) this.#cursor = report.cursor ?? cursor;
+    if (report !== null) this.#cursor = report.cursor ?? cursor;
     const isNewlyDeleted = report === null && !this.#isDeleted;
     this.#isDeleted = report === null;
     const notes = isNewlyDeleted ? ['the Release was deleted'] : (report?.notes ?? []);
-    if (notes.length > 0 && takesNotes()) for (const note of notes) writeNote(note);
+    if (notes.length > 0) markNotes();
+    for (const note of notes) writeNote(note);
     return report;
   }
 

@@ -59,10 +59,9 @@ export async function sendAllow(
   try {
     const message = { uid, number: context.state.number, sequence, allowance, view };
     const isLocal = maySignalLocally(context);
-    const activity = context.state.rulesVersion >= 10 ? 'sendAllowance' : 'tell';
     if (ROLLOUT_TARGETS[key.kind].delivery === 'status')
       await storeAllowance({ ...message, key, toRevision: start.toRevision, memory: memoryOf(context.state) }, isLocal);
-    else await sendSignal(workloadId(key), allow, message, { isLocal, activity });
+    else await sendSignal(workloadId(key), allow, message, { isLocal, activity: 'sendAllowance' });
     context.state = applyDelivered(context.state);
   } catch (error) {
     log.warn('could not signal the workload', { sequence, error: rootCauseMessage(error) });

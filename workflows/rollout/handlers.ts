@@ -49,13 +49,11 @@ import {
   interrupted,
   podsReady,
   progressed,
-  reached,
   rejectionFailure,
   revise,
   supersede,
 } from '../messages.ts';
 import type { RolloutContext } from './context.ts';
-import { hasNotes } from './notes.ts';
 import { reportOf, rolloutState } from './query.ts';
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
@@ -117,8 +115,7 @@ function registerUpdate(context: RolloutContext, command: RolloutCommand | Membe
 }
 
 function registerInternalSignals(context: RolloutContext): void {
-  for (const signal of [podsReady, reached])
-    setHandler(signal, (message: unknown) => applyIfValid(context, signal.name, message, isReached, applyReached));
+  setHandler(podsReady, (message: unknown) => applyIfValid(context, 'podsReady', message, isReached, applyReached));
   setHandler(progressed, (message: unknown) =>
     applyIfValid(context, 'progressed', message, isProgressed, applyProgressed),
   );
@@ -136,9 +133,8 @@ function registerInternalSignals(context: RolloutContext): void {
 
 /** A signal has no response, so a rejection goes to an event and the current details. */
 function onCommandSignal(context: RolloutContext, command: RolloutCommand, message: unknown): void {
-  const payload = typeof message === 'string' && hasNotes(context.state) ? toReason(message) : message;
   try {
-    context.state = evaluateCommand(context, command, payload).state;
+    context.state = evaluateCommand(context, command, toReason(message)).state;
   } catch (error) {
     if (!(error instanceof ApplicationFailure)) throw error;
     context.state = withCommandNote(context.state, receiveCommand(command, message), `rejected ${command}`);

@@ -2,25 +2,20 @@
 
 import { proxyLocalActivities } from '@temporalio/workflow';
 import type { NewPodsActivities } from '../../activities/deployment/types.ts';
-import { NOTES_ROLLOUT_VERSION } from '../../core/audit/text.ts';
 import { describePods } from '../../core/rollout/notes.ts';
-import type { PendingNote, RolloutState } from '../../core/rollout/state.ts';
+import type { PendingNote } from '../../core/rollout/state.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { takesNotes, writeNote } from '../audit/notes.ts';
+import { writeNote } from '../audit/notes.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import type { RolloutContext } from './context.ts';
 import type { RolloutArgs } from './start.ts';
 
 const { listNewPods } = proxyLocalActivities<NewPodsActivities>(LOCAL_ACTIVITY_OPTIONS);
 
-/** Version 10 has notes from its start, and so needs no marker in its timeline. */
-export const hasNotes = ({ rulesVersion }: RolloutState): boolean =>
-  rulesVersion >= NOTES_ROLLOUT_VERSION || takesNotes();
-
 export async function writeNotes(context: RolloutContext, args: RolloutArgs): Promise<void> {
   const { notes = [], ...state } = context.state;
   context.state = state;
-  if (hasNotes(state)) for (const note of notes) await write(context, args, note);
+  for (const note of notes) await write(context, args, note);
 }
 
 async function write(context: RolloutContext, { key }: RolloutArgs, note: PendingNote): Promise<void> {

@@ -47,7 +47,7 @@ export async function rollout(args: RolloutArgs): Promise<RolloutResult> {
   const { namespace: temporalNamespace, runStartTime, continuedFromExecutionRunId } = workflowInfo();
   const context: RolloutContext = {
     state: args.carried
-      ? withKnownSequences(restoreRolloutState(args.carried), undefined)
+      ? restoreRolloutState(args.carried)
       : withKnownSequences(
           createRolloutState({ ...args.start, temporalNamespace }, Date.now()),
           runStartTime.getTime(),

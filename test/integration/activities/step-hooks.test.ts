@@ -54,6 +54,7 @@ function requestFor({ metadata, spec }: GameDeployment, changes: Partial<StepHoo
     uid: metadata.uid ?? '',
     revision: `${metadata.name}-rev`,
     stableRevision: `${metadata.name}-stable`,
+    memory: { sequences: [], position: '' },
     stepIndex: 1,
     stepsHash: hashSteps(stepsOf(spec)),
     number: 1,

@@ -84,7 +84,7 @@ describe('user commands', () => {
     await rollout.waitForStep(1);
     await fixture.cli('workflow', 'signal', '-w', rollout.id, '--name', 'rezume');
     await rollout.handle.signal(commandSignal('retry'));
-    await rollout.handle.signal('reached', 'nonsense');
+    await rollout.handle.signal('podsReady', 'nonsense');
     await rollout.handle.signal('revise', { pausedByUser: false, steps: [null], stepsHash: 'x' });
     const page = await eventually(
       'the details list all signals',

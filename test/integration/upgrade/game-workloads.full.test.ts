@@ -82,7 +82,7 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
     ),
     'rollout-continued': await forceContinueAsNew(
       fixture.client.workflow.getHandle(continued.workload.rolloutId),
-      'reached',
+      'podsReady',
     ),
     'hook-run-open-step': await waitForHook(stepHook.workload, 'Running'),
     'hook-run-open-pod': await waitForHook(podHook.workload, 'Running'),
