@@ -1,9 +1,9 @@
-/** The releases that this code must be able to take over from. The replay test and the upgrade tests cover each one. */
+/** The releases whose data this code must open. The upgrade tests let each one store it, and then take over. */
 import { variants } from '../support/tier.ts';
 
 export interface Release {
   version: string;
-  /** Also the name of the release's folder in `histories/`. */
+  /** Also the name of the release's folder in `histories/`, if it is replayed. */
   commit: string;
   /** The exports of the release's `workflows/index.ts`, without `doorbell`, which never gets past its first command. */
   workflowTypes: readonly string[];
@@ -60,6 +60,11 @@ export function releaseOf(version: string): Release {
   if (release === undefined) throw new Error(`${version} is no release`);
   return release;
 }
+
+/** Their open runs go on. Those of the earlier releases are rebuilt. */
+export const REPLAYED_RELEASES = RELEASES.slice(RELEASES.indexOf(releaseOf('0.8.0')));
+
+export const isReplayed = (release: Release): boolean => REPLAYED_RELEASES.includes(release);
 
 /** What this run's upgrade tests start from: the latest release, and in the unsampled tier the others too. */
 const UPGRADED_RELEASES = variants([LATEST_RELEASE, ...RELEASES.slice(0, -1)]);

@@ -1,4 +1,4 @@
-/** Replays histories that releases recorded. An upgrade must not break a running workflow. */
+/** Replays the histories that releases since 0.8.0 recorded. An upgrade must not break a running workflow. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import {
@@ -10,8 +10,9 @@ import {
 } from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
 import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
+import { OLD_RUN_CAUSE } from '../../workflows/old-formats.ts';
 import { NO_OP_SINKS } from '../support/workflow-sinks.ts';
-import { RELEASES } from './releases.ts';
+import { REPLAYED_RELEASES } from './releases.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.json'));
@@ -60,22 +61,26 @@ test.each(files)('%s contains no local paths or default identities', (file) => {
 });
 
 test('each folder belongs to a release', () => {
-  expect(readdirSync(HISTORIES).sort()).toEqual(RELEASES.map(({ commit }) => commit).sort());
+  expect(readdirSync(HISTORIES).sort()).toEqual(REPLAYED_RELEASES.map(({ commit }) => commit).sort());
 });
 
-test.each(RELEASES)('$version has histories of exactly its workflow types', ({ commit, workflowTypes }) => {
+test.each(REPLAYED_RELEASES)('$version has histories of exactly its workflow types', ({ commit, workflowTypes }) => {
   const types = files.filter((file) => file.startsWith(commit)).map((file) => summarize(file).type);
   expect(new Set(types)).toEqual(new Set(workflowTypes));
 });
 
-// No open hookRun was recorded for 0.1.0.
-test.each(RELEASES.slice(1))('$version has an open and a closed run of each type', ({ commit, workflowTypes }) => {
+test.each(REPLAYED_RELEASES)('$version has an open and a closed run of each type', ({ commit, workflowTypes }) => {
   const runs = files.filter((file) => file.startsWith(commit)).map(summarize);
   for (const type of workflowTypes) for (const isOpen of [true, false]) expect(runs).toContainEqual({ type, isOpen });
 });
 
 test('fails for a history that this code could not have produced', async () => {
-  const foreign = read('f85da0c/rollout-canary.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
+  const foreign = read('eb3f13c5/rollout-finished.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
   const [result] = await replay([foreign]);
   expect(result?.error?.message).toMatch(/[Nn]ondeterminism/);
+});
+
+test('refuses a run that a release before 0.8.0 began', async () => {
+  const [result] = await replay([read('eb3f13c5/workload-settled.json').replace(/"fairnessKey":"[^"]*"/, '')]);
+  expect(result?.error?.message).toContain(OLD_RUN_CAUSE);
 });

@@ -79,7 +79,7 @@ export const typesOf = ({ workflow: { type, childType } }: Controller): string[]
 export const queryOf = (types: readonly string[], filter: string): string =>
   `WorkflowType IN (${[...new Set(types)].map((type) => `'${type}'`).join(', ')}) AND ${filter}`;
 
-export async function listRuns({ workflow }: Workflows, types: string[], filter: string): Promise<Run[]> {
+export async function listRuns({ workflow }: Workflows, types: readonly string[], filter: string): Promise<Run[]> {
   const query = queryOf(types, filter);
   const runs: Run[] = [];
   for await (const { type, runId, workflowId } of workflow.list({ query })) runs.push({ type, runId, workflowId });

@@ -96,7 +96,7 @@ describe('user commands', () => {
     for (const part of [
       'unknown signal rezume: this workflow takes pause, resume, skip',
       'signal retry was rejected: Nothing to retry',
-      'a malformed message reached was ignored',
+      'a malformed message podsReady was ignored',
       `temporal workflow signal -w ${rollout.id} --name resume`,
     ]) {
       expect(page).toContain(part);

@@ -7,7 +7,7 @@ import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts'
 import { STEPS, startCanary } from '../deployment/canaries.ts';
 import { observe } from '../deployment/fixture.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const OPTIONS = {
@@ -94,7 +94,7 @@ test.each(releasesWith('deployment'))('a canary paused by $version keeps its pod
       outcome: 'Completed',
       steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
     });
-    expect(await runIdsOf(temporal, [rolloutId('paused'), rolloutId('finished')])).toEqual(runIds);
+    await expectRuns(release, temporal, [rolloutId('paused'), rolloutId('finished')], runIds);
     const [after, afterFinished] = await podNames();
     const canaryPrefix = (await paused.sets())[1]!.metadata.name;
     expect(after).toContain(before[0].find((name) => name.startsWith(canaryPrefix)));

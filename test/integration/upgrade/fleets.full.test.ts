@@ -11,7 +11,7 @@ import { safeToEvictOf, withoutOutdatedLabel } from '../../support/fixtures/clai
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { imageOf } from '../game-deployment/game-namespace.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const TARGET = 'gamedeployment/match';
 const WORKLOAD_ID = 'gamedeployment/default/match';
@@ -82,7 +82,7 @@ test.each(releasesSince('0.4.0'))('a fleet of $version keeps its claims and host
     expect(new Set(all.map((pod) => readAddress(pod)?.ports.players)).size).toBe(5);
 
     await finishCanary(installation, holdfast, 'game:3');
-    expect(await runIdsOf(temporal, [ROLLOUT_ID])).toEqual(runIds);
+    await expectRuns(release, temporal, [ROLLOUT_ID], runIds);
     await startCanary(installation, 'game:3', 'game:4');
     await finishCanary(installation, holdfast, 'game:4');
     expect((await waitForFree(installation, 'game:4 game:4')).map(identify)).toEqual(refilled.map(identify));

@@ -1,21 +1,40 @@
 /** Game workloads, rollouts and hooks that a release started finish under this code. */
 import { expect, onTestFinished, test } from 'vitest';
+import { isAborted } from '../../../core/reasons.ts';
 import { hookRunId } from '../../../workflows/ids.ts';
-import { assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/canary.ts';
+import { assertRestartedOnce, assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/canary.ts';
 import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import type { WorkloadVariant } from '../../chaos/manifests.ts';
 import type { ChaosWorkload } from '../../chaos/workload.ts';
-import { RELEASES } from '../../replay/releases.ts';
+import { isReplayed, RELEASES } from '../../replay/releases.ts';
 import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOut } from './release.ts';
-import { exportHistories, runIdsOf } from './workflows.ts';
+import { awaitRebuilds, expectRuns, exportHistories, runIdsOf } from './workflows.ts';
+
+const HOOK_STEP = 4;
 
 async function startCanary(fixture: ChaosFixture, name: string, variant: WorkloadVariant = {}) {
   const workload = await fixture.startWorkload(variant, name);
   const pods = await workload.pods();
   await workload.setImage(2);
   return { workload, pods };
+}
+
+async function abortCanary(fixture: ChaosFixture) {
+  const { workload } = await startCanary(fixture, 'aborted');
+  await workload.waitForPause(1);
+  await fixture.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
+  await workload.waitForPods(1);
+  await workload.waitFor('is aborted', ({ status = {} }) => isAborted(status));
+  return workload;
+}
+
+/** A rollout that is rebuilt in the middle of a step waits there. */
+async function resumeRebuilt(workload: ChaosWorkload, step: number) {
+  const { status } = await workload.waitFor('is paused', (each) => Boolean(each.status?.pauseConditions?.length));
+  expect(status?.currentStepIndex, `the step of ${workload.namespace}`).toBe(step);
+  await workload.resume(step);
 }
 
 /** Returns the ID of the hook's workflow. */
@@ -61,7 +80,7 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
   const web = { url: `${fixture.target.origin}/players`, jsonPath: '{$.age}' };
   const metric = { count: 900, interval: '1s', failureLimit: 900, successfulLimit: 1, provider: { web } };
 
-  const [finishedRuns, settled, midWave, paused, continued, stepHook, podHook] = await Promise.all([
+  const [finishedRuns, settled, midWave, paused, continued, stepHook, podHook, aborted] = await Promise.all([
     runToDeletion(fixture),
     fixture.startWorkload({}, 'settled'),
     fixture.startWorkload({}, 'mid-wave'),
@@ -69,6 +88,7 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
     startCanary(fixture, 'continued', { kind: 'GameStatefulSet' }),
     startCanary(fixture, 'step-hook', { metric }),
     startCanary(fixture, 'pod-hook', { metric, hasPreDeleteHook: true }),
+    abortCanary(fixture),
   ]);
   await paused.workload.waitForPause(1);
   await continued.workload.waitForPause(1);
@@ -102,16 +122,23 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
 
   await fixture.stopOperator(oldOperator);
   await fixture.install();
-  await fixture.startOperator();
+  await awaitRebuilds(fixture.client, () => fixture.startOperator());
   players = 0;
 
   await Promise.all([
     runCanary(settled),
     ...open.map(async ({ workload, pods }) => {
-      if (workload !== stepHook.workload) await resumeWhenPaused(workload);
-      await assertUpdatedInPlace(workload, pods);
+      const isUnderWay = workload !== paused.workload && workload !== continued.workload;
+      const isPastPause = workload === stepHook.workload;
+      if (!isReplayed(release) && isUnderWay) await resumeRebuilt(workload, isPastPause ? HOOK_STEP : 0);
+      if (!isPastPause) await resumeWhenPaused(workload);
+      if (isReplayed(release)) return await assertUpdatedInPlace(workload, pods);
+      expect(await workload.result()).toMatchObject({ outcome: 'Completed' });
+      await assertRestartedOnce(workload);
     }),
   ]);
-  expect(await runIdsOf(fixture.client, rolloutIds)).toEqual(runIds);
+  expect((await aborted.read()).status).toSatisfy(isAborted);
+  await aborted.waitForPods(1);
+  await expectRuns(release, fixture.client, rolloutIds, runIds);
   await fixture.assertInvariants();
 });

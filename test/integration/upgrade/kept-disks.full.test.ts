@@ -5,13 +5,12 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { releasesSince } from '../../replay/releases.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
-import { readNotes } from '../../support/notes.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { createVolume } from '../compute-node/restore-fixture.ts';
 import { switchToRelease } from './control-plane.ts';
 import { backupIdOf } from './vm-release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { awaitRebuilds, expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const RUNNING = { phase: 'Running' };
 
@@ -70,22 +69,13 @@ test.each(releasesSince('0.5.0'))('a restore of $version is undone, and a delete
 
   await plane.holdfast('install');
   await released.controller.stop();
-  await plane.startController();
+  await awaitRebuilds(temporal, () => plane.startController());
 
   await plane.holdfast('vm', 'restart', 'db');
-  expect(await runIdsOf(temporal, [earlier.run.workflowId])).toEqual(runIds);
+  await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
   await plane.holdfast('vm', 'undo-restore', 'db');
   await plane.whenStatus('db', { ...RUNNING, placement: { instanceId: earlier.instanceId } });
-  expect(await runIdsOf(temporal, [earlier.run.workflowId])).toEqual(runIds);
-  const readOutcomes = async () => (await readNotes(plane.workflow('db'))).filter((note) => /^[A-Z]/.test(note));
-  if (release.version === '0.5.0')
-    await expect
-      .poll(readOutcomes)
-      .toEqual(
-        [/^Notes begin here/, /^Restarted as requested \(boot 3/, /^Restore undone/, /^Restarted after the undo/].map(
-          (text) => expect.stringMatching(text),
-        ),
-      );
+  await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
 
   expect(await plane.holdfast('get', 'disks')).toContain(`It is erased at ${expiresAt}`);
   await plane.createVm('back', { image: undefined, root: { disk } });

@@ -2,13 +2,13 @@
 import { expect, test } from 'vitest';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { notificationId } from '../../../workflows/ids.ts';
-import { releasesWith } from '../../replay/releases.ts';
+import { isReplayed, releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startReceiver, type WebhookReceiver } from '../../support/webhook-receiver.ts';
 import { notifierIn } from '../notifier/fixture.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const STEPS = [{ partition: 1 }, { pause: {} }];
 const CANARIES = [
@@ -88,7 +88,7 @@ async function startWork(installation: Installation, receiver: WebhookReceiver) 
 
 const HALFWAY = 'arena:1 arena:2 first:2 second:1 web:1 web:2 world:1 world:2';
 
-test.each(releasesWith('release'))('work that $version began ends in the same runs', async (release) =>
+test.each(releasesWith('release'))('work that $version began goes on at its step', async (release) =>
   withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
     const { temporal, holdfast } = installation;
     const receiver = await startReceiver();
@@ -118,7 +118,8 @@ test.each(releasesWith('release'))('work that $version began ends in the same ru
     for (const canary of CANARIES)
       expect(await resultOf(rolloutOf(canary))).toMatchObject({
         outcome: 'Completed',
-        steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
+        // A rebuilt run begins at the pause.
+        steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }].slice(isReplayed(release) ? 0 : 1),
       });
     await untilRelease(installation, 'shards', 'ReleaseCompleted');
     const after = await waitForPods(installation, HALFWAY.replaceAll(':1', ':2'));
@@ -126,7 +127,7 @@ test.each(releasesWith('release'))('work that $version began ends in the same ru
     expect(replaced).toMatchObject([{ label: 'web:1' }]);
     expect(await resultOf(undelivered)).toBe('Delivered');
     for (const id of [ADMITTED_ID, GATED_ID]) await waitForStatus(temporal, id, 'COMPLETED');
-    expect(await runIdsOf(temporal, Object.values(open))).toEqual(runIds);
+    await expectRuns(release, temporal, Object.values(open), runIds);
     expect(await listRevisions()).toBe(revisions);
   }),
 );

@@ -5,7 +5,7 @@ import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { imageLoader, OPT_IN, untilPullPods, untilReason } from '../prewarm/observe.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const OPTIONS = { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] } as const;
 const IDS = {
@@ -32,7 +32,7 @@ async function startEndlessPull(installation: Installation, name: string) {
   await installation.kubectl('wait', `imageloader/${name}`, '--for=jsonpath={.status.succeeded}=1', '--timeout=10m');
 }
 
-test.each(releasesWith('prewarm'))('prewarms started by $version finish in the same run', async (release) =>
+test.each(releasesWith('prewarm'))('prewarms started by $version finish', async (release) =>
   withRelease(await checkOut(release), OPTIONS, async (installation) => {
     const { temporal, kubectl } = installation;
     await installation.apply(imageLoader('finished', { images: ['game:2'], nodeSelector: { names: ['node-1'] } }));
@@ -54,6 +54,6 @@ test.each(releasesWith('prewarm'))('prewarms started by $version finish in the s
       await installation.waitFor(`gamedeployment/${name}`, 'Ready');
     }
     for (const id of Object.values(IDS)) await waitForStatus(temporal, id, 'COMPLETED');
-    expect(await runIdsOf(temporal, Object.values(IDS))).toEqual(runIds);
+    await expectRuns(release, temporal, Object.values(IDS), runIds);
   }),
 );

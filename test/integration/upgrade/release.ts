@@ -7,6 +7,7 @@ import { run } from '../../../tools/devstack/run.ts';
 import { cachedBuild } from '../../../tools/devstack/vm/cached-build.ts';
 import type { Release } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { awaitRebuilds } from './workflows.ts';
 
 export const OPT_IN_FLAGS = ['--deployments=opt-in'];
 export const KWOK_STACK = {
@@ -49,7 +50,7 @@ export function withRelease(
     const upgrade = async (installFlags: readonly string[]) => {
       await commands.holdfast('install', ...installFlags);
       controller.spec.args = controller.spec.args.with(controller.spec.args.indexOf('--') + 1, entryOf(ROOT));
-      await controller.restart();
+      await awaitRebuilds(operator.temporal, () => controller.restart());
     };
     const releasedHoldfast = (...args: string[]) => commands.exec(process.execPath, [entryOf(checkout), ...args]);
     try {

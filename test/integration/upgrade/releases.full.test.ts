@@ -5,7 +5,7 @@ import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const STAGES = [
   ringStage('test', { hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
@@ -53,13 +53,6 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
     const names = ['aborted', 'continued'];
     const runIds = await runIdsOf(temporal, names.map(idOf));
 
-    // This checkout's CLI must bind commands under 0.3.0 too, whose controller and CRD know neither `version` nor `stage`.
-    for (const via of ['--via=kubernetes', '--via=temporal']) {
-      await expect(holdfast('resume', 'release/continued', via, '--version=1')).rejects.toThrow('version 2, not 1');
-      await expect(holdfast('resume', 'release/continued', via, '--stage=live')).rejects.toThrow('not at stage');
-      await expect(holdfast('skip', 'deploy/continued-live', via, '--revision=a-b')).rejects.toThrow('not a-b');
-    }
-
     await installation.upgrade(OPT_IN_FLAGS);
 
     await applyVersion(installation, 'aborted', '2', 'PausedByStage');
@@ -68,7 +61,7 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
     await eventually('all members run version 2', () => readImages(installation), {
       until: (images) => Object.values(images).every((image) => image === 'game:2'),
     });
-    expect(await runIdsOf(temporal, names.map(idOf))).toEqual(runIds);
+    await expectRuns(release, temporal, names.map(idOf), runIds);
   }),
 );
 
@@ -120,6 +113,6 @@ test.each(releasesSince('0.4.0'))('a rollback that $version has frozen stays fro
     expect(await untilRelease(installation, 'frozen', 'ReleaseCompleted')).toMatchObject({ spec: { version: '1' } });
     await expect.poll(() => readImages(installation)).toEqual({ ...returned, 'frozen-test': 'game:1' });
     await waitForStatus(temporal, returnOf('frozen'), 'COMPLETED');
-    expect(await runIdsOf(temporal, open)).toEqual(runIds);
+    await expectRuns(release, temporal, open, runIds);
   }),
 );

@@ -6,7 +6,7 @@ import { releasesSince } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { App, AT_REST, aRoute, PAUSED, withoutSelectors } from '../traffic/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const OPTIONS = {
   ...KWOK_STACK,
@@ -103,6 +103,6 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
       expect(await temporal.workflow.result(rolloutOf(app))).toMatchObject({ outcome: 'Completed' });
       expect(await app.listOwnEntries()).toEqual([]);
     }
-    expect(await runIdsOf(temporal, apps.map(rolloutOf))).toEqual(runIds);
+    await expectRuns(release, temporal, apps.map(rolloutOf), runIds);
   }),
 );

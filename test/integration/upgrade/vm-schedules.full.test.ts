@@ -14,7 +14,7 @@ import { computeBackupRepositoryId, computeBackupScheduleId } from '../../../wor
 import { expectNoForbiddenWrites } from '../../e2e/vm/fixture.ts';
 import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from '../../e2e/vm/repository.ts';
 import { expectBackupToEnd, readBackup } from '../../e2e/vm/transfers.ts';
-import { releasesWith } from '../../replay/releases.ts';
+import { isReplayed, releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { nightly } from '../../support/fixtures/backup-schedules.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -140,7 +140,8 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'an upgrade on one real
         await Promise.all([waitForNewNodeAgents(installation), waitForNewAgent(installation, vm)]);
         const upgradedAtMs = Date.now();
         await expectBackupToEnd(stack, 'waiting', 'Completed');
-        for (const { workflowId, runId } of Object.values(open)) await temporal.workflow.result(workflowId, runId);
+        for (const { workflowId, runId } of Object.values(open))
+          await temporal.workflow.result(workflowId, isReplayed(release) ? runId : undefined);
         await waitForScheduledBackup(installation, vm, upgradedAtMs);
         await expect.poll(() => listScheduledBackups(installation)).not.toContain(first.backup);
         await kubectl('delete', 'computebackupschedule', SCHEDULE.name);

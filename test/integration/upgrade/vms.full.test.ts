@@ -22,7 +22,7 @@ import {
   waitForNewNodeAgents,
   withVmRelease,
 } from './vm-release.ts';
-import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
+import { expectRuns, exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 async function bootWithData(installation: Installation, name: string, spec?: object) {
   const vm = await bootVm(installation, name, spec);
@@ -56,7 +56,7 @@ const runningVm: Scenario = async (installation, release) => {
     expect(shutdown).toEqual({ wasClean: true });
     expect(await vm.run('cat /data/name')).toBe(vm.name);
     await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
-    expect(await runIdsOf(temporal, [vm.workflowId])).toEqual(runIds);
+    await expectRuns(release, temporal, [vm.workflowId], runIds);
     await expectResize(installation, vm, 2);
   };
 };
@@ -73,7 +73,7 @@ const stoppedVm: Scenario = async (installation, release) => {
     await holdfast('vm', 'start', vm.name);
     await vm.waitForBoot();
     expect(await vm.run('cat /data/name')).toBe(vm.name);
-    expect(await runIdsOf(temporal, [vm.workflowId])).toEqual(runIds);
+    await expectRuns(release, temporal, [vm.workflowId], runIds);
     await (await expectReuse(installation, vm, 'stopped-next')).delete();
   };
 };
