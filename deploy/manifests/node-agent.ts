@@ -1,15 +1,6 @@
 /** The node agent's DaemonSet, for both `holdfast install` and the chart. */
 import { basename, posix } from 'node:path';
 import {
-  CHECK_DEVICES,
-  CHECK_DIRECTORY,
-  CHECK_SCRIPT,
-  DEVICE_DIRECTORY,
-  HOST_DEV,
-  PLUGIN_DIRECTORY,
-  READINESS_PORT,
-} from '../../apps/vm-agent/node/settings.ts';
-import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
   DISK_ROOT,
@@ -17,6 +8,15 @@ import {
   SYSTEM_NAMESPACE,
   VM_CONTAINER,
 } from '../../core/compute-node/names.ts';
+import {
+  CHECK_DEVICES,
+  CHECK_DIRECTORY,
+  CHECK_SCRIPT,
+  DEVICE_DIRECTORY,
+  HOST_DEV,
+  PLUGIN_DIRECTORY,
+  READINESS_PORT,
+} from '../../core/compute-node/node-agent-settings.ts';
 import { VM_USER } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_INIT_CAPABILITIES } from '../../core/compute-node/pod-network.ts';
 import type { NodeReport } from '../../core/compute-node/protocol.ts';

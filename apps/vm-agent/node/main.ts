@@ -5,6 +5,13 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { DISK_ROOT, NODE_REPORT_ANNOTATION } from '../../../core/compute-node/names.ts';
+import {
+  CHECK_DIRECTORY,
+  DEVICE_DIRECTORY,
+  HOST_DEV,
+  PLUGIN_DIRECTORY,
+  READINESS_PORT,
+} from '../../../core/compute-node/node-agent-settings.ts';
 import { log } from '../log.ts';
 import { annotateOwnPod } from '../own-pod.ts';
 import { parseAccelerator } from './accelerator.ts';
@@ -14,7 +21,6 @@ import { DevicePlugin } from './device-plugin.ts';
 import { copyDevices, selectDevices } from './devices.ts';
 import { createDiskLister } from './disks.ts';
 import { NodeAgent } from './node-agent.ts';
-import { CHECK_DIRECTORY, DEVICE_DIRECTORY, HOST_DEV, PLUGIN_DIRECTORY, READINESS_PORT } from './settings.ts';
 import { isOnOneFileSystem, isShortOfSpace } from './space.ts';
 import { readSharedTopology } from './topology.ts';
 

@@ -1,9 +1,9 @@
 /** The chart's node agent on a real kubelet and runc. A busybox pod uses the devices as a VM's pod would. */
 import { statSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { DEVICE_DIRECTORY } from '../../../apps/vm-agent/node/settings.ts';
 import { readSharedTopology } from '../../../apps/vm-agent/node/topology.ts';
 import { DEVICES_RESOURCE, NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { DEVICE_DIRECTORY } from '../../../core/compute-node/node-agent-settings.ts';
 import { BUSYBOX_IMAGE } from '../../../tools/devstack/real-nodes/node-config.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { publishVmImages } from '../../../tools/devstack/vm/images.ts';

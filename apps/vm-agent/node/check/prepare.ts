@@ -1,6 +1,12 @@
 /** The first init container of the node agent's pod. It sets up what the second needs to run a test guest. */
 import { copyFileSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  CHECK_DEVICES,
+  CHECK_DIRECTORY,
+  CHECK_SCRIPT,
+  HOST_DEV,
+} from '../../../../core/compute-node/node-agent-settings.ts';
 import type { NodeReport } from '../../../../core/compute-node/protocol.ts';
 import { messageOf } from '../../failure.ts';
 import { PRIVATE_NETWORK } from '../../network/addresses.ts';
@@ -13,7 +19,6 @@ import { TAP_DEVICE } from '../../network/tap.ts';
 import { machineArguments, SANDBOX } from '../../qemu/arguments.ts';
 import { parseAccelerator } from '../accelerator.ts';
 import { copyDevices, selectDevices } from '../devices.ts';
-import { CHECK_DEVICES, CHECK_DIRECTORY, CHECK_SCRIPT, HOST_DEV } from '../settings.ts';
 import { checkDisk } from './boot-sector.ts';
 import { CPU_QUERY, CPU_QUERY_FILE } from './cpu-support.ts';
 import { BRIDGE_ERROR_FILE } from './result.ts';

@@ -6,7 +6,7 @@ export const PLUGIN_DIRECTORY = '/var/lib/kubelet/device-plugins';
 export const DEVICE_DIRECTORY = '/var/lib/holdfast/devices';
 /** Where the pod mounts the node's /dev. */
 export const HOST_DEV = '/host/dev';
-/** Shared by the containers of the pod. scripts/check-guest.sh describes its files. */
+/** Shared by the containers of the pod. apps/vm-agent/scripts/check-guest.sh describes its files. */
 export const CHECK_DIRECTORY = '/check';
 export const CHECK_SCRIPT = 'check-guest.sh';
 /** The subdirectory with the device files for the check's qemu. */
