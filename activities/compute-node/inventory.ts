@@ -51,7 +51,7 @@ export function readChangeInput(ports: VmPorts, vm: ComputeNode, placement: Plac
 
 export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
   const { namespace, name } = vm.metadata;
-  const isHeldHere = indexHolders([vm]);
+  const isUsedHere = indexHolders([vm]);
   const disks = new Set<string>();
   const pods = new Set<string>();
   for (const { connection } of ports.clusters.list()) {
@@ -60,9 +60,9 @@ export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
     for (const pod of cache.pods.in(namespace).byIndex('vm', name)) {
       if (isPodOfOtherVm(pod, vm) && isActive(pod)) pods.add(pod.metadata.name);
     }
-    const earlier = listRelatedDisks(vm, cache.storage).filter((disk) => !isHeldHere(uid, disk));
-    const isHeld = indexHolders(earlier.length === 0 ? [] : listOtherVms(ports, vm));
-    for (const disk of earlier) if (!isHeld(uid, disk)) disks.add(disk.name);
+    const earlier = listRelatedDisks(vm, cache.storage).filter((disk) => !isUsedHere(uid, disk));
+    const isUsed = indexHolders(earlier.length === 0 ? [] : listOtherVms(ports, vm));
+    for (const disk of earlier) if (!isUsed(uid, disk)) disks.add(disk.name);
   }
   return { disks: [...disks].sort(), pods: [...pods].sort() };
 }

@@ -1,4 +1,5 @@
 /** Carries out the steps of a migration. */
+
 import { randomUUID } from 'node:crypto';
 import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-node.ts';
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
@@ -6,8 +7,13 @@ import { GRACE_PERIOD_MS, getsGracePeriod } from '../../core/compute-node/disks/
 import { fail, keepsDisk, retainsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { hasNodeDiskToCopy } from '../../core/compute-node/migration/node-disks.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
-import { asStandby, swapWithStandby } from '../../core/compute-node/migration/reattach.ts';
-import { enterPhase, isUndecided, keepsVolumeClaim } from '../../core/compute-node/migration/record.ts';
+import { asReservation, swapWithReservation } from '../../core/compute-node/migration/reattach.ts';
+import {
+  enterPhase,
+  isUndecided,
+  keepsVolumeClaim,
+  RESERVATION_FIELD,
+} from '../../core/compute-node/migration/record.ts';
 import { listRelays } from '../../core/compute-node/migration/steps.ts';
 import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
@@ -65,7 +71,8 @@ function describeTarget(vm: PlacedVm, allocation: Allocation, placedAt: string):
   // Even without a copy the pod needs a new name, because kubectl drain retries an eviction until that name is gone.
   const instanceId = randomUUID();
   const { adoptedBy = placement.instanceId, owner, state } = placement;
-  if (keepsVolumeClaim(vm)) return { standby: { ...allocation, instanceId, adoptedBy, owner, state, placedAt } };
+  if (keepsVolumeClaim(vm))
+    return { [RESERVATION_FIELD]: { ...allocation, instanceId, adoptedBy, owner, state, placedAt } };
   const peer = toTargetPlacement(vm, allocation, { instanceId, placedAt });
   return { peer, targetInstanceId: peer.instanceId, power: { state: power.state, sequence: power.sequence } };
 }
@@ -88,7 +95,7 @@ export async function relay(provider: VmProvider, vm: PlacedVm, instance: Instan
 /** One write makes the target the VM's placement. After a copy, nothing that fails later undoes it. */
 export async function adoptTarget(ports: VmPorts, vm: PlacedVm): Promise<void> {
   if (keepsVolumeClaim(vm)) {
-    await writeStatus(ports, vm, swapWithStandby(vm, ports.nowMs()));
+    await writeStatus(ports, vm, swapWithReservation(vm, ports.nowMs()));
     return;
   }
   const status = swapSides(vm)?.status;
@@ -98,17 +105,17 @@ export async function adoptTarget(ports: VmPorts, vm: PlacedVm): Promise<void> {
 }
 
 /** Deletes the Secret and the budget of the node that a migration without a copy no longer needs. */
-export async function releaseStandby(
+export async function dropReservation(
   ports: VmPorts,
   provider: VmProvider,
   vm: PlacedVm,
   instance: Instance,
 ): Promise<void> {
   const { migration } = vm.status;
-  const side = asStandby(vm);
+  const side = asReservation(vm);
   if (migration === undefined || side === undefined) return;
   await provider.destroy(side, instance, { keepDisk: true });
-  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, standby: undefined } });
+  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, [RESERVATION_FIELD]: undefined } });
 }
 
 /** Deletes the peer's pod. Once that is gone, it deletes the rest, and only then frees the reserved resources. */

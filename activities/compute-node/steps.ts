@@ -3,7 +3,7 @@
 import pLimit from 'p-limit';
 import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts';
 import { listNamedDisks } from '../../core/compute-node/disks/aliases.ts';
-import { findRival } from '../../core/compute-node/disks/conflicts.ts';
+import { findOtherUser } from '../../core/compute-node/disks/conflicts.ts';
 import { indexHolders } from '../../core/compute-node/disks/disk.ts';
 import { deletesData, GRACE_PERIOD_MS } from '../../core/compute-node/disks/expiry.ts';
 import { keepsDisk } from '../../core/compute-node/disks/release.ts';
@@ -25,7 +25,7 @@ import {
   reportErasedDisk,
   reportKeptDisk,
 } from './kept-disk.ts';
-import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveTarget } from './migration.ts';
+import { adoptTarget, createTarget, dropReservation, relay, releasePeer, reserveTarget } from './migration.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { stopErasure } from './qemu/erasure.ts';
@@ -77,7 +77,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     relayVmMigration: withProvider(relay),
     adoptVmTarget: withProvider((_provider, vm) => adoptTarget(ports, vm)),
     releaseVmPeer: withProvider((provider, vm, instance) =>
-      (instance.standby ? releaseStandby : releasePeer)(ports, provider, vm, instance),
+      (instance.reservation ? dropReservation : releasePeer)(ports, provider, vm, instance),
     ),
     restoreVmUserData: withRestore(restoreUserData),
     restoreVmDisks: withRestore(restoreDisks),
@@ -114,13 +114,13 @@ async function stopErasureOfNamedDisks({ clusters }: VmPorts, vm: Vm): Promise<v
 
 async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
   const upcoming = { ...vm, status: { ...vm.status, placement: upcomingPlacement(vm) } };
-  const rival = findRival({
+  const otherUser = findOtherUser({
     vm: upcoming,
     storage: provider.storage,
     findHolder: indexHolders(listOtherVms(ports, vm)),
   });
-  if (rival !== undefined)
-    throw new StepError({ reason: 'DiskLocked', message: `${rival} has a disk of spec.root or spec.dataDisks` });
+  if (otherUser !== undefined)
+    throw new StepError({ reason: 'DiskLocked', message: `${otherUser} has a disk of spec.root or spec.dataDisks` });
   await provider.create(vm, instance, () => readUserData(ports, vm));
 }
 

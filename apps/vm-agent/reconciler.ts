@@ -21,7 +21,7 @@ import {
   type DiskObservation,
   type GuestSigns,
   INITIAL_STATE,
-  type LivenessVerdict,
+  type LivenessResult,
   type PowerObservation,
   type PowerState,
   type QemuObservation,
@@ -245,7 +245,7 @@ export class Reconciler {
     { boot }: PowerState,
     definition: VmDefinition,
     observed: PowerObservation,
-  ): LivenessVerdict | undefined {
+  ): LivenessResult | undefined {
     const { livenessProbe } = definition;
     if (!boot || !livenessProbe || !this.#canProbe(definition)) return undefined;
     const copies = {

@@ -11,6 +11,7 @@ import type { DrainDeadline } from '../pods/drain-cap.ts';
 import { parseJson } from '../util/parse-json.ts';
 import type { VmBackups } from './backup/side.ts';
 import type { VolumeClaim } from './disks/disk.ts';
+import { reservationOf } from './migration/record.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
 import type { NodeRuntime, PowerRequest, PowerStatus } from './protocol.ts';
@@ -57,8 +58,8 @@ export interface Instance {
   change?: Allocation | Cause;
   /** The observation of `status.migration.peer`. */
   peer?: Instance;
-  /** The node of `status.migration.standby`. */
-  standby?: Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved'>;
+  /** The node of the migration's reservation. */
+  reservation?: Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved'>;
   backups?: VmBackups;
   source?: RestoreSource;
   restorePod?: ResticPod;
@@ -121,6 +122,6 @@ export const isPodOfOtherVm = ({ metadata }: Pod, vm: ComputeNode): boolean => {
 
 /** A VM has two during a migration. */
 export const listInstanceIds = ({ status }: ComputeNode): string[] =>
-  [status?.placement, status?.migration?.peer, status?.migration?.standby].flatMap(
+  [status?.placement, status?.migration?.peer, reservationOf(status?.migration)].flatMap(
     (placement) => placement?.instanceId ?? [],
   );

@@ -2,7 +2,7 @@
 
 import type { Pod } from '../../crds/kubernetes.ts';
 import { hasReleaseLabel } from '../release-label.ts';
-import { isHeldByBackup } from './backup/active-copy.ts';
+import { isBlockedByBackup } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { needsPodForProbe } from './liveness.ts';
@@ -33,7 +33,7 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
     when: ({ vm, instance }) => findTerminatingVolumeClaim(vm, instance) !== undefined,
     replace: false,
   },
-  { name: 'a backup holds the pod', when: ({ vm, instance }) => isHeldByBackup(vm, instance), replace: false },
+  { name: 'a backup holds the pod', when: ({ vm, instance }) => isBlockedByBackup(vm, instance), replace: false },
   {
     name: 'a stopped VM changes node',
     when: ({ vm, instance }) => isChangingNode(vm) && isOff(instance),

@@ -1,7 +1,7 @@
 /** Chooses the next step in a VM's life. Without a current observation of its cluster there is none. */
 
 import { isTerminating } from '../pods/predicates.ts';
-import { isHeldByBackup } from './backup/active-copy.ts';
+import { isBlockedByBackup } from './backup/active-copy.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { volumeClaimExpansion } from './disks/growth.ts';
@@ -9,9 +9,15 @@ import { listVolumeClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
-import { isDetached, isDetaching, nextDetachedStep, nextStandbyStep } from './migration/reattach.ts';
+import { isDetached, isDetaching, nextDetachedStep, nextReservationStep } from './migration/reattach.ts';
 import { activeMigration, isUndecided, keepsVolumeClaim } from './migration/record.ts';
-import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
+import {
+  isBlockedByCordon,
+  MIGRATION_STEPS,
+  needsTarget,
+  nextReleaseStep,
+  nextTransferStep,
+} from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
 import {
   deliveredSequence,
@@ -69,7 +75,7 @@ function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
   if (isSettled) return nextSetupStep(vm, instance) ?? nextReleaseStep(peer) ?? nextUpkeepStep(vm, instance, nowMs);
-  return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer) ?? nextStandbyStep(vm);
+  return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer) ?? nextReservationStep(vm);
 }
 
 function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, nowMs: number): Step | undefined {
@@ -141,7 +147,7 @@ const RULES_WITH_POD: readonly SetupRule[] = [
   },
   {
     name: 'an upgrade is due',
-    when: (vm, instance) => !isHeldByBackup(vm, instance) && imagePatch(instance) !== undefined,
+    when: (vm, instance) => !isBlockedByBackup(vm, instance) && imagePatch(instance) !== undefined,
     step: 'upgradeVmPod',
   },
   { name: 'an update is due', when: needsUpdate, step: 'updateVmPod' },
@@ -155,7 +161,7 @@ function nextSetupStep(vm: PlacedVm, instance: Instance): Step | undefined {
 function hasUselessUnscheduledPod(vm: PlacedVm, instance: Instance): boolean {
   const { pod } = instance;
   if (pod === undefined || pod.spec.nodeName !== undefined) return false;
-  return isChangingNode(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance);
+  return isChangingNode(vm) || isPodOutdated(vm, pod) || isBlockedByCordon(vm, instance);
 }
 
 function needsUpdate(vm: PlacedVm, instance: Instance): boolean {
@@ -175,9 +181,9 @@ function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step |
   const release = nextEarlierDisksStep(vm, instance);
   if (release !== undefined) return release;
   if (needsTarget(vm, instance)) return 'placeVmTarget';
-  // The claims have the mark of this instance by now, so the release of the standby leaves them protected.
+  // The claims have the mark of this instance by now, so dropping the reservation leaves them protected.
   return (
-    nextStandbyStep(vm) ??
+    nextReservationStep(vm) ??
     nextRestoreStep(vm, instance, nowMs) ??
     (volumeClaimExpansion(vm, instance) && 'expandVmClaim')
   );

@@ -3,7 +3,7 @@
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
-import { isUndecided } from '../../core/compute-node/migration/record.ts';
+import { isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
 import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
 import { formatErrorLine } from '../../core/errors.ts';
@@ -46,7 +46,7 @@ export class VmChanges {
     // A migration that ends frees a turn, and the resources of its other side.
     this.#followInventory(
       computeNodes,
-      ({ status }) => (status?.migration?.peer ?? status?.migration?.standby) && isUndecided(status?.migration),
+      ({ status }) => otherSideOf(status?.migration) && isUndecided(status?.migration),
     );
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
   }

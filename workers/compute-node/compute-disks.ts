@@ -8,7 +8,7 @@ import {
   trackWanted,
   type Wanted,
 } from '../../core/compute-node/disks/compute-disk-writes.ts';
-import { describeDisks, keyOf, type UnheldDisk } from '../../core/compute-node/disks/compute-disks.ts';
+import { describeDisks, keyOf, type UnusedDisk } from '../../core/compute-node/disks/compute-disks.ts';
 import { type Disk, type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
 import { indexReplaced } from '../../core/compute-node/disks/expiry.ts';
 import { dateLosses, findNodeEvent, recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
@@ -141,8 +141,8 @@ async function send(
 }
 
 interface DiskObservation {
-  disks: UnheldDisk[];
-  /** True if the object's disk is not held, and its cluster or node cannot tell now whether it exists. */
+  disks: UnusedDisk[];
+  /** True if the object's disk is unused, and its cluster or node cannot tell now whether it exists. */
   isUnobservable(object: ComputeDisk): boolean;
 }
 
@@ -200,7 +200,7 @@ function listUnlistedOfDeadNodes(cache: ClusterCache, listed: StoreReader<Comput
     .filter((disk) => !findListed(listed, disk) && cache.describeNode(disk.node).node !== 'Ready');
 }
 
-function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnheldDisk | undefined {
+function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnusedDisk | undefined {
   const { node } = object.spec;
   if (node === undefined) return undefined;
   return recallDisk(object, toNodeState(cache.describeNode(node)), cache.runtimeOf(node) !== undefined);

@@ -49,7 +49,7 @@ const nameOf = ({ cluster, task }: Work): string =>
 
 /**
  * False if the controller does not watch the VMs of a disk's namespace, so that the disk would only seem unused. A disk
- * without an owner may be held in any. A listed namespace that is deleted takes its Role with it, and has no VMs.
+ * without an owner may be used in any. A listed namespace that is deleted takes its Role with it, and has no VMs.
  */
 export function canSeeHolders(ports: DiskExpiryPorts, name: string | undefined): boolean {
   const { computeNodes: vms, namespaces, servedNamespaces: served } = ports;

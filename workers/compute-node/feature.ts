@@ -37,12 +37,12 @@ import { VmChanges } from './changes.ts';
 import { reportClusterStatuses } from './cluster-status.ts';
 import { setUpComputeDisks } from './compute-disks.ts';
 import { createVmController } from './controller.ts';
-import { findVmDoubts } from './doubts.ts';
 import { unprotectOverdueVms } from './drain-cap.ts';
 import { exposeVmMetrics } from './metrics.ts';
 import { deleteOrphanedResticPods } from './orphaned-restic-pods.ts';
 import { createRepositoryController } from './repository/controller.ts';
 import { reconcileSchedules } from './schedule/reconciler.ts';
+import { findStaleVmStatuses } from './stale-statuses.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
@@ -106,7 +106,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
       const activities = createActivities({ ...ports, ...createCommandHistory(connected.client) });
       return [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }];
     },
-    findStaleStatuses: () => findVmDoubts(ports),
+    findStaleStatuses: () => findStaleVmStatuses(ports),
     controllers: () => [
       createVmController(ports, changes),
       createBackupController(ports, changes),

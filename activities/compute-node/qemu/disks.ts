@@ -9,7 +9,11 @@ import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/ob
 import { cleanupPodName, renderCleanupPod, renderRetainPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
-import { heldEarlierDisks, onEarlierDisks, pendingRootCopy } from '../../../core/compute-node/restore/earlier-disks.ts';
+import {
+  onEarlierDisks,
+  pendingRootCopy,
+  reservedEarlierDisks,
+} from '../../../core/compute-node/restore/earlier-disks.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -54,7 +58,7 @@ export class VmDisks {
       await this.#cancelExpiry(vm, instance, diskId);
     }
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
-      const replaced = pendingRootCopy(vm) && heldEarlierDisks(vm);
+      const replaced = pendingRootCopy(vm) && reservedEarlierDisks(vm);
       if (replaced) await this.prepareTarget(onEarlierDisks(vm, replaced), vm);
       else if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
       else await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));

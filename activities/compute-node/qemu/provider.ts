@@ -1,8 +1,10 @@
 /** Runs a VM as a pod with qemu and the agent. */
+
 import { toDefinition } from '../../../core/compute-node/definition.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
 import { asPeer } from '../../../core/compute-node/migration/peer.ts';
-import { asStandby } from '../../../core/compute-node/migration/reattach.ts';
+import { asReservation } from '../../../core/compute-node/migration/reattach.ts';
+import { reservationOf } from '../../../core/compute-node/migration/record.ts';
 import { bypassesScheduler } from '../../../core/compute-node/migration/steps.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
@@ -70,12 +72,12 @@ export class QemuProvider implements VmProvider {
 
   #toInstance(vm: StoredVm, pod: Pod | undefined): Instance {
     const { node } = vm.status.placement;
-    const standby = vm.status.migration?.standby;
+    const reservation = reservationOf(vm.status.migration);
     const { budgets } = this.#cache;
     return {
       kind: 'instance',
       ...this.#cache.describeNode(node),
-      standby: standby && this.#cache.describeNode(standby.node),
+      reservation: reservation && this.#cache.describeNode(reservation.node),
       runtime: this.#cache.runtimeOf(node),
       failedNodeAgent: this.#cache.failedAgentOf(node),
       pod,
@@ -91,7 +93,11 @@ export class QemuProvider implements VmProvider {
     await prepareNamespace(this.#client, vm.metadata.namespace ?? '');
     // The copy outlives the pod, so the user's Secret is needed only once.
     if ((await findObject(this.#client, secrets, instanceMetadata(vm))) === undefined)
-      await ensure(this.#client, secrets, renderSecret(vm, await this.#inheritUserData(asStandby(vm), readUserData)));
+      await ensure(
+        this.#client,
+        secrets,
+        renderSecret(vm, await this.#inheritUserData(asReservation(vm), readUserData)),
+      );
     await this.#disks.prepare(vm, instance);
     await ensure(this.#client, podDisruptionBudgets, renderDisruptionBudget(vm));
     const placement = upcomingPlacement(vm);

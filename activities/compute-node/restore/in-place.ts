@@ -8,8 +8,8 @@ import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-no
 import {
   describeEarlierDisks,
   formatUndoCommand,
-  heldEarlierDisks,
   onEarlierDisks,
+  reservedEarlierDisks,
   undoableDisks,
 } from '../../../core/compute-node/restore/earlier-disks.ts';
 import {
@@ -99,8 +99,8 @@ export async function exchangeDisks(context: StepContext): Promise<void> {
   }
   const identity = { instanceId: randomUUID(), placedAt: new Date(ports.nowMs()).toISOString() };
   const { backup } = input.source;
-  const overtaken = backup && explainSecondRestore(vm);
-  if (overtaken) recordVmEvent(ports, vm, 'Warning', { reason: 'DiskLeftBehind', message: overtaken });
+  const leftBehind = backup && explainSecondRestore(vm);
+  if (leftBehind) recordVmEvent(ports, vm, 'Warning', { reason: 'DiskLeftBehind', message: leftBehind });
   await writeStatus(ports, vm, backup ? toRestoredStatus(vm, backup, identity) : toUndoneStatus(vm, identity.placedAt));
   if (isUndo)
     recordVmEvent(ports, vm, 'Normal', { reason: 'RestoreUndone', message: 'The VM has its earlier disks again' });
@@ -126,7 +126,7 @@ async function keepEarlierRoot({ connection, vm, instance }: StepContext): Promi
 export async function releaseEarlierDisks(context: StepContext): Promise<void> {
   const { ports, connection, vm, instance } = context;
   const { recovery, placement } = vm.status;
-  const earlier = heldEarlierDisks(vm);
+  const earlier = reservedEarlierDisks(vm);
   if (recovery === undefined || earlier === undefined) return;
   const before: PlacedVm = onEarlierDisks(vm, earlier);
   const { diskId } = rootDiskOf(vm, earlier.placement);

@@ -1,5 +1,6 @@
 /** Describes the migration of a VM. */
 
+import { RESERVATION_FIELD } from '../../../core/compute-node/migration/record.ts';
 import { formatAge } from '../../../core/util/age.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { Migration, MigrationMode, MigrationPhase } from '../../../crds/compute/migration.ts';
@@ -11,8 +12,8 @@ const ACTIVITIES: Record<MigrationPhase, (migration: Migration) => string> = {
   Pending: () => '',
   Preparing: ({ targetNode }) => `starting a pod on node ${targetNode}`,
   Copying: describeCopy,
-  Switching: ({ mode, standby }) =>
-    standby !== undefined
+  Switching: ({ mode, [RESERVATION_FIELD]: reservation }) =>
+    reservation !== undefined
       ? 'replacing the pod, with the same claim'
       : { Live: 'pausing the guest', Restart: 'shutting the guest down', Stopped: 'finishing the copy' }[
           mode ?? 'Stopped'

@@ -99,12 +99,12 @@ export class FreezeWatch {
     if (this.isOpen) this.#enter(this.isStuck ? 'failed' : 'ended');
   }
 
-  /** Call it at each step of the loop, with a monotonic time. `isHeld` while a backup uses the freeze. */
-  step(isRunning: boolean, isHeld: boolean, nowMs: number): void {
+  /** Call it at each step of the loop, with a monotonic time. `isInUse` while a backup uses the freeze. */
+  step(isRunning: boolean, isInUse: boolean, nowMs: number): void {
     const elapsedMs = Math.min(nowMs - (this.#steppedAtMs ?? nowMs), MAX_STEP_MS);
     this.#steppedAtMs = nowMs;
-    if (isHeld) this.#wait = { totalMs: 0, quietMs: 0 };
-    if (isHeld || !isRunning || !this.isOpen || this.isStuck) return;
+    if (isInUse) this.#wait = { totalMs: 0, quietMs: 0 };
+    if (isInUse || !isRunning || !this.isOpen || this.isStuck) return;
     const wait = this.#wait;
     wait.totalMs += elapsedMs;
     wait.quietMs += elapsedMs;

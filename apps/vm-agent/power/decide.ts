@@ -17,7 +17,7 @@ const STABLE_MS = 600_000;
 /** Limits the rate of boots and status writes of a guest that resets or powers off immediately. */
 const MIN_BOOT_INTERVAL_MS = 5000;
 
-/** A request ends every wait, and every verdict on earlier boots. */
+/** A request ends every wait, and what earlier boots have counted. */
 const FRESH_START = {
   isHalted: false,
   notBeforeMs: undefined,

@@ -95,7 +95,7 @@ export interface GuestSigns {
   hasCd?: boolean;
 }
 
-export type LivenessVerdict = 'passing' | 'undecided' | 'failed';
+export type LivenessResult = 'passing' | 'undecided' | 'failed';
 
 export type DiskObservation =
   | { state: 'ready' }
@@ -112,7 +112,7 @@ export interface PowerObservation {
   qemu?: QemuObservation;
   signs?: GuestSigns;
   /** Absent without a liveness probe. */
-  liveness?: LivenessVerdict;
+  liveness?: LivenessResult;
 }
 
 /** Every action is safe to repeat or to lose, because the agent can be killed between saving a state and acting. */

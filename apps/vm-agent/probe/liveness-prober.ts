@@ -1,6 +1,6 @@
 /** Runs the guest's liveness probe in the background. */
 import type { LivenessProbe } from '../../../core/compute-node/protocol.ts';
-import type { Boot, LivenessVerdict } from '../power/types.ts';
+import type { Boot, LivenessResult } from '../power/types.ts';
 import { beginLiveness, judgeLiveness, type Liveness, recordResult, recordStep } from './liveness.ts';
 
 /** Resolves to undefined if the probe could not be sent. It must not throw. */
@@ -23,14 +23,14 @@ export class LivenessProber {
   }
 
   /** Call it at each step of a boot, with a monotonic time. It starts a probe if one is due. */
-  check(probe: LivenessProbe, boot: Pick<Boot, 'id' | 'shutdown'>, isExcused: boolean, nowMs: number): LivenessVerdict {
+  check(probe: LivenessProbe, boot: Pick<Boot, 'id' | 'shutdown'>, isExcused: boolean, nowMs: number): LivenessResult {
     const key = JSON.stringify([boot.id, probe]);
     if (this.#watch?.key !== key)
       this.#watch = { key, liveness: beginLiveness(nowMs), dueAtMs: nowMs, isProbing: false };
     const watch = this.#watch;
     watch.liveness = recordStep(watch.liveness, isExcused, nowMs);
     if (!isExcused && !watch.isProbing && nowMs >= watch.dueAtMs) void this.#probe(watch, probe, nowMs);
-    // An earlier agent has begun the restart, so the guest is not booting. A migration waits for this verdict.
+    // An earlier agent has begun the restart, so the guest is not booting. A migration waits for this result.
     return judgeLiveness(watch.liveness, boot.shutdown?.isForProbe ? { ...probe, startupSeconds: 0 } : probe);
   }
 

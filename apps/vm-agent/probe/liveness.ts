@@ -1,6 +1,6 @@
 /** Decides whether a guest has failed its liveness probe. It is pure. See docs/adr/0063-hung-guests.md. */
 import type { LivenessProbe } from '../../../core/compute-node/protocol.ts';
-import type { Boot, LivenessVerdict, PowerObservation } from '../power/types.ts';
+import type { Boot, LivenessResult, PowerObservation } from '../power/types.ts';
 
 /** A guest that was paused or throttled needs time to catch up, and may answer once before it has. */
 export const SETTLE_MS = 30_000;
@@ -60,7 +60,7 @@ export function recordResult(state: Liveness, hasPassed: boolean | undefined, st
   return { ...state, hasPassedLast: false, failures: counts ? state.failures + 1 : 0, failedAfterMs };
 }
 
-export function judgeLiveness(state: Liveness, probe: LivenessProbe): LivenessVerdict {
+export function judgeLiveness(state: Liveness, probe: LivenessProbe): LivenessResult {
   const { hasPassed, hasPassedLast, failures, failedAfterMs } = state;
   if (hasPassedLast) return 'passing';
   const isStarting = !hasPassed && failedAfterMs < probe.startupSeconds * 1000;

@@ -1,4 +1,19 @@
-/** Takes, watches and releases one snapshot at a time, as a part of each step of the agent's loop. */
+/**
+ * Takes, watches and releases one snapshot at a time, as a part of each step of the agent's loop.
+ *
+ * The rule: a snapshot lasts while the request names its ID and its qemu process runs. Anything else ends it, and every
+ * end passes through `releasing`. An ID is never taken twice, because the reader may have part of the first snapshot.
+ *
+ * For example, the backup of a running guest:
+ *
+ *   stage       ends when
+ *   waiting     no transfer, start or stop is under way.
+ *   taking      the guest is frozen, its disks are captured, and it is thawed again.
+ *   exported    the restic pod has read the disks, and the controller withdraws the request.
+ *   releasing   qemu has nothing left of the snapshot. The stage is then `released`.
+ *
+ * A stopped VM has no qemu, so it passes through `startingHelper` first, and needs neither a freeze nor a capture.
+ */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DISK_MISSING, type PowerStatus } from '../../../core/compute-node/protocol.ts';
@@ -106,13 +121,7 @@ export class Snapshots {
   async step(input: SnapshotInput): Promise<void> {
     const wanted = input.request?.snapshot;
     const isWanted = (): boolean => this.#attempt?.report.id === wanted?.id;
-    if (this.#attempt && this.#attempt.report.state !== 'failed') {
-      if (wanted && isWanted())
-        await this.#advance(this.#attempt, wanted, input).catch((error) =>
-          this.#fail(causeOf(error, 'SnapshotFailed')),
-        );
-      else this.#fail(WITHDRAWN);
-    }
+    await this.#advanceOrFail(isWanted() ? wanted : undefined, input);
     if (this.#attempt?.stage === 'releasing') await this.#release(this.#attempt, input);
     if (wanted && !isWanted() && !this.isActive) {
       // The work begins in the next step. By then the ID is stored with the disk, where a new pod finds it.
@@ -121,6 +130,14 @@ export class Snapshots {
     }
     // A new pod has no request at first, and must not forget what it has reported.
     this.report = isWanted() || !input.request ? this.#attempt?.report : undefined;
+  }
+
+  /** `wanted` is absent unless the request names the current attempt. */
+  async #advanceOrFail(wanted: SnapshotRequest | undefined, input: SnapshotInput): Promise<void> {
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.report.state === 'failed') return;
+    if (wanted === undefined) return this.#fail(WITHDRAWN);
+    await this.#advance(attempt, wanted, input).catch((error) => this.#fail(causeOf(error, 'SnapshotFailed')));
   }
 
   #save(attempt: Attempt): void {
@@ -160,7 +177,8 @@ export class Snapshots {
     if (!isPublicKey(wanted.readerKey)) throw new VmError('InvalidPeer', 'The restic pod sent an invalid readerKey');
     if (isTransferring || this.#machine.launcher.observe() !== 'ready') return;
     if (shouldBeOff(input)) return power.boot ? undefined : this.#startHelper(attempt, input);
-    if (!power.boot && status?.state === 'failed' && status.sequence === request?.sequence)
+    const failsToStart = !power.boot && status?.state === 'failed' && status.sequence === request?.sequence;
+    if (failsToStart)
       throw new VmError('SnapshotFailed', `The VM fails to start (${status.reason}). Stop it to back up its disks`);
     if (!power.boot || pendingRestart(power, request!)) return;
     const runState = await this.#runState();

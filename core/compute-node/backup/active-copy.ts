@@ -104,5 +104,5 @@ export function copyRequest(
 }
 
 /** True if upgrades and a new pod must wait. They do not once there is a new power request, which ends the copy. */
-export const isHeldByBackup = ({ status }: Vm, { pod }: Pick<Instance, 'pod'>): boolean =>
+export const isBlockedByBackup = ({ status }: Vm, { pod }: Pick<Instance, 'pod'>): boolean =>
   status.activeCopy !== undefined && deliveredSequence(pod) === status.power.sequence;

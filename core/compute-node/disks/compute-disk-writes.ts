@@ -4,8 +4,8 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 import { keyOf } from './compute-disks.ts';
 
 /**
- * ComputeNodes, claims and node reports arrive through separate watches, so a disk looks unheld for a moment while its
- * VM is created or deleted. A description is written only once it has held for this long.
+ * ComputeNodes, claims and node reports arrive through separate watches, so a disk looks unused for a moment while its
+ * VM is created or deleted. A description is written only once it has lasted for this long.
  */
 export const SETTLE_MS = 5_000;
 
@@ -31,7 +31,7 @@ export function trackWanted(previous: Wanted, objects: readonly ComputeDisk[], n
 export interface WriteInput {
   wanted: Wanted;
   existing: readonly ComputeDisk[];
-  /** True if the object's disk may still be there and unheld, although its cluster or node does not report it now. */
+  /** True if the object's disk may still be there and unused, although its cluster or node does not report it now. */
   isUnobservable(object: ComputeDisk): boolean;
   nowMs: number;
 }

@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import { planWrites, SETTLE_MS, trackWanted } from './compute-disk-writes.ts';
-import { describeDisks, keyOf, type UnheldDisk } from './compute-disks.ts';
+import { describeDisks, keyOf, type UnusedDisk } from './compute-disks.ts';
 
 const ID = '0b0e7d0c-3f0a-4a53-9c57-6d1f0c2a8e11';
 const PATH = `/var/lib/holdfast/disks/${ID}`;
 const OWNER = { namespace: 'team', name: 'db' };
 
-const local = (fields: object = {}): UnheldDisk => ({
+const local = (fields: object = {}): UnusedDisk => ({
   cluster: 'east',
   disk: { name: ID, diskId: ID, node: 'node-1', owner: { ...OWNER, mac: 'fa:16:3e:00:00:01' }, ...fields },
 });
-const claim = (namespace: string): UnheldDisk => ({
+const claim = (namespace: string): UnusedDisk => ({
   cluster: 'west',
   disk: { name: 'vm-db-1', namespace, claimName: 'vm-db-1', owner: { ...OWNER, namespace } },
 });
-const describeAll = (...disks: UnheldDisk[]) => describeDisks(disks, (namespace) => namespace === 'team');
+const describeAll = (...disks: UnusedDisk[]) => describeDisks(disks, (namespace) => namespace === 'team');
 
 test("a retained disk is in its owner's namespace, with its location", () => {
   const retained = { state: 'Retained', lastUsedBy: OWNER };

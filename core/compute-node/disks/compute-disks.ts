@@ -7,7 +7,7 @@ import { nodeDirectory, OWNER_FILE } from '../pod/layout.ts';
 import type { Disk } from './disk.ts';
 
 /** A disk that no ComputeNode holds. */
-export interface UnheldDisk {
+export interface UnusedDisk {
   disk: Disk;
   cluster: string;
   /** `namespace/name` of a pod that still uses it. */
@@ -25,18 +25,18 @@ type Problem = Required<Pick<ComputeDiskSpec, 'reason' | 'message'>>;
 export const keyOf = ({ metadata }: KubernetesObject): string => `${metadata.namespace}/${metadata.name}`;
 
 /** `isActive` is true for a namespace of the controller's cluster that exists and is not terminating. */
-export function describeDisks(disks: readonly UnheldDisk[], isActive: (namespace: string) => boolean): ComputeDisk[] {
+export function describeDisks(disks: readonly UnusedDisk[], isActive: (namespace: string) => boolean): ComputeDisk[] {
   const objects = disks.map((each) => describeDisk(each, isActive));
   return [...Map.groupBy(objects, keyOf).values()].map(mergeCopies);
 }
 
-function describeDisk(unheld: UnheldDisk, isActive: (namespace: string) => boolean): ComputeDisk {
-  const { name, owner, expiresAt } = unheld.disk;
+function describeDisk(unused: UnusedDisk, isActive: (namespace: string) => boolean): ComputeDisk {
+  const { name, owner, expiresAt } = unused.disk;
   const namespace = owner !== undefined && isActive(owner.namespace) ? owner.namespace : undefined;
-  const location = locate(unheld);
-  const { nodeState } = unheld;
+  const location = locate(unused);
+  const { nodeState } = unused;
   const isLost = nodeState === 'Deleted';
-  const problem = findProblem(unheld, location, namespace !== undefined);
+  const problem = findProblem(unused, location, namespace !== undefined);
   const aliases = owner?.aliases && `Its earlier names also find it: ${owner.aliases.join(', ')}.`;
   const expiry =
     expiresAt && `It is erased at ${expiresAt}, or sooner if its VM is deleted and its node needs the space.`;
@@ -45,7 +45,7 @@ function describeDisk(unheld: UnheldDisk, isActive: (namespace: string) => boole
   return {
     apiVersion: COMPUTE_API_VERSION,
     kind: COMPUTE_DISK.kind,
-    metadata: { namespace: unheld.listedIn ?? namespace ?? SYSTEM_NAMESPACE, name },
+    metadata: { namespace: unused.listedIn ?? namespace ?? SYSTEM_NAMESPACE, name },
     spec: {
       state: problem === undefined ? 'Retained' : 'Orphaned',
       ...(problem && { reason: problem.reason }),
@@ -67,13 +67,13 @@ function explainNode(state: NodeState, node: string | undefined): string | undef
   return `Node ${node} ${cause}, and no drain moves this disk. It is lost if the node is deleted.`;
 }
 
-const locate = ({ disk, cluster }: UnheldDisk): Location =>
+const locate = ({ disk, cluster }: UnusedDisk): Location =>
   'claimName' in disk
     ? { storage: 'PersistentVolumeClaim', cluster, claimName: disk.claimName }
     : { storage: 'NodeLocal', cluster, node: disk.node, path: nodeDirectory(disk.diskId) };
 
 function findProblem(
-  { disk: { owner, remnant }, pod }: UnheldDisk,
+  { disk: { owner, remnant }, pod }: UnusedDisk,
   { path }: Location,
   hasNamespace: boolean,
 ): Problem | undefined {

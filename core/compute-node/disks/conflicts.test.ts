@@ -3,7 +3,7 @@ import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import { clusterInventory, withPlacement } from '../../../test/support/fixtures/placement.ts';
 import { INSTANCE_LABEL } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
-import { findRival, isRootDiskTaken } from './conflicts.ts';
+import { findOtherUser, isRootDiskTaken } from './conflicts.ts';
 import { indexHolders, type VolumeClaim } from './disk.ts';
 
 const HEIR = withPlacement(computeNode('heir'), { diskId: 'instance-db' });
@@ -36,7 +36,7 @@ test.for([
   const findLocalDisks = () => [{ node: 'n1', owner: owner ? { namespace, name: owner } : undefined }];
   const storage = { ...clusterInventory('a').storage, findLocalDisks, podsUsing: () => pods };
   const context = { vm: withPlacement(computeNode('db')) as PlacedVm, storage, findHolder: indexHolders(others) };
-  expect([findRival(context), isRootDiskTaken(context)]).toEqual([rival, isTaken]);
+  expect([findOtherUser(context), isRootDiskTaken(context)]).toEqual([rival, isTaken]);
 });
 
 test('of two VMs that hold one claim, the one that it is marked for gets a pod', () => {
@@ -46,7 +46,7 @@ test('of two VMs that hold one claim, the one that it is marked for gets a pod',
     findVolumeClaim: () => ({ usedBy: 'instance-b' }) as VolumeClaim,
   };
   const rivals = vms.map((vm) =>
-    findRival({ vm, storage, findHolder: indexHolders(vms.filter((each) => each !== vm)) }),
+    findOtherUser({ vm, storage, findHolder: indexHolders(vms.filter((each) => each !== vm)) }),
   );
   expect(rivals).toEqual(['ComputeNode b', undefined]);
 });

@@ -3,6 +3,7 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm, Pod } from '../../../crds/kubernetes.ts';
+import { otherSideOf } from '../migration/record.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
 import { DISK_MISSING, type DiskOwner, type Remnant } from '../protocol.ts';
 
@@ -136,7 +137,7 @@ export function indexHolders(vms: readonly ComputeNode[]): FindHolder {
     if (pointsAtAnotherVmsDisk(vm)) continue;
     const { placement, proposedPlacement: proposal } = vm.status ?? {};
     if (placement !== undefined) for (const disk of listDisksOf(vm)) holders.set(keyOf(placement.clusterUid, disk), vm);
-    const peer = vm.status?.migration?.peer ?? vm.status?.migration?.standby;
+    const peer = otherSideOf(vm.status?.migration);
     if (peer !== undefined)
       for (const disk of [rootDiskOf(vm, peer), ...listDataDisks(vm, peer)])
         holders.set(keyOf(peer.clusterUid, disk), vm);

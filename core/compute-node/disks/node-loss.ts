@@ -4,7 +4,7 @@ import type { Cause } from '../../cause.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import type { Instance } from '../observation.ts';
 import { REMNANTS } from '../protocol.ts';
-import type { NodeState, UnheldDisk } from './compute-disks.ts';
+import type { NodeState, UnusedDisk } from './compute-disks.ts';
 import { GRACE_PERIOD_MS } from './expiry.ts';
 
 export const LIST_LOST_MS = 7 * 24 * 3_600_000;
@@ -23,7 +23,7 @@ export function toNodeState({
  * For a listed disk that its node does not report. Undefined if the object needs no change, or the disk was removed.
  * A lost disk stays lost until it is reported, because a new node can have the old one's name.
  */
-export function recallDisk(object: ComputeDisk, current: NodeState, isNodeReporting: boolean): UnheldDisk | undefined {
+export function recallDisk(object: ComputeDisk, current: NodeState, isNodeReporting: boolean): UnusedDisk | undefined {
   const { name, namespace } = object.metadata;
   const { state, reason, cluster, node, lastUsedBy: owner, expiresAt } = object.spec;
   const nodeState = state === 'Lost' ? 'Deleted' : current;

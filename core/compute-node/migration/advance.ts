@@ -2,6 +2,7 @@
  * Derives the phase of a migration from what both agents report. The agents decide which side has the disk. The
  * controller only learns that, so no timeout here ever lets a guest run.
  */
+
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
@@ -34,6 +35,7 @@ import {
   isCommitted,
   MIGRATION_IN_DOUBT,
   msInPhase,
+  RESERVATION_FIELD,
   TRANSFER_PHASES,
 } from './record.ts';
 
@@ -105,7 +107,7 @@ export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups' | 'ke
 
 export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
   const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;
-  return { ...enterPhase(migration, 'Failed', nowMs), failures, standby: undefined };
+  return { ...enterPhase(migration, 'Failed', nowMs), failures, [RESERVATION_FIELD]: undefined };
 }
 
 function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {

@@ -7,7 +7,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
-import { heldEarlierDisks, onEarlierDisks } from '../restore/earlier-disks.ts';
+import { onEarlierDisks, reservedEarlierDisks } from '../restore/earlier-disks.ts';
 import { restoreStateOf, staysOnNode } from '../restore/state.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, isMeantToBeOff } from './node-disks.ts';
@@ -101,7 +101,7 @@ function isBetweenPods(vm: PlacedVm, { pod }: Instance): boolean {
 
 /** A drain waits only for the pods that it found, and a restore in place or its undoing replaces the VM's pod. */
 function explainDisksOfRestore(vm: PlacedVm, instance: Instance): Cause | undefined {
-  const earlier = restoreStateOf(vm).stage === 'copyingInPlace' ? heldEarlierDisks(vm) : undefined;
+  const earlier = restoreStateOf(vm).stage === 'copyingInPlace' ? reservedEarlierDisks(vm) : undefined;
   const disks = instance.isCordoned && describeNodeDisks(earlier ? onEarlierDisks(vm, earlier) : vm, instance);
   if (!disks) return undefined;
   return {

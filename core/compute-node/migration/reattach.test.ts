@@ -11,7 +11,7 @@ function plan(side: 'sourceNode' | 'targetNode', [, phases, changes]: Case) {
     ...changes,
     spec: { root: { claimName: 'root' }, recoveryPolicy: 'Manual', ...changes.spec },
     placement: { claimName: 'root', placedAt: NOW, ...changes.placement },
-    instance: { standby: { node: 'Ready' }, ...changes.instance },
+    instance: { reservation: { node: 'Ready' }, ...changes.instance },
   });
   vm.status.migration = migrationRecord({
     phase: phases.at(-1),
@@ -39,7 +39,7 @@ test.for<Case>([
   [
     'spares the guest if the target is down',
     ['Preparing'],
-    { instance: { standby: DOWN } },
+    { instance: { reservation: DOWN } },
     { phase: 'Refused', step: 'releaseVmPeer' },
   ],
   [
@@ -97,11 +97,11 @@ test.for<Case>([
   [
     'does not return to a deleted node',
     ['Yielded'],
-    { ...FAILED, instance: { standby: { node: 'Missing' } } },
+    { ...FAILED, instance: { reservation: { node: 'Missing' } } },
     { phase: 'Refused', step: 'releaseVmPeer' },
   ],
-  ['is placed again without a way back', ['Switching', 'Aborting'], noPod({ standby: DOWN }), { step: 'placeVm' }],
-  ['stays where the guest may have run', ['Yielded', 'Aborting'], noPod({ standby: DOWN }), { phase: 'Refused' }],
+  ['is placed again without a way back', ['Switching', 'Aborting'], noPod({ reservation: DOWN }), { step: 'placeVm' }],
+  ['stays where the guest may have run', ['Yielded', 'Aborting'], noPod({ reservation: DOWN }), { phase: 'Refused' }],
   [
     'ends with the VM',
     ['Yielded'],

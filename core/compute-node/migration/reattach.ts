@@ -1,7 +1,22 @@
 /**
- * Migrates a VM that keeps its root claim. Only the placement has a pod, and it changes only once that pod is gone.
- * `migration.standby` reserves the target, and then the way back. It is not a `peer`, whose cleanup deletes the claim.
+ * Migrates a VM that keeps its root claim, so that nothing is copied.
+ *
+ * The rule: the VM never has two pods. Its placement is exchanged with a reservation on the other node, and only once its
+ * pod is gone. The reservation then keeps the way back, until the guest runs on the target. It is not a `peer`, whose
+ * cleanup would delete the claim.
+ *
+ * For example, from node a to node b:
+ *
+ *   phase       placement  reservation  waits until
+ *   Switching   a          b            the pod on a is gone. Then the two are exchanged.
+ *   Switching   b          a            a pod is scheduled on b.
+ *   Yielded     b          a            the guest runs on b, or is off as requested.
+ *   Accepted    b          a            the reservation is dropped, which completes the migration.
+ *
+ * A failure on b leads to Aborting, which exchanges the two again, and to Refused. Without a way back, the VM gets another
+ * target if its guest cannot have run on b, and otherwise stays there.
  */
+
 import type { Migration } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
@@ -13,11 +28,11 @@ import { restoreStateOf } from '../restore/state.ts';
 import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';
 import { fail, withCause, withShortMessage } from './advance.ts';
 import { isAlive } from './peer.ts';
-import { enterPhase, isReattaching, isUndecided, msInPhase } from './record.ts';
+import { enterPhase, isReattaching, isUndecided, msInPhase, RESERVATION_FIELD, reservationOf } from './record.ts';
 
 const RESERVATION_LOST: Cause = {
   reason: 'ReservationLost',
-  message: 'status.migration.standby is missing or is for another cluster',
+  message: `status.migration.${RESERVATION_FIELD} is missing or is for another cluster`,
 };
 
 const isOnTarget = ({ status }: PlacedVm): boolean => status.placement.node === status.migration?.targetNode;
@@ -29,11 +44,12 @@ export function advanceReattachment(vm: PlacedVm, instance: Instance, clock: Clo
 
 function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: Clock): Migration {
   const { nowMs } = clock;
-  const { phase, standby } = migration;
-  if (phase === 'Accepted') return standby === undefined ? enterPhase(migration, 'Completed', nowMs) : migration;
+  const { phase } = migration;
+  const reservation = reservationOf(migration);
+  if (phase === 'Accepted') return reservation === undefined ? enterPhase(migration, 'Completed', nowMs) : migration;
   if (phase === 'Refused')
     return hasSettled(vm, instance, migration, clock) ? fail(migration, instance, nowMs) : migration;
-  if (standby?.clusterUid !== vm.status.placement.clusterUid)
+  if (reservation?.clusterUid !== vm.status.placement.clusterUid)
     return fail(withCause(migration, RESERVATION_LOST), instance, nowMs);
   if (isTerminating(vm)) return enterPhase(withCause(migration, DELETED), 'Refused', nowMs);
   if (phase === 'Aborting') return advanceAbort(vm, instance, migration, nowMs);
@@ -45,7 +61,7 @@ function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: 
 
 /** Only while the migration lasts does the VM get a pod despite a cordon or recoveryPolicy Manual. */
 function hasSettled(vm: PlacedVm, instance: Instance, migration: Migration, clock: Clock): boolean {
-  if (migration.standby !== undefined) return false;
+  if (reservationOf(migration) !== undefined) return false;
   const limitMs = clock.schedulingTimeoutMs + vm.spec.terminationGracePeriodSeconds * 1000;
   const isHopeless = isTerminating(vm) || instance.node !== 'Ready' || msInPhase(migration, clock.nowMs) > limitMs;
   return isHopeless || currentReport(vm, instance) !== undefined;
@@ -65,8 +81,8 @@ const currentReport = ({ status }: PlacedVm, { pod, agent }: Instance): PowerSta
 
 function findReasonToStay(vm: PlacedVm, source: Instance, migration: Migration): Cause | undefined {
   if (isUnaccountedFor(source)) return nodeNotReady(migration.sourceNode);
-  if (source.standby?.node !== 'Ready') return nodeNotReady(migration.targetNode);
-  if (source.standby.isCordoned) return TARGET_CORDONED;
+  if (source.reservation?.node !== 'Ready') return nodeNotReady(migration.targetNode);
+  if (source.reservation.isCordoned) return TARGET_CORDONED;
   // Once the guest is shutting down, staying would not save the reboot.
   if (!isAlive(source.pod)) return undefined;
   const claim = findTerminatingVolumeClaim(vm, source);
@@ -112,21 +128,18 @@ function advanceAbort(vm: PlacedVm, instance: Instance, migration: Migration, no
   return withCause(migration, { reason, message: `${message}. ${advice}` });
 }
 
-const hasWayBack = ({ standby }: Instance): boolean => standby?.node === 'Ready' && !standby.isBeingRemoved;
+const hasWayBack = ({ reservation }: Instance): boolean => reservation?.node === 'Ready' && !reservation.isBeingRemoved;
 
 const mayHaveRunOnTarget = (migration: Migration | undefined): boolean =>
   migration?.transitions.some(({ phase }) => phase === 'Yielded') === true;
 
 /** True if the VM cannot return, and its pod was never scheduled on the target, which other pods may have filled. */
 export function needsNewTarget(vm: PlacedVm, instance: Instance, migration: Migration | undefined): boolean {
-  if (migration?.phase !== 'Aborting' || !isOnTarget(vm) || hasWayBack(instance)) return false;
-  // Every node would refuse the pod too, and a recovery waits for the migration to end.
-  if (migration.reason === 'PodRefused' || restoreStateOf(vm).request !== 'none') return false;
-  return (
-    !mayHaveRunOnTarget(migration) &&
-    instance.pod?.spec.nodeName === undefined &&
-    !findTerminatingVolumeClaim(vm, instance)
-  );
+  const cannotReturn = migration?.phase === 'Aborting' && isOnTarget(vm) && !hasWayBack(instance);
+  if (!cannotReturn || mayHaveRunOnTarget(migration) || instance.pod?.spec.nodeName !== undefined) return false;
+  const wouldFailAnywhere = migration.reason === 'PodRefused' || findTerminatingVolumeClaim(vm, instance) !== undefined;
+  // A recovery waits for the migration to end.
+  return !wouldFailAnywhere && restoreStateOf(vm).request === 'none';
 }
 
 /** `status.migration` once the VM is placed on `targetNode`. Repeated attempts must not lengthen the transitions. */
@@ -141,10 +154,11 @@ export function withNewTarget(vm: Vm, targetNode: string): Migration | undefined
   };
 }
 
-/** True while the VM has to give up its node for the standby. At other times it takes the usual steps. */
+/** True while the VM has to give up its node for the reservation. At other times it takes the usual steps. */
 export const isDetaching = (vm: PlacedVm): boolean =>
   isReattaching(vm) && vm.status.migration?.phase === (isOnTarget(vm) ? 'Aborting' : 'Switching');
 
+/** True once no guest can be using the claim. */
 export function isDetached({ status }: PlacedVm, instance: Instance): boolean {
   return instance.pod === undefined && !(mayHaveRunOnTarget(status.migration) && isUnaccountedFor(instance));
 }
@@ -152,23 +166,24 @@ export function isDetached({ status }: PlacedVm, instance: Instance): boolean {
 export const nextDetachedStep = (vm: PlacedVm, instance: Instance): 'placeVm' | 'adoptVmTarget' =>
   needsNewTarget(vm, instance, vm.status.migration) ? 'placeVm' : 'adoptVmTarget';
 
-export const nextStandbyStep = ({ status: { migration } }: PlacedVm): 'releaseVmPeer' | undefined =>
-  migration?.standby === undefined || isUndecided(migration) ? undefined : 'releaseVmPeer';
+export const nextReservationStep = ({ status: { migration } }: PlacedVm): 'releaseVmPeer' | undefined =>
+  reservationOf(migration) === undefined || isUndecided(migration) ? undefined : 'releaseVmPeer';
 
-/** The VM as the objects of its standby have it. */
-export function asStandby(vm: PlacedVm): PlacedVm | undefined {
-  const placement = vm.status.migration?.standby;
+/** The VM as the objects of its reservation have it. */
+export function asReservation(vm: PlacedVm): PlacedVm | undefined {
+  const placement = reservationOf(vm.status.migration);
   return placement && { ...vm, status: { ...vm.status, placement } };
 }
 
-/** Exchanges `status.placement` and `status.migration.standby`. */
-export function swapWithStandby({ status }: PlacedVm, nowMs: number): PlacedVm['status'] {
+/** Exchanges the placement and the reservation. */
+export function swapWithReservation({ status }: PlacedVm, nowMs: number): PlacedVm['status'] {
   const { placement, migration } = status;
-  if (migration?.standby === undefined) return status;
+  const reservation = reservationOf(migration);
+  if (migration === undefined || reservation === undefined) return status;
   return {
     ...status,
-    placement: { ...migration.standby, placedAt: new Date(nowMs).toISOString() },
-    migration: { ...migration, standby: placement },
+    placement: { ...reservation, placedAt: new Date(nowMs).toISOString() },
+    migration: { ...migration, [RESERVATION_FIELD]: placement },
     nextPlacement: undefined,
     refusedChange: undefined,
   };

@@ -1,4 +1,5 @@
 /** Reads and writes `status.migration`. */
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 import { isOtherKey, TARGET_DISK_LOST, type TransferReport } from '../transfer.ts';
@@ -79,6 +80,16 @@ export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: n
   // The last report of a source that has died would claim for ever that the guest is slowed down.
   return hasEnded(next) && next.progress ? { ...next, progress: { ...next.progress, slowdown: undefined } } : next;
 }
+
+/** The stored name of the reservation: the resources of the other node in a migration without a copy. See reattach.ts. */
+export const RESERVATION_FIELD = 'standby';
+
+export const reservationOf = (migration: Migration | undefined): Placement | undefined =>
+  migration?.[RESERVATION_FIELD];
+
+/** What the VM has on the other node, with or without a pod. */
+export const otherSideOf = (migration: Migration | undefined): Placement | undefined =>
+  migration?.peer ?? reservationOf(migration);
 
 /** The user owns such a claim, so a migration attaches it to the target instead of copying it. */
 export const keepsVolumeClaim = ({ spec }: ComputeNode): boolean => spec.root.claimName !== undefined;

@@ -71,7 +71,7 @@ export const needsTarget = (vm: PlacedVm, instance: Instance): boolean =>
   activeMigration(vm)?.phase === 'Pending' && findObstacle(vm, instance) === undefined;
 
 /** True for a pod that replaced an evicted one before the migration began, and that the cordon keeps from the disk. */
-export const isHeldByCordon = (vm: PlacedVm, instance: Instance): boolean =>
+export const isBlockedByCordon = (vm: PlacedVm, instance: Instance): boolean =>
   bypassesScheduler(vm, instance) ||
   (instance.isCordoned === true &&
     needsPodDespiteCordon(vm) &&

@@ -1,7 +1,8 @@
 /** Indexes what the other VMs hold. A stopped or terminating VM keeps its reservation. */
+
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
-import { isUndecided } from '../migration/record.ts';
+import { isUndecided, otherSideOf } from '../migration/record.ts';
 import type { PlacementInput } from './types.ts';
 
 /** Each copy takes the node's disk and network from its running guests. */
@@ -53,7 +54,7 @@ function listAllocations({
   proposedPlacement,
   migration,
 }: ComputeNodeStatus = {}): Allocation[] {
-  const otherSide = migration?.peer ?? migration?.standby;
+  const otherSide = otherSideOf(migration);
   // Every placement calls this for every VM, and nearly all have only one allocation.
   if (placement !== undefined && (nextPlacement ?? proposedPlacement ?? otherSide) === undefined) return [placement];
   const merged: Allocation[] = [];

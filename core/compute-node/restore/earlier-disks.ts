@@ -9,7 +9,7 @@ export const pendingRootCopy = ({ status }: ComputeNode): string | undefined =>
   status?.bootCount === status?.recovery?.earlierBoots ? status?.recovery?.rootCopy?.backup : undefined;
 
 /** While the VM holds them, no other VM can take them, and their claims cannot be deleted. */
-export const heldEarlierDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
+export const reservedEarlierDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
   status?.recovery?.earlier?.isReleased ? undefined : status?.recovery?.earlier;
 
 /** Undefined if there is no restore to undo. */

@@ -2,9 +2,11 @@
  * Decides whether a VM leaves a fenced node without a command. Such a recovery has no backup, so its steps can only give
  * the VM the disks that it has.
  */
+
 import type { Recovery } from '../../../crds/compute/recovery.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
+import { otherSideOf } from '../migration/record.ts';
 import { type Instance, isPlaced, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
 import { listLostDisks } from './lost-disks.ts';
 import { wantedNodeOf } from './overrides.ts';
@@ -47,7 +49,7 @@ export const requestRecovery = (last: Recovery | undefined, node: string): Omit<
 /** False while it is open which disks are the VM's. The other side of a migration may have the newest data. */
 function isSettled(vm: StoredVm): boolean {
   const { placement, migration, recovery } = vm.status;
-  const hasOtherPlacement = (migration?.peer ?? migration?.standby ?? recovery?.previous) !== undefined;
+  const hasOtherPlacement = (otherSideOf(migration) ?? recovery?.previous) !== undefined;
   return placement.state === 'Bound' && !hasOtherPlacement && !isTerminating(vm) && !pointsAtAnotherVmsDisk(vm);
 }
 

@@ -14,7 +14,7 @@ import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { RecoverCommand } from '../commands.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
-import { hasMigrationBegun } from '../migration/record.ts';
+import { hasMigrationBegun, otherSideOf } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced, type PlacedVm, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
 import { findReasonToWait, requestRecovery } from './fence.ts';
@@ -108,7 +108,7 @@ function advanceRequest(vm: Vm, recovery: Recovery, observation: VmObservation):
 
 /** The target of a migration may have the newest data, so the migration's own steps go first until its other side is gone. */
 export function isLeavingPlacement(vm: PlacedVm): boolean {
-  if ((vm.status.migration?.peer ?? vm.status.migration?.standby) !== undefined) return false;
+  if (otherSideOf(vm.status.migration) !== undefined) return false;
   switch (restoreStateOf(vm).request) {
     case 'none':
       return false;

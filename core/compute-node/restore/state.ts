@@ -3,7 +3,7 @@
  * separate, because a command can arrive at any stage of an earlier one: an undo stops a VM that is still being restored.
  */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import { heldEarlierDisks, pendingRootCopy } from './earlier-disks.ts';
+import { pendingRootCopy, reservedEarlierDisks } from './earlier-disks.ts';
 import { activeRestore } from './record.ts';
 
 /** The latest command. It stays the cause after it has ended or was cancelled. */
@@ -68,5 +68,5 @@ function stageOf(vm: ComputeNode): Stage {
   const active = activeRestore(vm);
   if (active !== undefined) return active.id === recovery?.earlier?.replacedBy ? 'copyingInPlace' : 'copying';
   if (restore === undefined && pendingRootCopy(vm) !== undefined) return 'copyingInPlace';
-  return heldEarlierDisks(vm) === undefined ? 'none' : 'releasingOldDisks';
+  return reservedEarlierDisks(vm) === undefined ? 'none' : 'releasingOldDisks';
 }

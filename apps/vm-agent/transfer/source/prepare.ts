@@ -65,12 +65,12 @@ export async function makeOffer(attempt: SourceAttempt, context: Context): Promi
 function describeMigration({ power, status }: Context): Offer['move'] {
   const { sequence, restart, bootCount, crashCount, isHalted, dataDisks } = power;
   const { hasFailedProbe, quickReboots, hasDiskBooted } = power;
-  const verdicts = { hasFailedProbe, quickReboots, hasDiskBooted };
+  const bootHistory = { hasFailedProbe, quickReboots, hasDiskBooted };
   const { configDriveSha256, rootSizeGiB, firmware, lastFreeze } = status;
   const message = power.lastExit?.message?.slice(0, MAX_CARRIED_MESSAGE_LENGTH);
   const lastExit = power.lastExit && { reason: power.lastExit.reason, message };
   return {
-    power: { sequence, restart, bootCount, crashCount, isHalted, lastExit, dataDisks, ...verdicts },
+    power: { sequence, restart, bootCount, crashCount, isHalted, lastExit, dataDisks, ...bootHistory },
     status: { configDriveSha256, rootSizeGiB, firmware, lastFreeze },
   };
 }

@@ -4,7 +4,10 @@ import type { StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import { isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 
-export function findVmDoubts({ computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>): StaleStatus[] {
+export function findStaleVmStatuses({
+  computeNodes,
+  clusters,
+}: Pick<VmPorts, 'computeNodes' | 'clusters'>): StaleStatus[] {
   const isContradicted = ({ metadata, status: { phase, placement } = {} }: ComputeNode): boolean => {
     if (phase !== 'Running' || placement === undefined) return false;
     const access = clusters.find(placement);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import { findVmDoubts } from './doubts.ts';
+import { findStaleVmStatuses } from './stale-statuses.ts';
 
 const POD = { metadata: { name: 'vm-db' } };
 
@@ -16,5 +16,5 @@ test.each([
     computeNodes: { list: () => [{ metadata: {}, status: { phase, placement: { node: 'node-1', instanceId: '1' } } }] },
     clusters: { find: () => ({ kind: 'connected', connection: { cache } }) },
   };
-  expect(findVmDoubts(ports as unknown as VmPorts)).toHaveLength(count);
+  expect(findStaleVmStatuses(ports as unknown as VmPorts)).toHaveLength(count);
 });
