@@ -10,6 +10,7 @@ import {
 } from '../../../test/support/fixtures/stateful-sets.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 import type { Revision } from '../new-pod.ts';
+import { conditionOf } from '../predicates.ts';
 import type { ImageChange, InPlacePolicy } from './next-step.ts';
 import { buildImagePatch } from './patches.ts';
 import { inPlaceStageOf, isPatchPending } from './state.ts';
@@ -187,7 +188,7 @@ describe('inPlaceUpdateStrategy.policy', () => {
     expect(stage(pod)).toBe('restarted');
   });
 
-  it('delays a metadata-only patch until the previous restart is confirmed', () => {
+  it('delays a metadata-only patch until the previous restart is confirmed, and its gate is open', () => {
     const pod = buildThreeContainerPod();
     applyImagePatch(pod, r2, 'OrderedReady');
     const relabeled = { ...r3, template: { ...r2.template, metadata: { labels: { tier: 'gold' } } } };
@@ -201,6 +202,8 @@ describe('inPlaceUpdateStrategy.policy', () => {
     expect(plannedActions(pod)).toEqual(['patch-images']);
     for (const name of CONTAINERS) setRunning(pod, name, 2);
     delete pod.metadata.annotations![IN_PLACE_STATE_ANNOTATION];
+    expect(plannedActions(pod)).toEqual(['open-gate']);
+    conditionOf(pod, READINESS_GATE)!.status = 'True';
     expect(plannedActions(pod)).toEqual(['patch-metadata']);
   });
 

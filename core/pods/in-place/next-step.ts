@@ -10,7 +10,7 @@ import { type RecordedContainer, recordContainer } from './completion.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
 import { advanceDelivery, isDelivering, startDelivery } from './delivery.ts';
 import { diffRevisions, isReload, type RevisionDiff } from './diff.ts';
-import { type ImagePatch, type InPlaceState, imagePatchOf } from './state.ts';
+import { type ImagePatch, type InPlaceState, identifyClosedGate, imagePatchOf } from './state.ts';
 
 export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
 
@@ -156,6 +156,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
     reloads,
     delivery,
     leavesGateOpen: change.leavesGateOpen ?? unfinished?.leavesGateOpen,
+    earlierGate: identifyClosedGate(pod, to.name),
   };
   // A loader must restart, even on a kubelet that could replace its image without that.
   const needsNewProcess = hasLoader(pod) || writes.some(({ mustRestart }) => mustRestart);

@@ -43,6 +43,8 @@ export interface InPlaceState {
   mayCutOff?: true;
   /** The pod has a readiness gate, but Ready may stay True during this restart. See readiness.ts. */
   leavesGateOpen?: true;
+  /** From `identifyClosedGate`. A reload or a hot patch changes the revision, and leaves the gate as an earlier update has closed it. */
+  earlierGate?: string;
 }
 
 /**
@@ -141,15 +143,16 @@ function readStage(pod: Pod, nowMs: number): InPlaceStage {
     const { updateTimestamp = '' } = parseState(pod, IN_PLACE_STATE_ANNOTATION) ?? {};
     return { stage: 'grace', revision: label, sinceMs: Date.parse(updateTimestamp) || 0 };
   }
-  if (
-    closed?.reason === GATE_CLOSED_REASON &&
-    closed.message !== undefined &&
-    closed.message !== label &&
-    looksLikeRevisionName(closed.message)
-  ) {
-    return { stage: 'grace', revision: closed.message, sinceMs: Date.parse(closed.lastTransitionTime ?? '') || 0 };
-  }
-  return stageOfPatch(pod, closed, nowMs);
+  const gate = identifyClosedGate(pod, label);
+  if (gate === undefined || gate === imagePatchOf(pod)?.earlierGate) return stageOfPatch(pod, closed, nowMs);
+  return { stage: 'grace', revision: closed!.message!, sinceMs: Date.parse(closed!.lastTransitionTime ?? '') || 0 };
+}
+
+/** Undefined unless Holdfast has closed the readiness gate for an update to another revision than this one. */
+export function identifyClosedGate(pod: Pod, revision: string): string | undefined {
+  const { reason, message = '', lastTransitionTime } = findClosedReadinessGate(pod) ?? {};
+  const isForOther = reason === GATE_CLOSED_REASON && message !== revision && looksLikeRevisionName(message);
+  return isForOther ? `${message}/${lastTransitionTime}` : undefined;
 }
 
 /** The stage of the pod's last image patch, ignoring any grace period that has since started for another update. */

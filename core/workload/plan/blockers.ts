@@ -41,13 +41,15 @@ export function getUnconfirmedUpdateBlockers({ unavailable, updating }: PlanSnap
   });
 }
 
-function describeUnavailability(view: PodView): string {
+function describeUnavailability(view: PodView, target: string): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
   const error = describeContainerFailure(pod) ?? describeInitContainerFailure(pod);
   if (error !== undefined) return `container ${error}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
-  if (view.stage.stage === 'grace') return 'it is in its grace period';
+  // The gate of a canceled update stays closed until an earlier restart is confirmed.
+  if (view.stage.stage === 'grace' && [target, view.revision].includes(view.stage.revision))
+    return 'it is in its grace period';
   if (view.stage.stage === 'next' && view.stage.delivery) return 'it is getting its new configuration';
   if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
     return describeCompletionWait(view) ?? 'its containers are restarting';
@@ -73,7 +75,7 @@ export function getUnavailableBlockers(snapshot: PlanSnapshot): Blocker[] {
   const { view, sinceMs } = first;
   const more = unavailable.length - Number(unavailable.includes(view));
   const others = more === 0 ? '' : ` (and ${more} more)`;
-  const message = `Pod ${view.name} is not available: ${describeUnavailability(view).replace(/\.+$/, '')}${others}.`;
+  const message = `Pod ${view.name} is not available: ${describeUnavailability(view, target).replace(/\.+$/, '')}${others}.`;
   return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs, ...(updates.length > 0 && { runsClock: true }) }];
 }
 

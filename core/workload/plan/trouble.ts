@@ -7,7 +7,6 @@ import { toSummary } from '../../outcome/waiting.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { describeUnseen, HOW_TO_LET_GO, hasUnseenPlayers, isReadyWithoutCount } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
-import { patchStageOf } from '../../pods/in-place/state.ts';
 import { isNeverOccupied, playerStateOf } from '../../pods/player-state.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
@@ -93,11 +92,9 @@ export function listUnseenServers({ input, unavailable, outsideBuffer, target }:
 }
 
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */
-const isTakenOut = ({ mark, hasLeftServices, stage: { stage }, pod }: PodView, nowMs: number): boolean =>
+const isUnreadyOnPurpose = ({ mark, hasLeftServices, stage: { stage }, pod }: PodView): boolean =>
   mark !== undefined ||
   hasLeftServices ||
-  // After a reload, a gate that is still closed for an earlier restart looks like the grace period of another update.
-  (stage === 'grace' && patchStageOf(pod, nowMs).stage !== 'restarting') ||
   (stage !== 'none' && pod.status?.containerStatuses?.every(({ ready }) => ready) === true);
 
 const getWantedRevision = ({ input, target }: PlanSnapshot): string =>
@@ -133,6 +130,6 @@ function checkPods(snapshot: PlanSnapshot, isReached: boolean): PodTrouble {
   const { conditions } = input.workload.status ?? {};
   // Ready pods can only prolong a verdict, so a healthy workload's plan does not read them.
   const candidates = readAttention(conditions)?.reason === 'PodsFailing' ? active : unavailable;
-  const pods = candidates.filter((view) => isKept(view) && !isTakenOut(view, input.nowMs)).map(({ pod }) => pod);
+  const pods = candidates.filter((view) => isKept(view) && !isUnreadyOnPurpose(view)).map(({ pod }) => pod);
   return findPodTrouble(pods, conditions, input.nowMs);
 }

@@ -13,7 +13,6 @@ import {
   resizeOf,
   withoutRestart,
 } from '../../pods/in-place/diff.ts';
-import { isPatchPending } from '../../pods/in-place/state.ts';
 import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
 import { buildRestartMove } from './gate.ts';
@@ -168,9 +167,9 @@ function recreate(snapshot: PlanSnapshot, view: PodView): PodDecision {
 }
 
 function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
-  // The revision label identifies the pending restart, so it must not change until that restart is confirmed.
+  // The revision label identifies the pending restart and the closed gate, so it must not change until both are over.
   const relabel = (reason: string): PodDecision =>
-    isPatchPending(view.pod, snapshot.input.nowMs)
+    view.stage.stage !== 'none'
       ? {}
       : { move: { act: 'patch-metadata', ...buildMoveBase(view, reason), revision: snapshot.target } };
   const mayResize = !isRecreated(snapshot, diff) && !isWaitingForHook(snapshot, view, diff);

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
-import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
+import { imagePatchOf, inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
+import { GATE_CLOSED_REASON } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { withCondition } from '../api-server.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
 import { isUp } from './world.ts';
@@ -245,9 +247,27 @@ it('a game that hangs after its restart needs attention, although a reload has g
   await script.run(() => script.pod.spec.containers[0]?.image === 'game:1');
   holdfast.target = 'r1';
   await script.run(() => revisionOf(script.pod) === 'r1');
+  expect(conditionOf(script.pod, 'InPlaceUpdateReady')).toMatchObject({ status: 'False', message: 'r5' });
+  expect(inPlaceStageOf(script.pod, world.api.nowMs).stage).not.toBe('grace');
   await script.run(() => isUp(script.pod, 'game'));
   world.serverOf(script.pod).isFrozen = true;
   await script.run();
   await script.run();
   expect(holdfast.plan?.trouble?.reason).toBe('PodsNotReady');
+  expect(script.status).toContain('its containers are restarting');
+});
+
+it('a game that hangs after its restart needs attention, although its gate was closed for an update that is canceled', async () => {
+  const script = new Script({ probe: 'deep', players: 'none' });
+  const { holdfast, world } = script;
+  await script.run();
+  holdfast.target = 'r2';
+  await script.run(() => revisionOf(script.pod) === 'r2' && isUp(script.pod, 'game'));
+  world.serverOf(script.pod).isFrozen = true;
+  const gate = { type: 'InPlaceUpdateReady', status: 'False', reason: GATE_CLOSED_REASON, message: 'r4' } as const;
+  world.api.update(withCondition(script.pod, gate));
+  await script.run();
+  await script.run();
+  expect(holdfast.plan?.trouble?.reason).toBe('PodsNotReady');
+  expect(script.status).not.toContain('grace period');
 });
