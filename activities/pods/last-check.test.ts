@@ -8,7 +8,7 @@ import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/
 import { runMoves } from './moves.ts';
 
 /** The store has missed the start of the game. */
-async function deleteWith(check: LastCheck | undefined, players?: number) {
+async function deleteWith(check: LastCheck, players?: number) {
   const fixture = new PodActivityFixture({ players: PLAYERS });
   const running = aGamePod(0, 'starting', WAITING).build();
   fixture.adopt({ ...running, status: { phase: 'Pending' } });
@@ -35,8 +35,6 @@ it.each([
   ['unanswered', undefined, 'deleted'],
   ['unanswered', 0, 'empty'],
   ['silent', 1, 'occupied'],
-  // A move that 0.6.0 has planned.
-  [undefined, 1, 'occupied'],
 ] as const)('with the permit %s and the answer %s, the pod is %s', async (check, players, state) => {
   const isUncounted = state === 'deleted' && players === undefined && check !== 'stopped';
   const events = isUncounted ? [{ reason: check === 'silent' ? 'PlayersCutOff' : 'StoppedWithoutCount' }] : [];

@@ -5,6 +5,7 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import { PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { backOff, claim, MatchFixture } from '../../test/support/fixtures/matches.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { lastClaimOf, withLastClaim } from '../game-stop/outdated-run.ts';
 import type { Count, Stop } from '../game-stop/types.ts';
 import { WAIT_NAME } from '../hooks/names.ts';
 import { WAIT_TEMPLATE } from '../players/wait.ts';
@@ -112,5 +113,5 @@ test('a game that cannot start goes once its hook gets no answer, unless a match
     decide({ removalRun }, { pod: match.cluster.pod('lobby-a')!, workload: expired }).action;
   expect([actionOf(), actionOf(run('Running')), actionOf(run('Error'))]).toEqual(['start', 'refuse', 'allow']);
   match.write(claim('match-1'));
-  expect(actionOf(run('Error'))).toBe('refuse');
+  expect(actionOf(withLastClaim(run('Error'), lastClaimOf(match.cluster.pod('lobby-a')!)))).toBe('refuse');
 });

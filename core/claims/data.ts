@@ -61,7 +61,7 @@ export function givenIdOf(claim: ClaimData): string {
   return typeof id === 'string' ? id : claim.id;
 }
 
-/** Without the ID, which 0.7.0 did not store, and which a retry may send in its hashed form. */
+/** Without the ID, which a retry may send in its hashed form. */
 export const comparableDataOf = (claim: ClaimData): string | undefined =>
   storedIdOf(claim) === undefined ? claim.data : formatMetadata(parseMetadata(claim));
 

@@ -8,7 +8,6 @@ export const needsQuery = (check: LastCheck): boolean => check !== 'none' && che
 
 export const needsSilence = (check: LastCheck): boolean => check === 'silent' || check === 'unanswered';
 
-/** A move that 0.6.0 has planned names no check, and so gets the strictest. */
 export const passesLastCheck = (check: LastCheck, count: Count): boolean =>
   needsSilence(check)
     ? count === 'silent'

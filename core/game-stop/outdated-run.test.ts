@@ -14,7 +14,7 @@ test.each([
   ['the same claim', aRun(60_000), aClaimedPod('r1', 60_000), false],
   ['the same claim, from a clock that is ahead', aRun(-60_000), aClaimedPod('r1', -60_000), false],
   ['a join between the decision and the creation of the run', aRun(60_000), aClaimedPod('r1', 20_000), true],
-  ['a claim that precedes a run of 0.7.0', aRun(), aClaimedPod('r1', 60_000), false],
+  ['an earlier claim that the run has no record of', aRun(), aClaimedPod('r1', 60_000), true],
   ['a claim of a pod that had none', aRun(), aClaimedPod('r1', 5_000), true],
   ['a renewed reservation', aRun(90_000), aReservedPod('r1'), false],
   ['joins that a new offer has hidden', aRun(60_000), aFreePod('r1'), true],

@@ -6,7 +6,6 @@ import { CLAIMED_AT_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isReserved } from '../claims/claim.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
 
 /** The pod keeps it after an unclaim, until its next offer. Each renewal of a reservation moves it, but brings no player. */
 export const lastClaimOf = (pod: Pod): string | undefined =>
@@ -22,7 +21,5 @@ export function isRunOutdated({ metadata }: HookRun, pod: Pod): boolean {
   const [recorded, current] = [metadata.annotations?.[CLAIMED_AT_ANNOTATION], lastClaimOf(pod)];
   // A new offer has removed the time, so joins after the recorded one have left no trace.
   if (current === undefined) return recorded !== undefined && !isReserved(pod);
-  // Without a record, the pod had no claim then, or the run is one of 0.7.0.
-  if (recorded === undefined) return parseTimestampMs(metadata.creationTimestamp) < parseTimestampMs(current);
   return recorded !== current;
 }

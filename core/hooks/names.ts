@@ -11,7 +11,7 @@ export type LifecycleHookType = 'predelete' | 'preinplace' | 'postinplace';
 /** Names both the template and the metric of the wait for players. */
 export const WAIT_NAME = 'holdfast-players';
 
-/** Looks only at the first metric, because release 0.6.0 appended one of that name to the user's hook. */
+/** The wait is its run's only metric. */
 export const isWaitRun = ({ spec }: HookRun): boolean => spec.metrics[0]?.name === WAIT_NAME;
 
 interface CanaryRunName {

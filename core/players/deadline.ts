@@ -9,7 +9,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimedForMatch, isListedForDeletion } from '../claims/claim.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 
-/** RFC 3339. The first run of a drain, and one of 0.6.0, has no annotation. */
+/** RFC 3339. The first run of a drain has no annotation. */
 export const waitingSinceOf = ({ metadata }: HookRun): string | undefined =>
   metadata.annotations?.[WAITING_SINCE_ANNOTATION] ?? metadata.creationTimestamp;
 

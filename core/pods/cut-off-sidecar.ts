@@ -9,7 +9,7 @@ import { containerStatusOf, findContainer } from './containers.ts';
 import { isFinishedHelper, listFinishedHelpers, podReadyOf } from './finished-helpers.ts';
 import { conditionOf, isActive } from './predicates.ts';
 
-/** The sidecar's first write. With this prefix, the admission policy of every version allows it. */
+/** The sidecar's first write. With this prefix, the admission policy allows it. */
 export const CONNECTED_ANNOTATION = `${AGONES_SDK_PREFIX}holdfast.connected`;
 
 /** Twice the time in which the sidecar finds that a path has opened. */

@@ -22,7 +22,7 @@ export const recordOwnContainers = ({ metadata, spec }: PodTemplateSpec): Annota
 
 const hasRecord = ({ metadata }: Pod): boolean => metadata.annotations?.[TEMPLATE_CONTAINERS_ANNOTATION] !== undefined;
 
-/** For a pod of 0.7.0, or an adopted one. Most need no record, so an upgrade does not write to every pod. */
+/** An adopted pod has no record. It needs one only if it differs from its template, which saves a write to most pods. */
 export function planMissingRecord(pod: Pod, findTemplate: () => PodTemplateSpec | undefined): Annotations | undefined {
   const template = hasRecord(pod) ? undefined : findTemplate();
   if (template === undefined) return undefined;

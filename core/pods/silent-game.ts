@@ -2,7 +2,7 @@
 import { AGONES_SDK_PREFIX } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
-/** A `Silence`, until the next ping. With this prefix, the admission policy of every version allows it. */
+/** A `Silence`, until the next ping. With this prefix, the admission policy allows it. */
 export const SILENT_ANNOTATION = `${AGONES_SDK_PREFIX}holdfast.silent`;
 
 /** `restarted`: the sidecar's restart has broken the game's streams. `overdue`: the limit of `agonesHealth` has passed. */

@@ -1,4 +1,4 @@
-/** Protects existing claims from Argo CD's pruning. Those of releases before 0.4.0 and of the BCS operator need it. */
+/** Protects existing claims from Argo CD's pruning. One that Holdfast has not created, such as the BCS operator's, lacks that protection. */
 import { pruneProtectionFor } from '../../core/argocd/prune-protection.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';

@@ -5,11 +5,8 @@ import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanInput } from './types.ts';
 
-/**
- * A status with a revision but no `createdInFull` comes from a BCS operator or an earlier release. Its initial creation
- * counts as complete.
- */
-const isLegacyStatus = (status: GameWorkload['status']): boolean =>
+/** A status with a revision but no `createdInFull` comes from a BCS operator. Its initial creation counts as complete. */
+const isFromBcs = (status: GameWorkload['status']): boolean =>
   status?.currentRevision !== undefined || status?.canary?.revision !== undefined;
 
 type CreationInput = Pick<PlanInput<GameWorkload>, 'workload' | 'createdInFull'>;
@@ -25,7 +22,7 @@ export function isCreatedInFull(
 ): boolean {
   const { spec, status } = workload;
   const { replicas = 1 } = spec;
-  const isKnown = createdInFull ?? status?.createdInFull ?? isLegacyStatus(status);
+  const isKnown = createdInFull ?? status?.createdInFull ?? isFromBcs(status);
   return isKnown || (replicas > 0 && counts.replicas + (counts.fleet?.reserved ?? 0) >= replicas);
 }
 

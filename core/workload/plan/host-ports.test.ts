@@ -105,7 +105,7 @@ describe('an unschedulable pod', () => {
   it('gets its number again if the others are taken on every node, but not in each round', () => {
     const pods = [holding(7000).build(), holding(7002).build()];
     const numberIn = (rounds: number) => {
-      const startFailures = { ...afterFailures('r2', rounds).startFailures, ports: [{ port: 7001, atMs: NOW }] };
+      const startFailures = { ...afterFailures('r2', rounds).startFailures, ports: [{ port: 7001, atMs: NOW, pod: 'gone' }] };
       return numbers(plan({ ...SETTLED, spec: specOf(3), pods, startFailures }))[0] === 7001;
     };
     expect([1, 2, 3, 4].map(numberIn)).toEqual([true, true, false, true]);
@@ -124,7 +124,7 @@ describe('an unschedulable pod', () => {
   ])('gets its number again unless the node on which the others are free is usable: %s', (_, other, count, isAgain) => {
     const pods = [holding(7000).node('node-1').build(), holding(7002).node('node-1').build()];
     const failing = [{ name: 'node-2', revision: 'r2', count, atMs: NOW }];
-    const startFailures = { streaks: [], nodes: failing, ports: [{ port: 7001, atMs: NOW }] };
+    const startFailures = { streaks: [], nodes: failing, ports: [{ port: 7001, atMs: NOW, pod: 'gone' }] };
     const nodes = { 'node-1': { ready: true }, 'node-2': other };
     expect(numbers(plan({ ...SETTLED, spec: specOf(3), pods, startFailures, nodes }))[0] === 7001).toBe(isAgain);
   });
@@ -148,7 +148,7 @@ describe('an unschedulable pod', () => {
   });
 
   it('leaves some numbers in use after a full cluster has refused them all', () => {
-    const ports = [7001, 7000, 7002].map((port) => ({ port, atMs: NOW }));
+    const ports = [7001, 7000, 7002].map((port) => ({ port, atMs: NOW, pod: 'gone' }));
     expect(numbers(plan({ spec: specOf(2), startFailures: { streaks: [], nodes: [], ports } }))).toEqual([7000, 7001]);
   });
 

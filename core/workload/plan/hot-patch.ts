@@ -16,7 +16,7 @@ export const STARTUP_WAIT_MS = 60_000;
 
 /**
  * A loader serves one container. The others must restart, so their update needs the hooks and the readiness gate. So
- * does a new image with new resources in a pod without a loader, which earlier releases drained and recreated.
+ * does a new image with new resources or new configuration in a pod without a loader.
  */
 export function isHotPatch({ input }: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): boolean {
   const type = input.workload.spec.updateStrategy?.type;

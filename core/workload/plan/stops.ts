@@ -61,10 +61,7 @@ function purposeOf({ input }: PlanSnapshot, { cause, revision, isRecheck }: Stop
   return purpose;
 }
 
-/**
- * Approval to delete a pod covers both a scale-in and a recreation at the current target revision. A mark without a
- * revision comes from an earlier release and is accepted.
- */
+/** Approval to delete a pod covers both a scale-in and a recreation at the current target revision. */
 function isMarkFor(snapshot: PlanSnapshot, view: PodView, mark: Mark, request: StopRequest): boolean {
   if (request.takesAnyMark) return true;
   // The rest of an update takes its hook for passed, although the game may have started only since the first patch.
@@ -72,7 +69,7 @@ function isMarkFor(snapshot: PlanSnapshot, view: PodView, mark: Mark, request: S
     return false;
   if (mark.gate !== purposeOf(snapshot, request).gate || (request.isRecheck && !mark.isRecheck)) return false;
   if (mark.kind === 'scale-in') return !isInPlace(request);
-  return mark.revision === undefined || mark.revision === (request.revision ?? snapshot.target);
+  return mark.revision === (request.revision ?? snapshot.target);
 }
 
 function readRun(snapshot: PlanSnapshot, view: PodView, mark: Mark): StopRun {

@@ -175,8 +175,7 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
   const mayResize = !isRecreated(snapshot, diff) && !isWaitingForHook(snapshot, view, diff);
   const resize = mayResize ? planResize(snapshot, view, diff) : undefined;
   if (resize !== undefined) return resize;
-  // Revisions recorded by an earlier release can be equivalent under the current rules. A different name alone must not
-  // restart a pod.
+  // Two revisions can define the same pod, and a different name alone must not restart it.
   if (diff.kind === 'none') return relabel('both revisions define the same pod');
   if (!isInPlaceStrategy(snapshot)) return recreate(snapshot, view);
   switch (diff.kind) {

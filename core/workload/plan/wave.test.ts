@@ -108,7 +108,7 @@ it('reports a notice immediately, without requiring user action', () => {
   expect([hasNewUrgentBlocker([notice], ''), isActionableBlocker(notice)]).toEqual([true, false]);
 });
 
-it('NodeFailing is urgent, as it is to 0.4.0, which must replay the history after a downgrade', () => {
+it('NodeFailing is urgent, although it is a notice', () => {
   expect(hasNewUrgentBlocker([{ reason: 'NodeFailing', message: 'On node a.', isNotice: true }], '')).toBe(true);
 });
 

@@ -34,8 +34,8 @@ export interface SlowStart {
 export interface StartFailures {
   streaks: Streak[];
   nodes: FailingNode[];
-  /** The host ports of pods that the scheduler or a kubelet has refused. Up to 0.5.0, entries had no `pod`. */
-  ports: { port: number; atMs: number; pod?: string }[];
+  /** The host ports of pods that the scheduler or a kubelet has refused. */
+  ports: { port: number; atMs: number; pod: string }[];
   /** Only for a fleet, and absent if empty. */
   slowStarts?: SlowStart[];
 }

@@ -59,8 +59,6 @@ describe('the scope of a successful hook', () => {
     ['scale-in that it ran for', 'InplaceUpdate', 0, { kind: 'scale-in' }, 'delete'],
     ['recreation that became a scale-in', 'RollingUpdate', 0, { kind: 'update', revision: 'r2' }, 'delete'],
     ['scale-in that became a recreation', 'RollingUpdate', 3, { kind: 'scale-in' }, 'delete'],
-    ['update if the mark has no revision', 'InplaceUpdate', 3, { kind: 'update' }, 'close-gate'],
-    ['scale-in if the mark has no kind', 'InplaceUpdate', 0, {}, 'delete'],
   ])('a success approves the %s', (_title, type, replicas, mark, act) => {
     expect(movesOf(mark, type, replicas).map((move) => move.act)).toEqual([act]);
   });
