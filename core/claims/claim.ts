@@ -39,6 +39,8 @@ export const isOwnClaim = (pod: Pod, kind: keyof typeof OWN_CLAIM_PREFIXES): boo
 /** Whether the claim is the game's own `Reserve`. It protects the pod as any claim does, but is no match. */
 export const isReserved = (pod: Pod): boolean => isOwnClaim(pod, 'reserved');
 
+export const isClaimedByGame = (pod: Pod): boolean => isOwnClaim(pod, 'allocated') || isReserved(pod);
+
 /** Whether the pod's claims are those of `fleet.claimsPerPod`. */
 export const isShared = (pod: Pod): boolean => isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === SHARED_CLAIM;
 

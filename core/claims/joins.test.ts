@@ -3,7 +3,7 @@ import { CLAIM_LABEL, JOINS_ANNOTATION, OWN_CLAIM_PREFIXES } from '../../crds/ap
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aReleasedPod } from '../../test/support/fixtures/claims.ts';
 import { NOW } from '../../test/support/fixtures/pods.ts';
-import { buildWholePatch, hasHolder } from './joins.ts';
+import { buildWholePatch } from './joins.ts';
 import { planOffer } from './offer.ts';
 
 const UID = 'uid';
@@ -16,12 +16,6 @@ const claimedAs = (id: string, joins: string): Pod =>
     .build();
 
 const REMOVAL = { metadata: { annotations: { [JOINS_ANNOTATION]: null } } };
-
-it.each([OWN, OWN_CLAIM_PREFIXES.reserved + UID])('joins that a sidecar of 0.7.0 has left do not hold %s', (id) => {
-  const pod = claimedAs(id, 'match join');
-  expect([id, 'match', 'join'].filter((each) => hasHolder(pod, each))).toEqual([id]);
-  expect(planOffer({ pod, nowMs: NOW })).toMatchObject(REMOVAL);
-});
 
 it('the leader removes the joins after a release of only the labels', () => {
   const pod = aReleasedPod('r1').annotated({ [JOINS_ANNOTATION]: 'match join' });

@@ -16,13 +16,14 @@ import {
   claimDataOf,
   claimedAtMs,
   isClaimed,
+  isClaimedByGame,
   isClaimedForMatch,
-  isOwnClaim,
   isReserved,
   isShared,
   type PodPatch,
 } from './claim.ts';
 import { type ClaimData, mergeData } from './data.ts';
+import { joinsOf } from './old-formats.ts';
 
 /** Each update of the pod carries them. */
 export const MAX_JOIN_IDS = 256;
@@ -30,14 +31,6 @@ export const MAX_JOIN_IDS = 256;
 const EARLIER = '...';
 
 const labelOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
-
-const isByGame = (pod: Pod): boolean => isOwnClaim(pod, 'allocated') || isReserved(pod);
-
-/** A sidecar of 0.7.0 replaces a claim with its game's own, and leaves the joins of the earlier one. Those lack the new ID. */
-function joinsOf(pod: Pod): string | undefined {
-  const joins = pod.metadata.annotations?.[JOINS_ANNOTATION];
-  return joins !== undefined && isByGame(pod) && !joins.startsWith(labelOf(pod)) ? undefined : joins;
-}
 
 export const isJoined = (pod: Pod): boolean => isClaimed(pod) && !isShared(pod) && joinsOf(pod) !== undefined;
 
@@ -88,8 +81,8 @@ export function buildWholePatch(
 ): PodPatch {
   const ids = [...listHolderIds(pod).filter((id) => !unclaims.includes(id)), ...claims.map(({ id }) => id)];
   if (ids.length === 0) return buildUnclaimPatch(pod);
-  // The game holds its own claim for as long as it has joins, which would otherwise pass for those of an earlier one.
-  if (isByGame(pod) && !ids.includes(labelOf(pod))) ids.unshift(labelOf(pod));
+  // The game holds its own claim for as long as it has joins, or `joinsOf` would drop them.
+  if (isClaimedByGame(pod) && !ids.includes(labelOf(pod))) ids.unshift(labelOf(pod));
   const [first] = claims;
   const claim =
     first && !isClaimed(pod) ? buildClaimPatch(pod, first.id, nowMs, first.data, autoscalerKeys) : undefined;

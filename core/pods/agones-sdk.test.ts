@@ -113,16 +113,7 @@ it("starts the sidecar by a command, and adds its probes' port to those that the
   expect(conflictsWithRevision(workload, revisionOf(workload), pod)).toBe(false);
 });
 
-it("still matches a pod of 0.7.0, which has neither that port nor the namespace's pull secrets", () => {
-  const [workload, old] = [aFleet(ON), podOf(aFleet(ON))];
-  delete old.metadata.annotations!['traffic.sidecar.istio.io/excludeInboundPorts'];
-  const plain = newPod(workload, revisionOf(workload), 'lobby-a');
-  const dryRun = withRevisionSdk(plain, workload, PROGRAM, { pullSecrets: ['registry'] });
-  expect(dryRun.spec.imagePullSecrets).toEqual([{ name: 'registry' }]);
-  expect(matchesDryRunPod(withRevisionTemplate(workload), dryRun, old)).toBe(true);
-});
-
-it('starts the sidecar first, gives init containers its variables, and still matches a pod of 0.7.0', () => {
+it('starts the sidecar first, and gives init containers its variables', () => {
   const initContainers = [
     { name: 'config', image: 'config:1', env: [{ name: 'AGONES_SDK_HTTP_PORT', value: '9358' }] },
     { name: 'logs', image: 'logs:1', restartPolicy: 'Always' },
@@ -133,8 +124,5 @@ it('starts the sidecar first, gives init containers its variables, and still mat
   const [sidecar, , logs] = pod.spec.initContainers!;
   expect(sidecar!.name).toBe(SDK_CONTAINER);
   expect(logs!.env).toMatchObject([{ name: 'AGONES_SDK_GRPC_PORT' }, { name: 'AGONES_SDK_HTTP_PORT' }]);
-  for (const each of [pod, { ...pod, spec: { ...pod.spec, initContainers: [...initContainers, sidecar!] } }]) {
-    expect(matchesDryRunPod(withRevisionTemplate(workload), pod, each)).toBe(true);
-    expect(conflictsWithRevision(workload, revisionOf(workload), each)).toBe(false);
-  }
+  expect(conflictsWithRevision(workload, revisionOf(workload), pod)).toBe(false);
 });

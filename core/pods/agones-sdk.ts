@@ -3,7 +3,7 @@ import { AGONES_SDK_ACCOUNT } from '../../crds/api.ts';
 import type { AgonesHealth } from '../../crds/fleet.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
-import { type Fields, fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
+import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
 import { AGONES_SDK_ANNOTATION } from '../well-known-keys.ts';
 import {
   fitOwnSecurityContext,
@@ -68,7 +68,7 @@ export const SDK_NODE_FLAGS = [
   '--v8-pool-size=1',
 ];
 
-const GAME_VARIABLES = [
+export const GAME_VARIABLES = [
   { name: 'AGONES_SDK_GRPC_PORT', value: String(SDK_PORTS.grpc) },
   { name: 'AGONES_SDK_HTTP_PORT', value: String(SDK_PORTS.http) },
 ];
@@ -155,12 +155,6 @@ const withVariables = (container: Container): Container => ({
   env: [...itemsOf(container.env), ...GAME_VARIABLES],
 });
 
-function withoutVariables(container: Container): Container {
-  const isAdded = ({ name, value }: Fields): boolean =>
-    GAME_VARIABLES.some((each) => each.name === name && each.value === value);
-  return { ...container, env: itemsOf(container.env).filter((each) => !isAdded(fieldsOf(each))) };
-}
-
 /**
  * The sidecar comes first, because init containers may call the SDK. All else is appended, so that core/revisions/dry-run-field.ts
  * has only that shift to undo.
@@ -221,8 +215,7 @@ export function withRevisionSdk(
 /** Removes the parts of the sidecar that depend on Holdfast's version, the controller's flags and the namespace, not on the revision. */
 export function withoutSdkProgram(pod: Pod): Pod {
   if (!hasAgonesSdk(pod)) return pod;
-  // In a pod of 0.7.0, the sidecar is the last init container, and the others lack the variables.
-  const initContainers = pod.spec.initContainers?.filter(({ name }) => name !== SDK_CONTAINER).map(withoutVariables);
+  const initContainers = pod.spec.initContainers?.filter(({ name }) => name !== SDK_CONTAINER);
   const volumes = itemsOf(pod.spec.volumes).filter((volume) => fieldsOf(volume).name !== SDK_VOLUME);
   return { ...pod, spec: { ...pod.spec, initContainers, volumes, imagePullSecrets: undefined } };
 }

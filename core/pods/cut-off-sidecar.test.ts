@@ -36,7 +36,6 @@ it.each([neverConnected, turnedUnready])('finds a sidecar that is cut off, once 
 it.each<[string, () => Pod, (pod: Pod) => unknown]>([
   ['a game that has not called Ready', neverConnected, (pod) => Object.assign(pod.metadata.annotations!, CONNECTED)],
   ["a mesh's proxy that has yet to start", neverConnected, (pod) => pod.spec.containers.push({ name: 'proxy' })],
-  ['a sidecar of 0.7.0', neverConnected, (pod) => (pod.spec.initContainers![0]!.startupProbe = { httpGet: {} })],
   ['a pod that is being deleted', neverConnected, (pod) => (pod.metadata.deletionTimestamp = iso(NOW))],
   ['a container of the same name', neverConnected, (pod) => (pod.metadata.annotations = {})],
   ['missed health pings', turnedUnready, (pod) => (pod.metadata.labels![STATE_LABEL] = 'retired')],

@@ -2,11 +2,11 @@
 
 import { AGONES_SDK_PREFIX, READY_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { hasAgonesSdk, SDK_CONTAINER } from './agones-sdk.ts';
 import { containerStatusOf, findContainer } from './containers.ts';
 import { isFinishedHelper, listFinishedHelpers, podReadyOf } from './finished-helpers.ts';
+import { neverReportsConnection } from './old-formats.ts';
 import { conditionOf, isActive } from './predicates.ts';
 
 /** The sidecar's first write. With this prefix, the admission policy allows it. */
@@ -29,11 +29,10 @@ function findLastStartMs(pod: Pod): number | undefined {
   return starts.includes(undefined) ? undefined : Math.max(...starts.map((each) => parseTimestampMs(each)));
 }
 
-/** A sidecar of 0.7.0 has another kind of probe, and writes no annotation. */
 function hasNeverConnected(pod: Pod, nowMs: number): boolean {
   const startMs = findLastStartMs(pod);
   if (startMs === undefined || hasConnected(pod) || nowMs - startMs < SIDECAR_CUT_OFF_MS) return false;
-  return fieldsOf(findContainer(pod.spec, SDK_CONTAINER)?.startupProbe).exec !== undefined;
+  return !neverReportsConnection(findContainer(pod.spec, SDK_CONTAINER));
 }
 
 /**

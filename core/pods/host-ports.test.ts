@@ -137,9 +137,8 @@ describe('findHostPortProblem', () => {
     expect(findHostPortProblem(workloadOf({ containers: [container] }, [PLAYERS]))).toBeUndefined();
   });
 
-  it("refuses a sidecar's port, unless players can reach another one", () => {
+  it("refuses a sidecar's port", () => {
     const spec = { containers: [game({})], initContainers: [sidecar([voice])] };
-    expect(findHostPortProblem(workloadOf(spec, [VOICE]))).toContain('"voice" is a port of a sidecar');
-    expect(findHostPortProblem(workloadOf(spec, [VOICE, PLAYERS]))).toBeUndefined();
+    expect(findHostPortProblem(workloadOf(spec, [VOICE]))).toContain('has no port named "voice"');
   });
 });

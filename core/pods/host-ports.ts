@@ -4,6 +4,7 @@ import type { HostPortRange } from '../../crds/host-ports.ts';
 import type { Container, Node, NodeAddress, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, isFields } from '../util/plain-json.ts';
 import { isSidecar, runningContainers } from './containers.ts';
+import { isUnusedSidecarPort } from './old-formats.ts';
 import { ownSpecOf } from './own-containers.ts';
 import { PortGroup, portNamesOf } from './port-group.ts';
 import { listProbedPorts, mapProbedPorts } from './probed-ports.ts';
@@ -37,16 +38,14 @@ const findPort = (containers: Container[], port: string): Item | undefined =>
 
 /** The admission policy in deploy/manifests/host-port-policy.ts refuses most of these, but not in objects that it never saw. */
 export function findHostPortProblem({ spec: { hostPorts = [], template } }: GameWorkload): string | undefined {
-  const [first] = hostPorts;
-  if (first === undefined) return undefined;
+  if (hostPorts.length === 0) return undefined;
   const { spec } = template;
   if (spec.hostNetwork === true) return 'spec.hostPorts cannot be used with spec.template.spec.hostNetwork';
-  const index = hostPorts.findIndex(({ name }) => findPort(runningContainers(spec), name) === undefined);
+  const index = hostPorts.findIndex(
+    ({ name }) => !findPort(spec.containers, name) && !isUnusedSidecarPort(spec, hostPorts, name),
+  );
   if (index !== -1)
-    return `spec.hostPorts[${index}].name: no container of the template has a port named "${hostPorts[index]?.name}"`;
-  // 0.4.0 accepted a sidecar's port. A workload that players reach at another port must keep getting pods.
-  if (hostPorts.every(({ name }) => findPort(spec.containers, name) === undefined))
-    return `spec.hostPorts[0].name: "${first.name}" is a port of a sidecar, and the kubelet maps only the ports of spec.template.spec.containers`;
+    return `spec.hostPorts[${index}].name: spec.template.spec.containers has no port named "${hostPorts[index]?.name}", and the kubelet maps no port of a sidecar`;
   const problems = hostPorts.flatMap((range, at) => findGroupProblem(spec, range, `spec.hostPorts[${at}]`) ?? []);
   return problems[0] ?? findPassthroughCollision(spec, hostPorts);
 }

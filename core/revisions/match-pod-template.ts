@@ -27,6 +27,7 @@ import { isVolumeClaimOf } from '../pods/volume-claims.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { type Fields, fieldsOf, isFields, mapField, mapItems, mapObject } from '../util/plain-json.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
+import { withoutInitVariables } from './old-formats.ts';
 
 /** Spec fields that do not come from the template: identity, placement and fields written after creation. */
 const PER_POD_FIELDS = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 'ephemeralContainers'];
@@ -69,7 +70,7 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
 
 /** Removes the fields that differ between pods of the same template. */
 function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
-  const comparable = withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod))));
+  const comparable = withoutInitVariables(withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod)))));
   const spec = withoutHostPorts(withoutLoaderProgram(comparable.spec), pod);
   const templateFields = Object.fromEntries(
     Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),

@@ -71,7 +71,7 @@ const report =
 const waiting = (reason: string): Step => report({ ready: false, state: { waiting: { reason } } });
 const crash = (on: Image): Step => restart(on, { exitCode: 1 });
 
-/** A state annotation as BCS or an earlier release wrote it. */
+/** A state annotation as BCS or 0.1.0 wrote it. */
 const legacy =
   (game: object): Step =>
   ({ metadata }) => {
@@ -196,14 +196,14 @@ const CASES: [name: string, first: Image, steps: Step[], want: Completion, witho
   ['hot patch, status already named the tag', V1_ALIAS, [patch(V1, hot), observe], 'deadline'],
   ['hot patch, status already named the tag, restarted', V1_ALIAS, [patch(V1, hot), observe, restart(V1)], 'now'],
 
-  ['legacy record: new tag', V1, [patch(V2), legacyRecord, restart(V2)], 'now'],
-  ['legacy record: old container still running', V1, [patch(V2), legacyRecord, observe], 'blocked'],
-  ['legacy record: same digest', V1, [patch(V1_ALIAS), legacyRecord, observe, crash(V1)], 'deadline'],
-  ['legacy record: pinned by admission', DIGEST_1, [legacyRecord], 'deadline'],
-  ['legacy record: pinned, rollback before the upgrade', DIGEST_1, [legacyReplacement], 'deadline'],
-  ['legacy record: pinned, rollback after the upgrade', DIGEST_1, [legacyRecord, patch(V1, pinned)], 'deadline'],
-  ['legacy record: rollback to a digest', DIGEST_1, [legacyReplacement, crash(DIGEST_1)], 'now'],
-  ['legacy record: revert by tag', V1, [legacy({})], 'now', 'deadline'],
+  ['record of 0.1.0: new tag', V1, [patch(V2), legacyRecord, restart(V2)], 'now'],
+  ['record of 0.1.0: old container still running', V1, [patch(V2), legacyRecord, observe], 'blocked'],
+  ['record of 0.1.0: same digest', V1, [patch(V1_ALIAS), legacyRecord, observe, crash(V1)], 'deadline'],
+  ['record of 0.1.0: pinned by admission', DIGEST_1, [legacyRecord], 'deadline'],
+  ['record of 0.1.0: pinned, rollback before the upgrade', DIGEST_1, [legacyReplacement], 'deadline'],
+  ['record of 0.1.0: pinned, rollback after the upgrade', DIGEST_1, [legacyRecord, patch(V1, pinned)], 'deadline'],
+  ['record of 0.1.0: rollback to a digest', DIGEST_1, [legacyReplacement, crash(DIGEST_1)], 'now'],
+  ['record of 0.1.0: revert by tag', V1, [legacy({})], 'deadline'],
   ['BCS record: new tag', V1, [patch(V2), legacy({ imageID }), restart(V2)], 'now'],
   ['BCS record: old container still running', V1, [patch(V2), legacy({ imageID }), observe], 'blocked'],
   ['BCS record: same digest', V1, [patch(V1_ALIAS), legacy({ imageID }), observe, restart(V1)], 'now'],

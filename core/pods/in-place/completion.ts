@@ -19,7 +19,7 @@ export const APPLIED = 0;
 /** The completion time when only a status change can complete the patch. */
 export const NOT_APPLIED = Number.POSITIVE_INFINITY;
 
-/** A container just before its image was patched. BCS records only `imageID`; earlier releases record no image names. */
+/** A container just before its image was patched. BCS records only `imageID`. */
 export interface RecordedContainer {
   imageID?: string;
   containerID?: string;
@@ -121,14 +121,12 @@ function collectEvidence(pod: Pod, name: string, patch: RecordedPatch): Evidence
   const recorded = patch.lastContainerStatuses[name];
   const status = containerStatusOf(pod, name);
   if (recorded === undefined || !status?.containerID) return undefined;
-  // Earlier releases marked a replacing patch by leaving out imageID.
-  const isLegacyReplacement = recorded.imageID === undefined && recorded.specImage === undefined;
   return {
     recorded,
     status,
     image: specImageOf(pod, name) ?? '',
     isHot: patch.isHot || recorded.isHot === true,
-    replacesPatch: recorded.replacesPatch === true || isLegacyReplacement,
+    replacesPatch: recorded.replacesPatch === true,
     isObserved: isPatchObserved(pod, patch),
     patchedAtMs: parseTimestampMs(recorded.updateTimestamp ?? patch.updateTimestamp) || 0,
     startedAtMs: parseTimestampMs(status.state?.running?.startedAt),
@@ -159,9 +157,10 @@ function hasUpdatedSibling(pod: Pod, patch: RecordedPatch, recorded: RecordedCon
   });
 }
 
+/** BCS records no container ID, so only the start time can tell. */
 function isSameContainer({ recorded, status, startedAtMs, patchedAtMs }: Evidence): boolean {
-  const isLegacyWithoutID = recorded.containerID === undefined && recorded.specImage === undefined;
-  return isLegacyWithoutID ? startedAtMs < patchedAtMs : recorded.containerID === status.containerID;
+  const lacksID = recorded.containerID === undefined && recorded.specImage === undefined;
+  return lacksID ? startedAtMs < patchedAtMs : recorded.containerID === status.containerID;
 }
 
 /** Only a hot patch changes the image of an existing container. */
@@ -188,9 +187,7 @@ function hasSwitchedToSpecImage(evidence: Evidence): boolean {
 /** A pod's syncs do not overlap: a container that still runs when the kubelet reports the revert was never stopped. */
 function isRevertObserved(evidence: Evidence): boolean {
   const { recorded, image, isObserved } = evidence;
-  // Earlier releases wrote an empty record for a revert.
-  const isRevert = recorded.specImage === image || Object.keys(recorded).length === 0;
-  return isRevert && isObserved === true && hasSpecContent(evidence);
+  return recorded.specImage === image && isObserved === true && hasSpecContent(evidence);
 }
 
 /** Without a recorded spec image, the patch may have been a revert, or admission may have pinned the previous digest. */

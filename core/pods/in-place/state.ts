@@ -15,6 +15,7 @@ import {
 } from '../../well-known-keys.ts';
 import { containerStatusOf } from '../containers.ts';
 import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts';
+import { withReplacedPatch } from '../old-formats.ts';
 import { listBrokenPins } from '../pinned-images.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
@@ -72,7 +73,7 @@ const parseRecords = (records: unknown): Record<string, RecordedContainer> =>
 /** Anyone can edit the annotation, and a malformed record must not make the planner throw. */
 function parseRecord(value: unknown): RecordedContainer {
   const { statusImage, ...rest } = fieldsOf(value);
-  return typeof statusImage === 'string' ? { ...rest, statusImage } : rest;
+  return withReplacedPatch(typeof statusImage === 'string' ? { ...rest, statusImage } : rest);
 }
 
 /** The recorded state of an image patch. `isHot` distinguishes a hot patch from one that restarts containers. */

@@ -105,7 +105,10 @@ describe('an unschedulable pod', () => {
   it('gets its number again if the others are taken on every node, but not in each round', () => {
     const pods = [holding(7000).build(), holding(7002).build()];
     const numberIn = (rounds: number) => {
-      const startFailures = { ...afterFailures('r2', rounds).startFailures, ports: [{ port: 7001, atMs: NOW, pod: 'gone' }] };
+      const startFailures = {
+        ...afterFailures('r2', rounds).startFailures,
+        ports: [{ port: 7001, atMs: NOW, pod: 'gone' }],
+      };
       return numbers(plan({ ...SETTLED, spec: specOf(3), pods, startFailures }))[0] === 7001;
     };
     expect([1, 2, 3, 4].map(numberIn)).toEqual([true, true, false, true]);

@@ -235,10 +235,11 @@ describe('in-place updates', () => {
     ['completes without a restart once the kubelet observes the patch', 2, true],
   ])('a patch back to the running image %s', (_title, observedGeneration, opens) => {
     const pod = restarted((draft) => {
+      const { imageID, containerID } = status(draft);
       const state = {
         revision: 'r2',
         updateTimestamp: iso(NOW - 5_000),
-        lastContainerStatuses: { game: {} },
+        lastContainerStatuses: { game: { imageID, containerID, specImage: 'game:r2', replacesPatch: true } },
         podGeneration: 2,
       };
       draft.metadata.annotations!['inplace-update-state'] = JSON.stringify(state);

@@ -1,11 +1,9 @@
 import { expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
-import { aPod, NOW, revision } from '../../../test/support/fixtures/pods.ts';
-import { merge } from '../../../test/support/strategic-merge.ts';
+import { aPod, revision } from '../../../test/support/fixtures/pods.ts';
 import { withLoader } from '../../pods/hot-patch/loader-pod.ts';
 import { LOADER_CONTAINER } from '../../pods/hot-patch/loader-status.ts';
-import { buildImagePatch } from '../../pods/in-place/patches.ts';
 
 const [OLD, NEW] = ['v1.31.4', 'v1.32.0'];
 const [r1, r2] = [revision('r1', 1), revision('r2', 2)];
@@ -21,9 +19,6 @@ function loaderPod(needsRestartProbe: boolean): Pod {
   pod.status!.initContainerStatuses = [{ ...pod.status!.containerStatuses![0]!, name: LOADER_CONTAINER }];
   return withLoader(pod, { container: 'game', paths: ['/rules'], signal: 'SIGHUP' }, { script: '', needsRestartProbe });
 }
-
-const hotPatched = (pod: Pod): Pod =>
-  merge(pod, buildImagePatch(pod, { from: r1.template, to: r2, isHot: true, isLoadOnly: true }, NOW)) as Pod;
 
 it.each([
   [OLD, 'HotPatchUpdate', true, 'patch-images'],
@@ -53,19 +48,4 @@ it('keeps the pod with fallback Fail, and names the kubelet', () => {
     moves: [],
     blockers: [{ reason: 'InPlaceNotPossible', message: expect.stringMatching(/kubelet v1.31.4.*1.32.*is kept/) }],
   });
-});
-
-it.each([
-  [OLD, false, ['InPlaceNotPossible']],
-  [OLD, true, []],
-  [NEW, false, []],
-])('kubelet %s, restart probe %s: a patch that was already sent reports %j', (version, hasProbe, reasons) => {
-  const { moves, blockers } = planOn(version, hotPatched(loaderPod(hasProbe)), { type: 'HotPatchUpdate' });
-  expect([moves, blockers.map(({ reason }) => reason)]).toEqual([[], reasons]);
-});
-
-it('replaces no pod of a rollout that an earlier release left waiting, even with a ready surge pod', () => {
-  const spec = { replicas: 2, updateStrategy: { type: 'HotPatchUpdate' as const, maxUnavailable: 2, maxSurge: 1 } };
-  const pods = [hotPatched(loaderPod(false)), loaderPod(false), aPod('r2').build()];
-  expect(plan({ spec, pods, nodes: { 'node-1': { ready: true, kubeletVersion: OLD } } }).moves).toEqual([]);
 });
