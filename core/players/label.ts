@@ -1,16 +1,15 @@
-/** Decides what the leader writes on a pod after it has queried the game. See docs/adr/0054-player-counts.md. */
+/**
+ * Decides what the leader writes on a pod after it has queried the game. An answer gives the label `empty` or `occupied`.
+ * Without one, a game that has yet to answer is `starting`, and any other keeps its label until it is `silent`.
+ * For example, an `occupied` server stays so for 30 s without an answer, is then `silent`, and `starting` after a restart.
+ * See docs/adr/0054-player-counts.md.
+ */
 import { GUARD_LABEL, PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION, UNPLAYED_ANNOTATION } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import {
-  isNeverOccupied,
-  isOccupiedOrSilent,
-  isUnanswered,
-  type PlayerState,
-  playerStateOf,
-} from '../pods/player-state.ts';
+import { isNeverOccupied, isUnanswered, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { isReadyWithoutCount } from './unseen.ts';
@@ -33,47 +32,32 @@ export function isOnProbation(pod: Pod, { status = {} }: WorkloadOrGuard, nowMs:
   return isRollingOut && nowMs < Math.max(changedAtMs(pod), playersSinceMs(pod)) + PROBATION_MS;
 }
 
-interface QueryOutcome {
-  /** Absent if there was no answer. */
-  players?: number;
-  /** The game that last answered no longer runs. */
-  hasStopped: boolean;
-  /** The same by a guess at the game's container, which must not erase a player. */
-  seemsStopped: boolean;
-  /** The last answer was 0, which the label `silent` does not show. */
-  wasEmpty: boolean;
-  /** It has answered since it started, although the write of that label has failed. */
-  hasStarted?: boolean;
-  /** Since the first of the queries that have failed in a row. */
-  unansweredMs: number;
-  isOnProbation?: boolean;
-  /** For longer than a start takes, it has worked without answering. */
-  staysReadyWithoutCount?: boolean;
+/** What the leader knows about a game that has missed a query. */
+export interface MissedQuery {
+  /** Whether it is the one that last answered. `maybeNew` rests on a guess at the game's container. */
+  process: 'same' | 'maybeNew' | 'new';
+  lastAnswer: 'none' | 'empty' | 'mayHavePlayers';
+  /** `long` is `SILENT_AFTER_MS`, or one query during probation. `readyWithoutCount` has lasted longer than a start takes. */
+  silence: 'short' | 'long' | 'readyWithoutCount';
 }
+
+/** The first row that applies gives the label. Without one, the label stays. */
+const AFTER_MISSED_QUERY: [applies: (missed: MissedQuery) => boolean, label: PlayerState][] = [
+  [({ process }) => process === 'new', 'starting'],
+  // Like any silent server, it counts as in service, and a fleet creates another beside it.
+  [({ silence }) => silence === 'readyWithoutCount', 'silent'],
+  [({ lastAnswer }) => lastAnswer === 'none', 'starting'],
+  // A guess must not erase a player.
+  [({ process, lastAnswer }) => process === 'maybeNew' && lastAnswer === 'empty', 'starting'],
+  [({ silence }) => silence === 'long', 'silent'],
+];
 
 export function nextPlayerState(
   current: PlayerState | undefined,
-  {
-    players,
-    hasStopped,
-    seemsStopped,
-    wasEmpty,
-    hasStarted,
-    unansweredMs,
-    isOnProbation,
-    staysReadyWithoutCount,
-  }: QueryOutcome,
+  result: number | MissedQuery,
 ): PlayerState | undefined {
-  if (players !== undefined) return players === 0 ? 'empty' : 'occupied';
-  // Like any silent server, it counts as in service, and a fleet creates another beside it.
-  if (staysReadyWithoutCount && !hasStopped) return 'silent';
-  if (
-    hasStopped ||
-    (current === 'starting' && !hasStarted) ||
-    (seemsStopped && (wasEmpty || !isOccupiedOrSilent(current)))
-  )
-    return 'starting';
-  return unansweredMs >= SILENT_AFTER_MS || isOnProbation ? 'silent' : current;
+  if (typeof result === 'number') return result === 0 ? 'empty' : 'occupied';
+  return AFTER_MISSED_QUERY.find(([applies]) => applies(result))?.[1] ?? current;
 }
 
 export interface Findings {
@@ -85,7 +69,10 @@ export interface Findings {
   isWorking?: boolean;
 }
 
-/** Null removes the annotation. */
+/**
+ * The value of `UNPLAYED_ANNOTATION`, which an update has set. It stays until the server has had a player, or has outlasted
+ * its rollout. Null removes it.
+ */
 function nextNeverOccupied(pod: Pod, state: PlayerState | undefined, findings: Findings): string | null | undefined {
   if (!isNeverOccupied(pod) && !isReadyWithoutCount(pod)) return undefined;
   // A guard knows of no rollout that a server could outlast, so one answer proves it.
@@ -107,8 +94,8 @@ export function buildPlayerStatePatch(
   const isChanged = neverOccupied !== undefined && neverOccupied !== pod.metadata.annotations?.[UNPLAYED_ANNOTATION];
   if (state === current && !isChanged) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
-  // `minReadySeconds` counts from this time, so neither a player nor the first query of an older pod may renew it.
   const hasSkippedAnswer = current === 'starting' && state === 'silent' && findings.hasAnswered;
+  // `minReadySeconds` counts from this time, so only the start or the end of a game's answers renews it.
   const isNewPeriod = since === null || isUnanswered(state) !== isUnanswered(current) || hasSkippedAnswer;
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),

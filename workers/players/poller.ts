@@ -17,6 +17,7 @@ import {
   buildPlayerStatePatch,
   type Findings,
   isOnProbation,
+  type MissedQuery,
   nextPlayerState,
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
@@ -26,7 +27,7 @@ import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, isWaitMark } from '../../core/pods/marks.ts';
-import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
+import { isOccupiedOrSilent, type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { hasController } from '../../core/util/ownership.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
@@ -149,7 +150,7 @@ export class PlayerPoller {
     if (isUpdating && awaitsRestart(pod, workload)) return { afterMs: STARTING_INTERVAL_MS };
     const { possible, likely } = classifyContainers(pod, workload);
     const before = this.records.processesOf(pod);
-    const seemsStopped = !listProcesses(pod, likely).some((id) => before?.includes(id) ?? true);
+    const process = listProcesses(pod, likely).some((id) => before?.includes(id) ?? true) ? 'same' : 'maybeNew';
     const server = this.records.track(pod, listProcesses(pod, possible), workload);
     this.records.forgetOutdatedProof(pod);
     const isProven = server.provenRevision === revisionOf(pod) || isClaimed(pod);
@@ -169,16 +170,16 @@ export class PlayerPoller {
     const seemsReady = 'problem' in answer && this.#seemsReady(pod, workload, server);
     const isWorking = judgeSilence(server, answer, seemsReady, nowMs());
     const startingAs = current === 'starting' ? identifyProcesses(pod) : undefined;
-    const state = nextPlayerState(current, {
-      ...answer,
-      hasStopped: server.isRestarted,
-      seemsStopped,
-      wasEmpty: server.players === 0,
-      hasStarted: startingAs !== undefined && startingAs === server.startedAs,
-      unansweredMs,
-      isOnProbation: isWatched,
-      staysReadyWithoutCount: isWorking && isReadyWithoutCount(pod) && unansweredMs >= STUCK_AFTER_MS,
-    });
+    const state = nextPlayerState(
+      current,
+      'players' in answer
+        ? answer.players
+        : {
+            process: server.isRestarted ? 'new' : process,
+            lastAnswer: recallLastAnswer(server, current, startingAs),
+            silence: classifySilence(unansweredMs, isWatched, isWorking === true && isReadyWithoutCount(pod)),
+          },
+    );
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
@@ -221,6 +222,21 @@ export class PlayerPoller {
     this.#warnedAtMs.set(uid, nowMs());
     recordWarning(recorder, workload, 'Query', warning);
   }
+}
+
+/** The label `silent` does not show that the last answer was 0, and `starting` outlasts an answer whose write has failed. */
+function recallLastAnswer(
+  server: Server,
+  label: PlayerState | undefined,
+  startingAs: string | undefined,
+): MissedQuery['lastAnswer'] {
+  if (label === 'starting' && startingAs !== server.startedAs) return 'none';
+  return isOccupiedOrSilent(label) && server.players !== 0 ? 'mayHavePlayers' : 'empty';
+}
+
+function classifySilence(unansweredMs: number, isWatched: boolean, isReady: boolean): MissedQuery['silence'] {
+  if (isReady && unansweredMs >= STUCK_AFTER_MS) return 'readyWithoutCount';
+  return isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short';
 }
 
 type Warning = { reason: string; message: string };
