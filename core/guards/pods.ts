@@ -1,4 +1,17 @@
-/** Decides what the leader writes on the pods of a guard, and which of their waits are over. */
+/**
+ * Decides what the leader writes on the pods of a guard, and which of their waits are over. A pod has each key for as long
+ * as its row holds:
+ *
+ * | Key                   | While                                                     | So that                                |
+ * | --------------------- | --------------------------------------------------------- | -------------------------------------- |
+ * | `GUARD_LABEL`         | the guard selects it                                      | the webhook reviews its removal        |
+ * | `HELD_LABEL`          | it may have players, and a drain would have to wait       | the guards' budget refuses that too    |
+ * | `SHARED_VOLUME_LABEL` | its replacement would write to the same volume            | an outage does not refuse its deletion |
+ * | `WAKE_ANNOTATION`     | its owner wants it gone, with a value that keeps changing | the owner tries the deletion again     |
+ *
+ * For example, a Deployment's rollout wants an occupied pod gone, and the webhook refuses. When the wait for its players
+ * ends, the pod loses `HELD_LABEL` and gets a new `WAKE_ANNOTATION`, so its ReplicaSet deletes it at once.
+ */
 import {
   EVICTION_REFUSED_ANNOTATION,
   GUARD_LABEL,

@@ -1,4 +1,11 @@
-/** Decides which image reference each container gets in an update: a new image, or a pin that only restarts it. */
+/**
+ * Decides which image reference each container gets in an update. The kubelet restarts a container only when its reference
+ * changes. So a container gets the template's image if that is new, and otherwise, if it must restart for new inputs, a pin:
+ * another name for the digest that it runs.
+ *
+ * For example, an edit of a ConfigMap turns `game:1` into a pin of `game:1`, and an edit of the image turns it into `game:2`.
+ * An update also takes over the images and restarts that an unfinished earlier one still owes.
+ */
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { containerStatusOf, findContainer, runningContainers } from '../containers.ts';
@@ -48,6 +55,7 @@ function pinTo(image: string, imageID = ''): Pick<ContainerWrite, 'pin' | 'obsta
 
 const STARTING_REASONS: ReadonlySet<string | undefined> = new Set([undefined, 'ContainerCreating', 'PodInitializing']);
 
+/** A new image needs no pin, unless it only returns to the one that still runs. */
 function planRestart(pod: Pod, name: string, image: string | undefined, nowMs: number): Partial<ContainerWrite> {
   const current = findContainer(pod.spec, name)?.image ?? '';
   const status = containerStatusOf(pod, name);
