@@ -80,6 +80,8 @@ export class Holdfast {
     this.#world = world;
     this.connection = new Connection(world);
     this.#protocol = new WriteProtocol(api, this.connection);
+    // As `PlayerPoller.lead` does.
+    this.connection.pods.store.onChange(({ object }) => this.#poller?.records.forgetOutdatedProof(object));
     this.revisions = buildRevisions(draw);
     this.workload = api.update(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
