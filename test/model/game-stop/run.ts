@@ -21,49 +21,37 @@ import { type Draw, drawFor, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
 import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
-import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
-import { checkHook, checkRefusal, findBrokenPromises, type Stop } from './promises.ts';
-import { findEarlyOffer, findTrustInReady, forgetFinishedRestarts } from './readiness.ts';
+import { Judge } from './judge.ts';
+import { checkRefusal } from './promises.ts';
+import { forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
-import { actualStatusOf, isUp, World } from './world.ts';
+import { isUp, World } from './world.ts';
 
 const BUSY_STEPS = 70;
 const MAX_QUIET_STEPS = 200;
 
-/** The kubelet counts a restart only after its back-off, when the game has long been gone. */
-function describeProcess(pod: Pod): string {
-  const { restartCount = 0, state } = actualStatusOf(pod, 'game') ?? {};
-  return `${restartCount}, ${state?.running ? 'running' : 'down'}`;
-}
-
 export class Run {
   readonly world: World;
-  readonly violations: string[] = [];
-  #stops = 0;
-  /** As of the start of the current wave. */
-  #unproven: UnprovenServer[] = [];
   readonly #holdfast: Holdfast;
+  readonly #judge: Judge;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
-  /** By the ID of the claim. */
-  readonly #processAtClaim = new Map<string, string>();
 
   constructor(seed: number, scope: Scope) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random, seed);
     this.world.outageAgeMs = random.pick([0, 280_000, 300_000])!;
     this.#holdfast = new Holdfast(this.world);
-    this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
-    this.#holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
+    this.#judge = new Judge(this.world, this.#holdfast);
     this.#holdfast.onAdmitted = (name) => {
       const pod = this.world.api.objects.get(name) as Pod;
       if (countRoom(pod) > 0) this.#claim(pod);
       else this.#join(pod, 1);
     };
-    this.#holdfast.onUnwarned = (pod) => this.#report('a stop without a count got no Warning', pod);
-    this.#holdfast.onWave = () => {
-      this.#unproven = listUnprovenServers(this.world, this.#holdfast.wanted);
-    };
+  }
+
+  get violations(): string[] {
+    return this.#judge.violations;
   }
 
   /** Returns the draw with only the faults that had an effect, or undefined if no running game was ever stopped. */
@@ -86,7 +74,7 @@ export class Run {
     world.isBadVersion = (pod) => world.draw.sidecar === 'none' && !this.#runsWantedSpec(pod);
     await this.#settle();
     const faults = world.draw.faults.filter((fault) => world.struck.has(fault));
-    return this.#stops === 0 ? undefined : { ...world.draw, faults };
+    return this.#judge.stops === 0 ? undefined : { ...world.draw, faults };
   }
 
   async #settle(): Promise<void> {
@@ -179,7 +167,7 @@ export class Run {
       this.#makeMatch(pod);
       if (this.world.isOpen) this.#join(api.objects.get(pod.metadata.name) as Pod);
       if (this.#draining.has(pod.metadata.uid) && random.chance(0.5))
-        this.#report(checkRefusal(this.world, await this.#holdfast.evict(pod)), pod);
+        this.#judge.report(checkRefusal(this.world, await this.#holdfast.evict(pod)), pod);
     }
     if (this.world.isOpen && hasSdk(this.world)) for (const pod of api.pods) this.#callSdk(pod);
   }
@@ -239,7 +227,7 @@ export class Run {
 
   #claim(pod: Pod, kind = 'match'): void {
     const { api } = this.world;
-    const id = `${kind}-${this.#processAtClaim.size}`;
+    const id = `${kind}-${this.#judge.claimCount}`;
     api.update(pod, buildChangePatch(pod, { claims: [{ id }], unclaims: [] }, api.nowMs));
     this.#recordMatch(pod, id);
   }
@@ -277,7 +265,7 @@ export class Run {
 
   #recordMatch(pod: Pod, id: string): void {
     const server = this.world.serverOf(pod);
-    this.#processAtClaim.set(id, describeProcess(pod));
+    this.#judge.noteClaim(pod, id);
     server.matches.set(id, this.world.api.nowMs);
     server.hadMatch = true;
     this.world.log(`${id} claims ${pod.metadata.name}`);
@@ -295,13 +283,6 @@ export class Run {
     this.world.log(`${id} releases ${pod.metadata.name}`);
   }
 
-  #judgeOffer(before: Pod, after: Pod): void {
-    this.#report(findEarlyOffer(this.world, before, after), after);
-    const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
-    if (ended.some((id) => this.#processAtClaim.get(id) === describeProcess(after)))
-      this.#report('the leader ended a claim whose game has neither exited nor restarted', after);
-  }
-
   /** A waiver and a hook's result hold for one stop. */
   #forgetFinishedStop(pod: Pod): void {
     const { nowMs } = this.world.api;
@@ -310,62 +291,5 @@ export class Run {
     if (getMoveMark(pod) || isPatchPending(pod, nowMs) || this.#draining.has(pod.metadata.uid) || isClosed)
       server.wantedSinceMs ??= nowMs;
     else Object.assign(server, { isWaived: false, hooks: new Map(), attempts: new Map(), wantedSinceMs: undefined });
-  }
-
-  #judge(pod: Pod, after?: Pod): void {
-    this.#judgeProgress(pod, after);
-    this.#judgeStop(pod, after);
-    this.world.noteWrite(pod, after);
-  }
-
-  #judgeProgress(pod: Pod, after?: Pod): void {
-    const { acting, workload } = this.#holdfast;
-    if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
-    const isLabelOnly =
-      after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
-    const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
-    if (unexcused.length > 0) this.#report(`a further server was updated in spite of ${unexcused.join()}`, pod);
-    if (breaksBudget(this.world, workload, pod, after)) this.#report('the budget was exceeded', pod);
-    const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
-    this.#report(write && findTrustInReady(this.world, workload, write), pod);
-  }
-
-  #report(violation: string | undefined, pod: Pod): void {
-    if (violation === undefined) return;
-    this.violations.push(violation);
-    this.world.log(`BROKEN: ${violation}: ${JSON.stringify(pod)}`);
-  }
-
-  #judgeStop(pod: Pod, after?: Pod): void {
-    const needed = this.world.draw.players === 'named' ? ['game'] : ['game', 'side'];
-    const isStop = isUp(pod, 'game') && needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)));
-    const isFirstPatch = after !== undefined && revisionOf(after) !== revisionOf(pod);
-    if (isFirstPatch) this.world.serverOf(pod).isHookSettled = false;
-    if (!isStop && !isFirstPatch) return;
-    const stop = {
-      ...this.#describe(pod),
-      isLaterStep: after !== undefined && !isFirstPatch,
-      isOutdated: revisionOf(pod) !== this.#holdfast.wanted,
-    };
-    if (isStop) this.#checkStop(stop);
-    // A first patch may stop nothing, as when it delivers configuration. A game that is down has no hook to lose.
-    if (after === undefined || imagePatchOf(after)?.pending === undefined) return;
-    this.world.serverOf(pod).isHookSettled = isStop || !isUp(pod, 'game') || checkHook(this.world, stop) === undefined;
-  }
-
-  #checkStop(stop: Stop): void {
-    const { pod } = stop;
-    this.#stops += 1;
-    if (this.world.draw.players !== 'none' && typeof this.world.serverOf(pod).lastCheck !== 'number')
-      this.#holdfast.expectWarning(pod);
-    for (const broken of findBrokenPromises(this.world, stop)) this.#report(`${stop.cause}: ${broken}`, pod);
-    this.world.serverOf(pod).players = [];
-  }
-
-  #describe(pod: Pod): Stop {
-    const acting = this.#holdfast.acting!;
-    if (acting === 'eviction') return { pod, cause: acting, isHotPatch: false };
-    if (acting.act !== 'delete') return { pod, cause: 'restart', isHotPatch: 'isHot' in acting };
-    return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn', isHotPatch: false };
   }
 }

@@ -1,0 +1,113 @@
+/** Checks each write of a run against the promises. */
+import { isDeepStrictEqual } from 'node:util';
+import { listClaimIds } from '../../../core/claims/matches.ts';
+import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Holdfast } from './holdfast.ts';
+import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
+import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
+import { findEarlyOffer, findTrustInReady } from './readiness.ts';
+import { actualStatusOf, isUp, type World } from './world.ts';
+
+/** The kubelet counts a restart only after its back-off, when the game has long been gone. */
+function describeProcess(pod: Pod): string {
+  const { restartCount = 0, state } = actualStatusOf(pod, 'game') ?? {};
+  return `${restartCount}, ${state?.running ? 'running' : 'down'}`;
+}
+
+export class Judge {
+  readonly violations: string[] = [];
+  /** How often a running game was stopped. */
+  stops = 0;
+  readonly #world: World;
+  readonly #holdfast: Holdfast;
+  /** As of the start of the current wave. */
+  #unproven: UnprovenServer[] = [];
+  /** By the ID of the claim. */
+  readonly #processAtClaim = new Map<string, string>();
+
+  constructor(world: World, holdfast: Holdfast) {
+    this.#world = world;
+    this.#holdfast = holdfast;
+    world.api.onPodWrite = (before, after) => this.#judgeWrite(before, after);
+    holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
+    holdfast.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
+    holdfast.onWave = () => {
+      this.#unproven = listUnprovenServers(world, holdfast.wanted);
+    };
+  }
+
+  get claimCount(): number {
+    return this.#processAtClaim.size;
+  }
+
+  noteClaim(pod: Pod, id: string): void {
+    this.#processAtClaim.set(id, describeProcess(pod));
+  }
+
+  #judgeOffer(before: Pod, after: Pod): void {
+    this.report(findEarlyOffer(this.#world, before, after), after);
+    const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
+    if (ended.some((id) => this.#processAtClaim.get(id) === describeProcess(after)))
+      this.report('the leader ended a claim whose game has neither exited nor restarted', after);
+  }
+
+  #judgeWrite(pod: Pod, after?: Pod): void {
+    this.#judgeProgress(pod, after);
+    this.#judgeStop(pod, after);
+    this.#world.noteWrite(pod, after);
+  }
+
+  #judgeProgress(pod: Pod, after?: Pod): void {
+    const { acting, workload } = this.#holdfast;
+    if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
+    const isLabelOnly =
+      after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
+    const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
+    if (unexcused.length > 0) this.report(`a further server was updated in spite of ${unexcused.join()}`, pod);
+    if (breaksBudget(this.#world, workload, pod, after)) this.report('the budget was exceeded', pod);
+    const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
+    this.report(write && findTrustInReady(this.#world, workload, write), pod);
+  }
+
+  report(violation: string | undefined, pod: Pod): void {
+    if (violation === undefined) return;
+    this.violations.push(violation);
+    this.#world.log(`BROKEN: ${violation}: ${JSON.stringify(pod)}`);
+  }
+
+  #judgeStop(pod: Pod, after?: Pod): void {
+    const needed = this.#world.draw.players === 'named' ? ['game'] : ['game', 'side'];
+    const isStop = isUp(pod, 'game') && needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)));
+    const isFirstPatch = after !== undefined && revisionOf(after) !== revisionOf(pod);
+    if (isFirstPatch) this.#world.serverOf(pod).isHookSettled = false;
+    if (!isStop && !isFirstPatch) return;
+    const stop = {
+      ...this.#describe(pod),
+      isLaterStep: after !== undefined && !isFirstPatch,
+      isOutdated: revisionOf(pod) !== this.#holdfast.wanted,
+    };
+    if (isStop) this.#checkStop(stop);
+    // A first patch may stop nothing, as when it delivers configuration. A game that is down has no hook to lose.
+    if (after === undefined || imagePatchOf(after)?.pending === undefined) return;
+    this.#world.serverOf(pod).isHookSettled =
+      isStop || !isUp(pod, 'game') || checkHook(this.#world, stop) === undefined;
+  }
+
+  #checkStop(stop: Stop): void {
+    const { pod } = stop;
+    this.stops += 1;
+    if (this.#world.draw.players !== 'none' && typeof this.#world.serverOf(pod).lastCheck !== 'number')
+      this.#holdfast.expectWarning(pod);
+    for (const broken of findBrokenPromises(this.#world, stop)) this.report(`${stop.cause}: ${broken}`, pod);
+    this.#world.serverOf(pod).players = [];
+  }
+
+  #describe(pod: Pod): Stop {
+    const acting = this.#holdfast.acting!;
+    if (acting === 'eviction') return { pod, cause: acting, isHotPatch: false };
+    if (acting.act !== 'delete') return { pod, cause: 'restart', isHotPatch: 'isHot' in acting };
+    return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn', isHotPatch: false };
+  }
+}
