@@ -13,9 +13,6 @@ export const emulatedDevicesOf = ({ diskBus, network }: ComputeNodeSpec): Emulat
   networkModel: network.model === 'Virtio' ? undefined : network.model,
 });
 
-export const hasEmulatedDevices = (spec: ComputeNodeSpec): boolean =>
-  Object.values(emulatedDevicesOf(spec)).some((device) => device !== undefined);
-
 /** The spec with the devices that `machine` has, whatever change is pending. */
 export const withDevicesOf = (spec: ComputeNodeSpec, { diskBus, networkModel }: EmulatedDevices): ComputeNodeSpec => ({
   ...spec,

@@ -123,7 +123,7 @@ function recoveryOutcome(vm: ComputeNode, { uid, sequence }: Omit<AcceptedComman
   const { recovery, phase, power, placement } = status;
   const { cause, request, stage } = restoreStateOf(vm);
   if (metadata.uid !== uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
-  if (recovery === undefined) return { failure: 'its status has no field recovery. Upgrade the ComputeNode CRD' };
+  if (recovery === undefined) return { failure: 'its status has lost the request' };
   if (recovery.sequence > sequence) return { failure: 'a later request replaced this one' };
   if (recovery.phase === 'Cancelled' && recovery.message !== undefined) return { failure: printable(recovery.message) };
   if (recovery.phase === 'Cancelled' && cause === 'nodeLost' && placement?.node === recovery.node)

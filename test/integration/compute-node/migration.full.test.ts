@@ -170,19 +170,11 @@ test('the claims of a VM are never in two pods, and its root claim is replaced',
   ).toBe(`persistentvolumeclaim/data\npersistentvolumeclaim/${podName}\n`);
 });
 
-test('a target that has lost its storage gets no VM, and a CRD without the key of the target stops no migration', async () => {
+test('a target that has lost its storage gets no VM', async () => {
   await createVm('db', behaving('wiped'));
   await command('db', 'migrate');
   const migration = { phase: 'Failed', reason: 'TargetDiskLost', targetKey: 'first' };
   await plane.whenStatus('db', { phase: 'Running', placement: { node: 'node-1' }, migration });
-
-  const path = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/migration/properties/targetKey';
-  const crd = 'crd/computenodes.compute.holdfast.dev';
-  await plane.kubectl('patch', crd, '--type=json', '-p', JSON.stringify([{ op: 'remove', path }]));
-  await poll(async () => (await plane.findVm('db'))?.status?.migration?.targetKey).toBeUndefined();
-  await plane.patchVm('db', { podLabels: null });
-  await command('db', 'migrate');
-  await plane.whenStatus('db', { placement: { node: 'node-2' }, migration: { phase: 'Completed' } });
 });
 
 test('a migration in doubt ends only by force, once the target is fenced and its pod is gone', async () => {
