@@ -2,9 +2,8 @@
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import { API_VERSION, HOLDFAST_API_VERSION } from '../../crds/api.ts';
-import type { GameDeployment } from '../../crds/game-deployment.ts';
-import { GAME_PORTS, Player } from '../../tools/devstack/arena/client.ts';
+import { API_VERSION } from '../../crds/api.ts';
+import { Player } from '../../tools/devstack/arena/client.ts';
 import { gameImage } from '../../tools/devstack/arena/image.ts';
 import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
 import { publishShop } from '../../tools/devstack/gateway/shop.ts';
@@ -32,6 +31,7 @@ import {
 } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
+import { startWaitingGuard } from './guards/plain.ts';
 import { Shop } from './shop.ts';
 import { MeshedVm, RESTRICTIONS, restrictHoldfast, restrictShop, restrictWorkloads } from './strict/installation.ts';
 import { expectAccessByPortForward, tryTemporalPorts } from './temporal.ts';
@@ -149,35 +149,10 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
   });
 
   test.concurrent('a PlayerGuard keeps the player of a plain Deployment through an update', async () => {
-    const { metadata, spec } = gameWorkload('plain') as GameDeployment;
-    const { selector, template } = spec;
-    const strategy = { type: 'Recreate' };
-    const players = { protocol: 'HTTP', port: GAME_PORTS.admin };
-    await cluster.apply({
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata,
-      spec: { selector, template, strategy },
-    });
-    await cluster.apply({
-      apiVersion: HOLDFAST_API_VERSION,
-      kind: 'PlayerGuard',
-      metadata,
-      spec: { selector, players },
-    });
-    const readStatus = async () => (await cluster.get('playerguard/plain')).status;
-    await eventually('the server has answered', readStatus, { until: (status) => status.players === 0 });
-    const [pod] = await podsOf(cluster, 'plain');
-    const player = await Player.connect(cluster.stack, pod!.status!.podIP!);
-    expect(await player.send('version')).toBe('1');
-    await cluster.setImage('deployment/plain', gameImage(2));
-    const waiting = await eventually('the update waits', readStatus, {
-      until: (status) => status.waiting === 'Update',
-    });
-    expect(waiting.conditions).toMatchObject([{ type: 'Protected', status: 'True' }]);
+    const { pod, player } = await startWaitingGuard(cluster);
     expect(await player.send('version')).toBe('1');
     player.close();
-    await waitForRemoval(cluster, pod!.metadata.name);
+    await waitForRemoval(cluster, pod.metadata.name);
   });
 
   test.concurrent('a VM boots, and keeps its data, pod and address through a stop and a start', async ({ expect }) => {

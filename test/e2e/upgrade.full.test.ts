@@ -1,12 +1,16 @@
 /** `helm upgrade` from the latest release and `helm rollback` to it, on a real node. The tests depend on their order. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { Claim } from '../../apps/client/claims/describe.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Server } from '../../examples/arena/matchmaker.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
+import { Player } from '../../tools/devstack/arena/client.ts';
 import { publishGameServer } from '../../tools/devstack/arena/image.ts';
+import { publishCachedImages } from '../../tools/devstack/images/cached.ts';
 import { startDevstack } from '../../tools/devstack/stack.ts';
 import type { GuestVm } from '../../tools/devstack/vm/guest-vm.ts';
-import { publishVmImages } from '../../tools/devstack/vm/images.ts';
+import { publishVmImages, VM_IMAGES } from '../../tools/devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import { publishLatestRelease, releasedImage } from '../../tools/rehearsal/release-build.ts';
 import { aManifest } from '../integration/plan/fixture.ts';
@@ -16,6 +20,8 @@ import { commandsFor } from '../support/commands.ts';
 import { readDowngradeCommand } from '../support/downgrade.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { SKIRMISH_IMAGE } from './agones-sdk/image.ts';
+import { fleetOf, type Game, join, readGuideFleet } from './agones-sdk/steps.ts';
 import {
   ARENA,
   type ChartFixture,
@@ -26,11 +32,14 @@ import {
   SYSTEM,
   startPausedCanary,
 } from './chart.ts';
+import { podsOf } from './fixture.ts';
+import { waitForRemoval } from './fleet.ts';
+import { readGuard, startWaitingGuard } from './guards/plain.ts';
 import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from './images.ts';
 import { bootVm, expectDataToSurvive } from './vm/fixture.ts';
 
 const WAIT = ['--wait', '--timeout=10m'];
-const VALUES = { ...CHART_IMAGE_VALUES, vm: { enabled: true, ...VM_VALUES } };
+const VALUES = { ...CHART_IMAGE_VALUES, agonesSdk: { enabled: true }, vm: { enabled: true, ...VM_VALUES } };
 const ROLLOUT = 'gamedeployment/default/arena/rollout';
 
 const isReleased = ({ spec }: Pod) => spec.containers[0]?.image?.startsWith('release/') === true;
@@ -52,12 +61,40 @@ async function installRelease({ stack, helm }: ChartFixture): Promise<void> {
   await helm(['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT], values);
 }
 
+/** Returns a match whose game uses the Agones SDK. */
+async function startSdkMatch(cluster: ChartFixture, data: string): Promise<Game> {
+  await cluster.apply(readGuideFleet('gRPC'));
+  const claim = () =>
+    cluster.holdfast('claim', `gd/${fleetOf('gRPC')}`, `--id=${data}`, `--data=${data}`, '-o', 'json');
+  const { pod, addresses, ports }: Claim = JSON.parse(await eventually('the fleet gives a server', claim));
+  const { address: host } = addresses.find(({ type }) => type === 'InternalIP')!;
+  const game = await join(cluster.stack, { pod, host, port: ports.players! } as Server);
+  await game.waitForMatch(data);
+  return game;
+}
+
+/** Changes if the pod of a game is replaced, or if any of its containers restarts. */
+async function listContainers(cluster: ChartFixture): Promise<string[]> {
+  const pods = await Promise.all(['arena', 'plain', fleetOf('gRPC')].map((app) => podsOf(cluster, app)));
+  return pods
+    .flat()
+    .flatMap(({ metadata, status }) =>
+      [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map(
+        ({ containerID }) => `${metadata.name} ${containerID}`,
+      ),
+    );
+}
+
 describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real node`, () => {
   const cluster = {} as ChartFixture;
   let client: KubernetesClient;
   let original: Awaited<ReturnType<typeof readMatches>>;
   let temporal: Awaited<ReturnType<typeof readTemporal>>;
   let vm: GuestVm;
+  let bootId: string;
+  let guarded: Awaited<ReturnType<typeof startWaitingGuard>>;
+  let match: Game;
+  let containers: string[];
 
   const listControllers = async (): Promise<Pod[]> =>
     (await cluster.get('pods', SYSTEM, '--selector=app.kubernetes.io/component=controller')).items;
@@ -67,17 +104,35 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     });
   const readLeader = async (): Promise<string> =>
     (await cluster.get('lease/holdfast', SYSTEM)).metadata.annotations['holdfast.dev/leader-version'];
+  const waitForAgentImage = (name: string) =>
+    eventually(`the VM runs ${name}`, () => vm.pod(), {
+      until: ({ status }) =>
+        [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(
+          ({ image, state }) => state?.running && image?.includes(name),
+        ),
+    });
   const losePod = () => timeLostPod({ cluster: client }, 'lobby');
 
   beforeAll(async () => {
     const stack = await startDevstack({ realNodes: 1, components: [] });
     Object.assign(cluster, { stack }, commandsFor(stack.env));
     client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent: 'upgrade-test' });
-    await Promise.all([publishChartImages(stack), publishVmImages(stack)]);
+    await Promise.all([
+      publishChartImages(stack),
+      publishVmImages(stack),
+      publishCachedImages(stack.env.DEVSTACK_REGISTRY, [SKIRMISH_IMAGE]),
+    ]);
     await Promise.all([installRelease(cluster), publishGameServer(stack, 1), publishGameServer(stack, 2)]);
     // No node takes these pods, so that losing them costs the kubelet nothing.
     await cluster.apply(aManifest('lobby', { spec: { replicas: 1 }, podSpec: { nodeSelector: { pool: 'none' } } }));
-    original = await startPausedCanary(cluster);
+    [original, guarded, match, vm] = await Promise.all([
+      startPausedCanary(cluster),
+      startWaitingGuard(cluster),
+      startSdkMatch(cluster, 'before'),
+      bootVm(cluster, 'db'),
+    ]);
+    bootId = await vm.bootId();
+    containers = await listContainers(cluster);
     temporal = await readTemporal(cluster);
   });
   afterAll(async () => {
@@ -127,9 +182,27 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     expect(await readLeader()).not.toContain(`${LATEST_RELEASE.version} `);
   });
 
+  test('it keeps a paused canary, a waiting guard, a claimed pod with the Agones SDK and a running VM', async () => {
+    await waitForAgentImage(VM_IMAGES.agent);
+    expect(await vm.waitForBoot()).toBe(bootId);
+    await cluster.waitFor(ARENA, 'Paused');
+
+    // Only the new controller can have counted a second player.
+    const players = [guarded.player, await Player.connect(cluster.stack, guarded.pod.status!.podIP!)];
+    await expect.poll(() => readGuard(cluster)).toMatchObject({ players: 2, waiting: 'Update' });
+    for (const player of players) expect(await player.send('version')).toBe('1');
+    expect(await match.call('get')).toMatchObject({ state: 'Allocated', annotations: { data: 'before' } });
+    expect(await listContainers(cluster)).toEqual(containers);
+
+    for (const player of players) player.close();
+    await waitForRemoval(cluster, guarded.pod.metadata.name);
+    await match.call('shutdown');
+    await waitForRemoval(cluster, match.pod);
+    match = await startSdkMatch(cluster, 'after');
+  });
+
   test('helm rollback keeps a guest running and a canary paused', async () => {
-    vm = await bootVm(cluster, 'db');
-    const before = { bootId: await vm.bootId(), matches: await readMatches(cluster) };
+    const before = { bootId, matches: await readMatches(cluster) };
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
     await waitForControllers('release/');
     await expect.poll(readLeader).toContain(`${LATEST_RELEASE.version} `);
@@ -138,12 +211,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     await cluster.exec('in-cluster', ['env', ...env, 'sh', '-c', readDowngradeCommand().command]);
     await expect.poll(async () => (await readTemporal(cluster)).runId).not.toBe(temporal.runId);
     await losePod();
-    await eventually('the VM runs the released agent', () => vm.pod(), {
-      until: ({ status }) =>
-        [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(
-          ({ image, state }) => state?.running && image?.includes('release/vm-agent'),
-        ),
-    });
+    await waitForAgentImage('release/vm-agent');
     await cluster.waitFor(ARENA, 'Paused');
     expect({ bootId: await vm.waitForBoot(), matches: await readMatches(cluster) }).toEqual(before);
   });
