@@ -70,7 +70,7 @@ export const BLOCKER_REASONS = {
   MoveRefused: { ...RETRIED, hasOwnEvent: true, label: 'Update refused' },
   FailedScale: DEGRADED,
   HostPortUnavailable: WAIT,
-  /** Only a notice, because other nodes take the pods. Not `isRoutine`: 0.4.0 would replay such a history differently. */
+  /** Only a notice, because other nodes take the pods. Not `isRoutine`: recorded histories would replay differently. */
   NodeFailing: { ...WAIT, degrades: true },
   FleetFull: { ...WAIT, isRoutine: true, stopsClock: true },
   /** The rollout answers it by starting the step again. */

@@ -57,7 +57,7 @@ const workloadRoute = (kind: RolloutKind, retryPulls: RetryPulls): CommandRoute 
     ...toCommandInput(command),
     pod: command.spec.pod,
     withdraw: command.spec.withdraw || undefined,
-    // The controller checks `spec.revision`. With that field alone, `resume` passes a failed hook, as it did in 0.3.0.
+    // The controller checks `spec.revision`. With that field alone, `resume` passes a failed hook.
     revision: command.spec.unlessFailed ? command.spec.revision : undefined,
   }),
   async deliver(channel, key, verb, input) {

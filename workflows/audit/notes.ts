@@ -3,7 +3,8 @@
  * shows that whole, and without a worker. The timer is sent with the workflow task, so it needs no call of its own.
  */
 import { CancellationScope, deprecatePatch, sleep } from '@temporalio/workflow';
-import { NOTE_TIMER_MS, NOTES_PATCH, toSummary } from '../../core/audit/text.ts';
+import { NOTES_PATCH } from '../../core/audit/old-formats.ts';
+import { NOTE_TIMER_MS, toSummary } from '../../core/audit/text.ts';
 
 /**
  * Adds the marker that `holdfast audit` takes as the start of a run's notes. Only the first call counts. Recorded histories

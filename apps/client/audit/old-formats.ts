@@ -2,7 +2,7 @@
  * Tells where the notes of a history begin. Releases before 0.6.0 wrote none, so the audit describes their commands from
  * the signals and updates. A run that was open at that upgrade has notes from its patch marker on.
  */
-import { NOTES_PATCH } from '../../../core/audit/text.ts';
+import { NOTES_PATCH } from '../../../core/audit/old-formats.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { decode } from './event-facts.ts';
 import type { HistoryEvent } from './types.ts';
