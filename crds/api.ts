@@ -175,7 +175,7 @@ export const WITHOUT_TEMPORAL_ANNOTATION = 'holdfast.dev/without-temporal';
 /** `<cause> <holder>`, for `holdfast doctor`, whose user may have no route to Temporal. Every user can read it, so it has no error text. */
 export const TEMPORAL_PROBLEM_ANNOTATION = 'holdfast.dev/temporal-problem';
 export type TemporalCause = 'Database' | 'OtherCluster';
-/** `<version> <holder>`. A released Lease keeps the version, unless 0.4.0 has released it. */
+/** `<version> <holder>`. A released Lease keeps the version. */
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 /** The objects whose statuses miss something. `core/outcome/stale-statuses.ts` has the format. */
 export const STALE_STATUSES_ANNOTATION = 'holdfast.dev/doubts';

@@ -2,7 +2,15 @@
 
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { BCS_LOCKS } from '../core/installation/confinement.ts';
-import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
+import { describeTooOld } from '../core/installation/versions.ts';
+import {
+  API_GROUP,
+  GAME_DEPLOYMENT,
+  GAME_STATEFUL_SET,
+  HOOK_RUN,
+  HOOK_TEMPLATE,
+  VERSION_ANNOTATION,
+} from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
@@ -48,13 +56,17 @@ export async function readClusterUid(client: KubernetesClient): Promise<string> 
   }
 }
 
-/** @throws UserFacingError that names the missing CRDs. */
+/** @throws UserFacingError if CRDs are missing or too old. */
 export async function checkCrdsInstalled(client: KubernetesClient): Promise<void> {
   const names = KINDS.map(({ plural }) => `${plural}.${API_GROUP}`);
   const found = await Promise.all(names.map((name) => find(client, customResourceDefinitions, { name })));
   const missing = names.filter((_, index) => found[index] === 'notFound');
-  if (missing.length === 0) return;
-  throw new UserFacingError(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
+  if (missing.length > 0)
+    throw new UserFacingError(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
+  for (const crd of found) {
+    const tooOld = typeof crd === 'object' && describeTooOld('CRDs', crd.metadata.annotations?.[VERSION_ANNOTATION]);
+    if (tooOld) throw new UserFacingError(tooOld);
+  }
 }
 
 /** With a list of namespaces, the chart grants this only if BCS's namespace exists. A refused read would alarm an auditor. */

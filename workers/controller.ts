@@ -83,7 +83,7 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   const client = withWriteTimer(openCluster(config, shutdown, createThrottleLog(log)), metrics.writeListeners);
   const { namespaces } = config;
   const served = namespaces && new ServedNamespaces({ client, log }, namespaces);
-  const clusterUid = await waitForCluster(() => checkCluster(client, config, served), state, log, shutdown.signal);
+  const clusterUid = await waitForCluster(() => checkCluster(client, config, log, served), state, log, shutdown.signal);
   if (served !== undefined) shutdown.add(served.start());
   const sharedCaches = new Caches({ client, log, metrics, namespaces, served }, shutdown.signal);
   shutdown.add(() => sharedCaches.stop());
@@ -208,13 +208,14 @@ async function waitForCluster(check: () => Promise<string>, state: HealthState, 
 async function checkCluster(
   client: KubernetesClient,
   config: ControllerConfig,
+  log: Logger,
   served?: ServedNamespaces,
 ): Promise<string> {
   const clusterUid = await readClusterUid(client);
   await checkCrdsInstalled(client);
   if (served === undefined || (await mayReadLeaderLocks(client))) await checkLeaderLocks(client, Date.now());
   await served?.checkAll();
-  await checkLeaseAccess(client, config.leaderElectionNamespace);
+  await checkLeaseAccess(client, config.leaderElectionNamespace, log);
   return clusterUid;
 }
 

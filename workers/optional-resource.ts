@@ -1,10 +1,8 @@
-/** An installation from an earlier release lacks the newer CRDs and their permissions. */
+/** Resources that a cluster may lack, such as those of the Gateway API. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
-import type { ObjectStore } from '../kubernetes/store.ts';
-import type { FeatureContext, FeaturePorts } from './feature.ts';
+import type { FeaturePorts } from './feature.ts';
 
 const INSTALL_CHECK_INTERVAL_MS = 15_000;
 
@@ -31,17 +29,4 @@ export async function waitUntilInstalled(ports: FeaturePorts, type: ResourceType
   );
   do await delay(INSTALL_CHECK_INTERVAL_MS, undefined, { signal });
   while (await isMissing(ports, type, signal));
-}
-
-/** The loop of a feature that fills `store` once the resource is installed. */
-export function fillOnceInstalled<T extends KubernetesObject>(
-  { ports, caches }: Pick<FeatureContext, 'ports' | 'caches'>,
-  type: ResourceType<T>,
-  store: ObjectStore<T>,
-): (signal: AbortSignal) => Promise<void> {
-  return (signal) =>
-    waitUntilInstalled(ports, type, signal).then(
-      () => caches.fill(type, store),
-      () => undefined,
-    );
 }

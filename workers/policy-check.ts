@@ -80,7 +80,7 @@ export class PolicyCheck {
       const { spec }: PolicyObject = await client.get(admissionPolicyBindings, this.#ref, { signal });
       this.isMissing = !enforcesPolicy(spec, this.#ref.name);
     } catch (error) {
-      // A role that may not read the policy is older than it.
+      // Nothing may rely on a policy that cannot be read.
       if (!isApiError(error, 'notFound', 'forbidden')) throw error;
       this.isMissing = true;
     }

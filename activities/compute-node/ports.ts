@@ -26,7 +26,6 @@ export interface VmPorts extends CommandHistoryPorts, Pick<RecorderPorts, 'clien
   /** The only namespaces that are served. Undefined for all. */
   servedNamespaces: readonly string[] | undefined;
   computeNodes: StoreReader<ComputeNode>;
-  /** These three are empty until their CRDs are installed. */
   backups: StoreReader<ComputeNodeBackup>;
   repositories: StoreReader<ComputeBackupRepository>;
   schedules: StoreReader<ComputeBackupSchedule>;

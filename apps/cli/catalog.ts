@@ -107,10 +107,6 @@ const SERVERS: readonly CommandModule[] = [
     summaries: { 'argocd-watcher': 'End Argo CD syncs that a later commit supersedes' },
     load: async () => (await import('./argocd.ts')).addArgoCdWatcherCommand,
   },
-  {
-    summaries: { 'admission-certificate': undefined },
-    load: async () => (await import('./admission.ts')).addAdmissionCertificateCommand,
-  },
   { summaries: { setup: undefined }, load: async () => (await import('./setup.ts')).addSetupCommand },
   { summaries: { 'end-job': undefined }, load: async () => (await import('./setup.ts')).addEndJobCommand },
 ];

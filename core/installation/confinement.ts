@@ -28,8 +28,5 @@ export const servedKeyOf = ({ metadata }: KubernetesObject): string => metadata.
 export const formatServed = (keys: readonly string[] | undefined, holder: string): string | undefined =>
   keys && `${keys.join()} ${holder}`;
 
-/** An older release leaves the annotation of its predecessor, so it counts only if it names the holder. */
-export function parseServed(text: string | undefined, holder: string): ReadonlySet<string> | undefined {
-  const [keys = '', ...author] = text?.split(' ') ?? [];
-  return text !== undefined && author.join(' ') === holder ? new Set(keys.split(',')) : undefined;
-}
+export const parseServed = (text: string | undefined): ReadonlySet<string> | undefined =>
+  text === undefined ? undefined : new Set(text.split(' ')[0]?.split(','));

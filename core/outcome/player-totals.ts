@@ -44,8 +44,8 @@ export function formatServerPlayers(totals: readonly PlayerTotal[], holder: stri
   return entries.length === 0 || holder === '' ? undefined : `${entries.join()} ${holder}`;
 }
 
-export function parsePlayerTotals(text: string | undefined, holder: string): PublishedTotals | undefined {
-  const entries = listEntries(text, holder)?.flatMap((entry) => {
+export function parsePlayerTotals(text: string | undefined): PublishedTotals | undefined {
+  const entries = listEntries(text)?.flatMap((entry) => {
     const [, key, count, silent] = /^([^:]+):(\d+):(\d+)$/.exec(entry) ?? [];
     return key === undefined ? [] : [[key, { count: Number(count), silentServers: Number(silent) }] as const];
   });
@@ -53,16 +53,12 @@ export function parsePlayerTotals(text: string | undefined, holder: string): Pub
 }
 
 /** By `shortUidOf`. */
-export function parseServerPlayers(text: string | undefined, holder: string): ReadonlyMap<string, number> | undefined {
-  const entries = listEntries(text, holder)?.flatMap((entry) => {
+export function parseServerPlayers(text: string | undefined): ReadonlyMap<string, number> | undefined {
+  const entries = listEntries(text)?.flatMap((entry) => {
     const [, key, players] = /^([^:]+):(\d+)$/.exec(entry) ?? [];
     return key === undefined ? [] : [[key, Number(players)] as const];
   });
   return entries && new Map(entries);
 }
 
-/** An older release leaves the annotation of its predecessor, so it counts only if it names the holder. */
-function listEntries(text: string | undefined, holder: string): string[] | undefined {
-  const [entries, ...author] = text?.split(' ') ?? [];
-  return author.join(' ') === holder ? entries?.split(',') : undefined;
-}
+const listEntries = (text: string | undefined): string[] | undefined => text?.split(' ')[0]?.split(',');

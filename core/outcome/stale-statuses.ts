@@ -33,10 +33,8 @@ export function formatStaleStatuses(staleStatuses: readonly StaleStatus[], holde
   return `${contradicted.length > MAX_STALE_STATUSES ? '*' : contradicted.join()} ${draining.join()} ${holder}`;
 }
 
-/** A release before 0.6.0 leaves the annotation of its predecessor, so it counts only if it names the holder. */
-export function parseStaleStatuses(text: string | undefined, holder: string): PublishedStaleStatuses {
-  const [contradicted = '', draining = '', ...author] = text?.split(' ') ?? [];
-  if (author.join(' ') !== holder) return NO_STALE_STATUSES;
+export function parseStaleStatuses(text = ''): PublishedStaleStatuses {
+  const [contradicted = '', draining = ''] = text.split(' ');
   const toSet = (keys: string): Set<string> => new Set(keys.split(',').filter(Boolean));
   return { contradicted: contradicted === '*' ? 'all' : toSet(contradicted), draining: toSet(draining) };
 }

@@ -175,11 +175,6 @@ const CLAIM_VALIDATIONS = [
     message: `The pod cannot be joined: it is terminating, or has the label ${OPEN_LABEL}.`,
     reason: 'Invalid',
   },
-  // The leader removes old data before it offers a pod, but a leader of 0.4.0 does not.
-  forNewClaims(
-    `${isAbsent(data)} || ${data('object')} != ${data('oldObject')}`,
-    `The pod cannot be claimed: it still has the annotation ${CLAIM_DATA_ANNOTATION} of an earlier claim.`,
-  ),
   {
     expression: `${isUnchanged(data)} || size(bytes(${data('object')}.orValue(""))) <= ${MAX_CLAIM_DATA_BYTES}`,
     message: `The annotation ${CLAIM_DATA_ANNOTATION} may have at most ${MAX_CLAIM_DATA_BYTES} bytes.`,

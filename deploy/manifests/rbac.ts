@@ -146,7 +146,7 @@ export function rule(group: string, resources: string[], verbs: string[]): Polic
 
 /**
  * The controller's Namespace, ServiceAccount, roles and bindings. The rules of both features are part of the main role,
- * as in earlier releases: an upgrade that moved them to another would withdraw them for a moment.
+ * so that a repeated `holdfast install` without a feature withdraws them.
  */
 export function rbacObjects({ jobHooks = true, agonesSdk = true } = {}): KubernetesObject[] {
   const election = { name: `${NAME}-leader-election`, namespace: NAMESPACE };

@@ -10,7 +10,7 @@ const SECRETS_PER_POLICY = 16;
 
 /**
  * `list` stands for the three verbs that read. A Release sends `resume` only on a user's command and `promote` only in a
- * rollback, and the roles of authors that were written for 0.3.0 have neither.
+ * rollback, so its author needs neither.
  */
 const UNCHECKED_VERBS: readonly string[] = ['get', 'watch', 'resume', 'promote'];
 

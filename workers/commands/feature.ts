@@ -9,9 +9,8 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
 import { type Key, startLoop } from '../reconcile-loop.ts';
-import { onEveryReplica, onLeader } from '../tasks.ts';
+import { onLeader } from '../tasks.ts';
 import { type AttemptPorts, attemptCommand } from './attempt.ts';
 import { createRuns, type Runs } from './runs.ts';
 
@@ -29,17 +28,14 @@ const targetOf = ({ metadata: { namespace }, spec: { target } }: Command): Key =
 const indexKeyOf = ({ kind, name }: Key): string => `${kind}/${name}`;
 
 export function setUpCommands({ ports, caches }: FeatureContext): Feature {
-  const store = caches.createStore<Command>({
+  const store = caches.watch(commands, {
     indexes: {
       [TARGET_INDEX]: (command) => [indexKeyOf(targetOf(command))],
     },
   });
   let runs: Runs | undefined;
   return {
-    tasks: [
-      onEveryReplica('optional-watches', fillOnceInstalled({ ports, caches }, commands, store)),
-      onLeader('commands', () => startDelivery({ ...ports, store, runs: () => runs })),
-    ],
+    tasks: [onLeader('commands', () => startDelivery({ ...ports, store, runs: () => runs }))],
     workers({ client }) {
       runs = createRuns({ ...ports, temporal: client });
       const findCached = (namespace: string, uid?: string): Command | undefined => store.in(namespace).getByUid(uid);

@@ -23,9 +23,8 @@ import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { computeDisks, namespaces } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { FeatureContext } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
 import { startLoop } from '../reconcile-loop.ts';
-import { onEveryReplica, onLeader, type Task } from '../tasks.ts';
+import { onLeader, type Task } from '../tasks.ts';
 import { eraseDiscardedClaims } from './discarded-claims.ts';
 import { canSeeHolders, type DiskExpiryPorts, expireDisks, findListed } from './disk-expiry.ts';
 
@@ -35,23 +34,15 @@ export interface DiskSyncPorts extends DiskExpiryPorts {
   computeClusters: StoreReader<ComputeCluster>;
 }
 
-/** An upgraded cluster may lack the CRD or the permissions. Nothing is written until it has them. */
 export function setUpComputeDisks(
-  { caches, ports: shared }: FeatureContext,
+  { caches }: FeatureContext,
   vmPorts: Omit<DiskSyncPorts, 'computeDisks' | 'namespaces'>,
 ): Task[] {
   const stores = {
-    computeDisks: caches.createStore<ComputeDisk>(),
-    namespaces: caches.createStore({ trim: trimNamespace }),
-  };
-  const fillStores = (): void => {
-    caches.fill(computeDisks, stores.computeDisks, { alsoIn: SYSTEM_NAMESPACE });
-    caches.fill(namespaces, stores.namespaces);
+    computeDisks: caches.watch(computeDisks, { alsoIn: SYSTEM_NAMESPACE }),
+    namespaces: caches.watch(namespaces, { trim: trimNamespace }),
   };
   return [
-    onEveryReplica('optional-watches', (signal) =>
-      waitUntilInstalled(shared, computeDisks, signal).then(fillStores, () => undefined),
-    ),
     onLeader('disk-list', () => syncComputeDisks({ ...vmPorts, ...stores })),
     onLeader('disk-expiry', () => expireDisks({ ...vmPorts, ...stores })),
     onLeader('claim-erasure', () => eraseDiscardedClaims(vmPorts)),

@@ -10,9 +10,6 @@ import { createRepositoryActivities } from '../../activities/compute-node/reposi
 import { createScheduleActivities } from '../../activities/compute-node/schedule/activities.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
-import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
-import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
-import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import {
@@ -27,10 +24,9 @@ import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
 import { createCommandHistory } from '../rebuild/signal-task.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
-import { onEveryReplica, onLeader, type Task } from '../tasks.ts';
+import { onLeader, type Task } from '../tasks.ts';
 import { readVersion } from '../version.ts';
 import { createBackupController } from './backup/controller.ts';
 import { VmChanges } from './changes.ts';
@@ -58,9 +54,9 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     caches.watch(computeClusters),
   ];
   const changes = new VmChanges(vms, members, log);
-  const backups = caches.createStore<ComputeNodeBackup>({ indexes: BACKUP_INDEXES });
-  const repositories = caches.createStore<ComputeBackupRepository>({});
-  const schedules = caches.createStore<ComputeBackupSchedule>({ trim: noteBareSelector });
+  const backups = caches.watch(computeNodeBackups, { indexes: BACKUP_INDEXES });
+  const repositories = caches.watch(computeBackupRepositories);
+  const schedules = caches.watch(computeBackupSchedules, { trim: noteBareSelector });
   changes.followBackups(backups);
   changes.followRepositories(repositories);
   const clusters = new ClusterRegistry({
@@ -93,9 +89,6 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   return {
     tasks: [
       ...setUpComputeDisks(context, { ...ports, computeClusters: members }),
-      onEveryReplica('optional-watches', fillOnceInstalled(context, computeNodeBackups, backups)),
-      onEveryReplica('optional-watches', fillOnceInstalled(context, computeBackupRepositories, repositories)),
-      onEveryReplica('optional-watches', fillOnceInstalled(context, computeBackupSchedules, schedules)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, vms)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, schedules)),
       onLeader('cluster-statuses', () => reportClusterStatuses(ports, members)),

@@ -1,6 +1,5 @@
 /**
- * The caches of Services, routes, budgets and autoscalers. A cluster may lack the Gateway API, and an older installation
- * the permissions.
+ * The caches of Services, routes, budgets and autoscalers. A cluster may lack the Gateway API.
  */
 
 import { autoscalerIndex, type DeploymentPorts, labeledIndex, usesTraffic } from '../../activities/deployment/ports.ts';

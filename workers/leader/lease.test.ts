@@ -10,9 +10,8 @@ test.each([
   ['released by it', '', OWN, 'abc', 'own'],
   ['held by another pod template', 'a', `${OWN} a`, 'def', 'other'],
   ['held by a process outside the chart', 'a', `${OWN} a`, undefined, 'other'],
-  ['held by 0.4.0 after a downgrade', 'a', '0.4.0 a', 'abc', 'other'],
-  ['released by 0.4.0', '', undefined, 'abc', 'other'],
-  ['held by 0.3.0, which writes no annotation', 'a', OWN, 'abc', 'other'],
+  ['held by another version', 'a', '0.8.0 a', 'abc', 'other'],
+  ['without a version', '', undefined, 'abc', 'other'],
 ])('a Lease that is %s', (_, holderIdentity, version, podRevision, expected) => {
   const annotations = {
     ...(version && { [LEADER_VERSION_ANNOTATION]: version }),

@@ -1,7 +1,9 @@
 /** Reads and writes the Lease that elects the leader. election.ts decides when. */
 
+import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { formatServed } from '../../core/installation/confinement.ts';
+import { describeTooOld, leaderVersionOf } from '../../core/installation/versions.ts';
 import { formatPlayerTotals, formatServerPlayers, type PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import {
@@ -78,7 +80,7 @@ export function createLeaseLock(
       const annotations = {
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
         [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ? `${temporalCause} ${holder}` : null,
-        [LEADER_VERSION_ANNOTATION]: describeHolder(holder),
+        [LEADER_VERSION_ANNOTATION]: `${readVersion()} ${holder}`.trimEnd(),
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
         [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(listStaleStatuses(), holder) ?? null,
         [SERVED_ANNOTATION]: formatServed(listServedKeys(), holder) ?? null,
@@ -94,26 +96,26 @@ export function createLeaseLock(
   };
 }
 
-const describeHolder = (holder: string): string => `${readVersion()} ${holder}`.trimEnd();
-
-/** An older release leaves the annotations that it does not know, so they count only if they name the holder. */
-export function compareRevision(
-  { metadata: { annotations = {} }, spec }: Lease,
-  podRevision: string,
-): LeaseRecord['revision'] {
-  if (spec?.renewTime === undefined) return undefined;
-  const isOwnVersion = annotations[LEADER_VERSION_ANNOTATION] === describeHolder(spec.holderIdentity ?? '');
-  return isOwnVersion && (annotations[LEADER_POD_REVISION_ANNOTATION] ?? '') === podRevision ? 'own' : 'other';
+export function compareRevision(lease: Lease, podRevision: string): LeaseRecord['revision'] {
+  if (lease.spec?.renewTime === undefined) return undefined;
+  const leaderRevision = lease.metadata.annotations?.[LEADER_POD_REVISION_ANNOTATION] ?? '';
+  return leaderVersionOf(lease) === readVersion() && leaderRevision === podRevision ? 'own' : 'other';
 }
 
 const createLease = (client: KubernetesClient, namespace: string): Promise<Lease> =>
   client.create(leases, { metadata: { namespace, name: LEASE_NAME }, spec: {} });
 
-/** Creates the Lease if it is missing. @throws UserFacingError that says how to fix a missing permission or namespace. */
-export async function checkLeaseAccess(client: KubernetesClient, namespace: string): Promise<void> {
+/**
+ * Creates the Lease if it is missing. A leader that is too old gets only a warning, because a rolling update stops it only
+ * once this replica is ready.
+ * @throws UserFacingError that says how to fix a missing permission or namespace.
+ */
+export async function checkLeaseAccess(client: KubernetesClient, namespace: string, log: Logger): Promise<void> {
   try {
     await createLeaseLock(client, namespace).read();
-    await client.patch(leases, { namespace, name: LEASE_NAME }, mergePatch({}, {}), { dryRun: true });
+    const lease = await client.patch(leases, { namespace, name: LEASE_NAME }, mergePatch({}, {}), { dryRun: true });
+    const tooOld = lease.spec?.holderIdentity && describeTooOld('replicas', leaderVersionOf(lease));
+    if (tooOld) log.warn({}, tooOld);
   } catch (cause) {
     // Another replica has just created it.
     if (isApiError(cause, 'alreadyExists')) return;

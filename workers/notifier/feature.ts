@@ -16,8 +16,7 @@ import { NOTIFICATION_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { defineMetric, type Labels, type MetricsMode, selectLabels } from '../metrics/mode.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
-import { onEveryReplica, onLeader } from '../tasks.ts';
+import { onLeader } from '../tasks.ts';
 import { readTemporalOptions } from '../temporal/connection.ts';
 import { startNotifying } from './leader-task.ts';
 
@@ -27,7 +26,7 @@ const CALL_TIMEOUT_MS = 5_000;
 const RESULTS = ['delivered', 'retrying', 'failed'];
 
 export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext): Feature {
-  const store = caches.createStore<Notifier>({ trim: noteBareSelector });
+  const store = caches.watch(notifiers, { trim: noteBareSelector });
   const deniedEndpoints = expandEndpointRules(config.hooks.endpointRules, readTemporalOptions(config).address);
   const { agents } = createHookResources(ports.client, { ...config.hooks, deniedEndpoints, env: process.env });
   onStop(() => agents.close());
@@ -35,7 +34,6 @@ export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext
   const temporal = Promise.withResolvers<Client>();
   return {
     tasks: [
-      onEveryReplica('optional-watches', fillOnceInstalled({ ports, caches }, notifiers, store)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, store)),
       onLeader('notifications', () =>
         startNotifying({

@@ -12,10 +12,9 @@ import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
 import { exposeClosedPaths } from '../metrics/paths.ts';
 import { exposePlayers } from '../metrics/players.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
 import { checkPaths, findClosedPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
-import { onEveryReplica, onLeader } from '../tasks.ts';
+import { onLeader } from '../tasks.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 
@@ -23,7 +22,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
   const { webhookFailurePolicy, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
   const guardStores = {
-    guards: caches.createStore<PlayerGuard>({ trim: noteBareSelector }),
+    guards: caches.watch(playerGuards, { trim: noteBareSelector }),
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL }),
   };
   const poller = new PlayerPoller({ ...context.ports, guardStores });
@@ -39,7 +38,6 @@ export function setUpPlayers(context: FeatureContext): Feature {
   });
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
-    onEveryReplica('optional-watches', fillOnceInstalled(context, playerGuards, guardStores.guards)),
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
     onLeader('player-labels', () => poller.lead()),
     onLeader('path-checks', () => checkPaths(ports, check)),

@@ -3,14 +3,12 @@
 import { createPrewarmActivities } from '../../activities/prewarm/activities.ts';
 import { WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
-import type { ImageLoader } from '../../crds/image-loader.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
-import { onEveryReplica, onLeader } from '../tasks.ts';
+import { onLeader } from '../tasks.ts';
 import { createPrewarmController, workflowIdsOf } from './controller.ts';
 
 /** Each prewarm holds a slot while it waits for its pods. */
@@ -20,13 +18,10 @@ export function setUpPrewarming({ ports: shared, caches }: FeatureContext): Feat
   const ports = {
     ...withRejectedStatusEvents(shared),
     pullPods: caches.watch(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
-    imageLoaders: caches.createStore<ImageLoader>({ trim: noteBareSelector }),
+    imageLoaders: caches.watch(imageLoaders, { trim: noteBareSelector }),
   };
   return {
-    tasks: [
-      onEveryReplica('optional-watches', fillOnceInstalled({ ports, caches }, imageLoaders, ports.imageLoaders)),
-      onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, ports.imageLoaders)),
-    ],
+    tasks: [onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, ports.imageLoaders))],
     workers: () => [
       {
         taskQueue: PREWARM_QUEUE,

@@ -19,7 +19,6 @@ import { RELEASE_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { exposeAttention, type JudgedObject } from '../metrics/attention.ts';
-import { fillOnceInstalled } from '../optional-resource.ts';
 import { createCommandHistory } from '../rebuild/signal-task.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { onEveryReplica, onLeader } from '../tasks.ts';
@@ -34,7 +33,7 @@ const REMOTE_WRITES = { qps: 100, burst: 200 };
 
 export function setUpReleases(context: FeatureContext): Feature {
   const { caches } = context;
-  const store = caches.createStore<Release>({
+  const store = caches.watch(releases, {
     clusterIndexes: releaseClusterIndexes,
     trim: (release) => noteBareSelector(restoreBareFields(release)),
   });
@@ -50,7 +49,6 @@ export function setUpReleases(context: FeatureContext): Feature {
   );
   return {
     tasks: [
-      onEveryReplica('optional-watches', fillOnceInstalled(context, releases, store)),
       onEveryReplica('member-connections', (signal) => keepConnected(ports, signal)),
       onLeader('stray-member-warnings', () => warnAboutMisconfigured(ports, workloads)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, store)),

@@ -44,7 +44,7 @@ const CHECK_INTERVAL_MS = 250;
 const CONNECTING_CHECK_INTERVAL_MS = 50;
 const CACHE_TIMEOUT_MS = 10_000;
 const REQUIRED_TYPES: readonly ResourceType[] = [deployments, replicaSets, commands];
-/** A role from before 0.4.0 refuses the optional watches for good. */
+/** A role need not allow the optional watches, and then refuses them for good. */
 const OPTIONAL_BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 
 export class NamespaceConnection implements MemberCluster {

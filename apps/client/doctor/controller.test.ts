@@ -11,16 +11,16 @@ import { checkController, checkVersions, findLeader } from './controller.ts';
 
 const leaseOf = (holderIdentity: string, renewedAtMs = 0) => {
   const spec = { holderIdentity, renewTime: new Date(renewedAtMs).toISOString() };
-  const annotations = { [LEADER_VERSION_ANNOTATION]: `0.4.0 ${holderIdentity}` };
+  const annotations = { [LEADER_VERSION_ANNOTATION]: `0.8.0 ${holderIdentity}` };
   return anObject('Lease', 'operators/holdfast', { spec }, { annotations });
 };
-const CRD = anObject('CustomResourceDefinition', 'hookruns', {}, { annotations: { [VERSION_ANNOTATION]: '0.5.0' } });
+const CRD = anObject('CustomResourceDefinition', 'hookruns', {}, { annotations: { [VERSION_ANNOTATION]: '0.9.0' } });
 const SURGED = { replicas: 4, updatedReplicas: 2 };
 const STUCK = { ...SURGED, conditions: [{ type: 'Progressing', status: 'False' }] };
 
 test.each([
-  ['no upgrade', { replicas: 2, updatedReplicas: 2 }, [/^problem: .* CRDs are from 0.5.0/, /^warning: .* this CLI/]],
-  ['an upgrade', SURGED, [/^warning: .* 0.4.0 still leads .*rollout status deployment\/holdfast -n operators/]],
+  ['no upgrade', { replicas: 2, updatedReplicas: 2 }, [/^problem: .* CRDs are from 0.9.0/, /^warning: .* this CLI/]],
+  ['an upgrade', SURGED, [/^warning: .* 0.8.0 still leads .*rollout status deployment\/holdfast -n operators/]],
   ['an upgrade that is stuck', STUCK, [/^problem: The new replicas .* do not start/]],
 ])('an old leader with new CRDs and %s', (_, status, patterns) => {
   const controller = anObject('Deployment', 'operators/holdfast', { status });
@@ -47,13 +47,22 @@ test("another namespace's Lease of the same name does not pass for the leader's"
   expect((await findLeader(doctorContext([leaseOf('real'), copy])))?.spec?.holderIdentity).toBe('real');
 });
 
-test.each([
-  ['Database new', true],
-  ['Database predecessor', false],
-])('the published cause "%s" is shown for the holder "new": %s', (cause, isShown) => {
-  const annotations = { [WITHOUT_TEMPORAL_ANNOTATION]: 'true', [TEMPORAL_PROBLEM_ANNOTATION]: cause };
+test('a leader that is more than one release old is one problem', () => {
+  const lease = anObject(
+    'Lease',
+    'operators/holdfast',
+    {},
+    { annotations: { [LEADER_VERSION_ANNOTATION]: '0.7.0 a' } },
+  );
+  expect(linesOf(checkVersions(doctorContext([]), lease, [{ wanted: CRD, installed: CRD }]))).toEqual([
+    expect.stringMatching(/^problem: The leading replicas are from Holdfast 0.7.0/),
+  ]);
+});
+
+test('shows the cause that a leader without Temporal has published', () => {
+  const annotations = { [WITHOUT_TEMPORAL_ANNOTATION]: 'true', [TEMPORAL_PROBLEM_ANNOTATION]: 'Database new' };
   const lease = anObject('Lease', 'operators/holdfast', { spec: { holderIdentity: 'new' } }, { annotations });
-  const [line = ''] = linesOf(checkController(doctorContext([]), lease));
-  expect(line).toContain('cannot use Temporal');
-  expect(line.includes('running, but its database')).toBe(isShown);
+  expect(linesOf(checkController(doctorContext([]), lease))).toEqual([
+    expect.stringMatching(/cannot use Temporal.* running, but its database/),
+  ]);
 });

@@ -1,7 +1,7 @@
 /** Checks the controller through its Lease, which also works for a controller that runs outside the cluster. */
+import { describeTooOld, leaderVersionOf } from '../../../core/installation/versions.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import {
-  LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
   TEMPORAL_PROBLEM_ANNOTATION,
   type TemporalCause,
@@ -19,8 +19,7 @@ import { argsOf } from './resources.ts';
 
 /** The leader renews its Lease every two seconds. */
 const RENEWAL_WAIT_MS = 6_000;
-/** The releases before this annotation. */
-const UNRECORDED_VERSION = '0.2.0 or older';
+const UNKNOWN_VERSION = 'an unknown version';
 
 /** Returns the Lease of the leader, or undefined if no controller is leading. */
 export async function findLeader(context: DoctorContext): Promise<Lease | undefined> {
@@ -63,10 +62,9 @@ const CAUSES: Record<TemporalCause, string> = {
   OtherCluster: 'Its Temporal namespace belongs to another cluster',
 };
 
-/** 0.5.0 leaves the annotation of its predecessor, which names another holder. */
-function describeCause({ metadata, spec }: Lease): string | undefined {
-  const published = metadata.annotations?.[TEMPORAL_PROBLEM_ANNOTATION];
-  return Object.entries(CAUSES).find(([cause]) => published === `${cause} ${spec?.holderIdentity}`)?.[1];
+function describeCause({ metadata }: Lease): string | undefined {
+  const published = metadata.annotations?.[TEMPORAL_PROBLEM_ANNOTATION]?.split(' ')[0];
+  return Object.entries(CAUSES).find(([cause]) => published === cause)?.[1];
 }
 
 export function checkController({ installation }: DoctorContext, leader: Lease | undefined): Finding[] {
@@ -84,20 +82,16 @@ export function checkController({ installation }: DoctorContext, leader: Lease |
   return [problem(cause === undefined ? message : `${message}. ${cause}`, fix)];
 }
 
-/** A controller that does not write the annotation leaves that of its predecessor, which names another holder. */
-export function versionOf({ metadata, spec }: Lease): string {
-  const [version, ...holder] = metadata.annotations?.[LEADER_VERSION_ANNOTATION]?.split(' ') ?? [];
-  return version !== undefined && holder.join(' ') === spec?.holderIdentity ? version : UNRECORDED_VERSION;
-}
-
 export function checkVersions(context: DoctorContext, leader: Lease | undefined, crds: CrdPair[]): Finding[] {
   if (leader === undefined) return [skipped('No controller is running')];
-  const running = versionOf(leader);
-  const installed = crds.flatMap(({ installed }) => (installed ? [crdVersionOf(installed) ?? UNRECORDED_VERSION] : []));
+  const running = leaderVersionOf(leader) ?? UNKNOWN_VERSION;
+  const installed = crds.flatMap(({ installed }) => (installed ? [crdVersionOf(installed) ?? UNKNOWN_VERSION] : []));
   const others = [...new Set(installed)].filter((version) => version !== running);
   const { controller } = context.installation;
   if (controller && isRollingOut(controller) && (others.length > 0 || running !== context.version))
     return [describeUpgrade(controller, running)];
+  const tooOld = describeTooOld('replicas', leaderVersionOf(leader));
+  if (tooOld !== undefined) return [problem(tooOld, describeReinstall(context.installation))];
   const findings: Finding[] = [];
   if (others.length > 0) {
     const fix = `Use one version for both. ${describeReinstall(context.installation)}`;

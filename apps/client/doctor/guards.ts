@@ -37,7 +37,7 @@ function judgeGuard(guard: PlayerGuard, served: readonly string[] | undefined): 
   return [warning(message, printable(cause.message))];
 }
 
-/** For checks that are also about game workloads, and must still run for a user whose role is older than this kind. */
+/** For checks that are also about game workloads, and must still run for a user who may not read guards. */
 export const listReadableGuards = async (list: List): Promise<PlayerGuard[]> =>
   (await list(playerGuards).catch(ignoreForbidden)) ?? [];
 

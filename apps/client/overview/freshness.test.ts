@@ -31,20 +31,20 @@ function aLease(ageSeconds: number, annotations: object = {}, createdAtMs = 0): 
   const renewedAtMs = NOW - 1000 * ageSeconds;
   const metadata = {
     ...{ name: 'holdfast', creationTimestamp: iso(createdAtMs), managedFields: [{ time: iso(renewedAtMs) }] },
-    annotations: { [LEADER_VERSION_ANNOTATION]: '0.5.0 a', ...annotations },
+    annotations: { [LEADER_VERSION_ANNOTATION]: '0.8.0 a', ...annotations },
   };
   return { metadata, spec: { holderIdentity: 'a', renewTime: iso(renewedAtMs - HOUR_MS) } };
 }
 
-const withStale = (staleStatuses: StaleStatus[], holder = 'a') => ({
-  [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(staleStatuses, holder),
+const withStale = (staleStatuses: StaleStatus[]) => ({
+  [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(staleStatuses, 'a'),
 });
 const contradicted = (object = LOBBY): StaleStatus => ({ reason: 'Contradicted', object });
 const NO_TEMPORAL = { [WITHOUT_TEMPORAL_ANNOTATION]: 'true' };
 const MANY = Array.from({ length: MAX_STALE_STATUSES + 1 }, (_, index) => contradicted(anObject(String(index))));
 
 test.each([
-  ['a leader of 0.5.0', [aLease(2)], undefined],
+  ['a leader', [aLease(2)], undefined],
   ['a takeover from a killed leader', [aLease(14)], undefined],
   ['no leader', [aLease(16)], 'NoLeader'],
   ['no Lease', [], undefined],
@@ -53,7 +53,6 @@ test.each([
   ['a stale status', [aLease(2, withStale([contradicted()]))], 'Contradicted'],
   ['a stale status without Temporal', [aLease(2, { ...NO_TEMPORAL, ...withStale([contradicted()]) })], 'Contradicted'],
   ['a stale status of another object', [aLease(2, withStale([contradicted(anObject('ffff'))]))], undefined],
-  ['a stale status from before a downgrade', [aLease(2, withStale([contradicted()], 'b'))], undefined],
   ['more stale statuses than fit', [aLease(2, withStale(MANY))], 'Contradicted'],
   ['the Lease of an earlier installation', [aLease(9_000), aLease(2, {}, HOUR_MS)], undefined],
   ["a user's own Lease", [aLease(0, NO_TEMPORAL, HOUR_MS), aLease(2)], undefined],
@@ -102,8 +101,8 @@ describe('a row', () => {
 
 describe('the players in the Lease', () => {
   const aTotal = (players: number, workload = LOBBY) => ({ workload, players, servers: { silent: 1 } }) as PlayerTotal;
-  const counting = (totals = [aTotal(7)], holder = 'a') => ({
-    [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, holder),
+  const counting = (totals = [aTotal(7)]) => ({
+    [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, 'a'),
   });
   const others = Array.from({ length: MAX_TOTALS }, (_, index) => aTotal(3, anObject(String(index))));
 
@@ -113,7 +112,6 @@ describe('the players in the Lease', () => {
     ['a busy one of too many workloads', aLease(2, counting([...others, aTotal(7)])), 7],
     ['a quiet one of too many workloads', aLease(2, counting([aTotal(1), ...others])), undefined],
     ['no leader', aLease(16, counting()), undefined],
-    ['a count from before a downgrade', aLease(2, counting(undefined, 'b')), undefined],
     ['a contradicted status', aLease(2, { ...counting(), ...withStale([contradicted()]) }), undefined],
     ['a malformed entry', aLease(2, { [PLAYER_TOTALS_ANNOTATION]: '1234abcd:many:0 a' }), undefined],
   ])('%s', (_, lease, count) => {
@@ -124,15 +122,14 @@ describe('the players in the Lease', () => {
 
   const withServers = (...uids: string[]) =>
     ({ occupied: uids.map((uid) => ({ pod: anObject(uid), players: 5 })) }) as PlayerTotal;
-  const listing = (totals: PlayerTotal[], holder = 'a') => ({
-    [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, holder),
+  const listing = (totals: PlayerTotal[]) => ({
+    [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, 'a'),
   });
   const fleet = withServers(...Array.from({ length: MAX_SERVERS }, (_, index) => String(index)));
 
   test.each([
     ['beside a fleet that fills the annotation', aLease(2, listing([fleet, withServers('busy')])), [5, 0]],
     ['that is left out', aLease(2, listing([fleet])), [undefined, 0]],
-    ['from before a downgrade', aLease(2, listing([withServers('busy')], 'b')), [undefined, 0]],
     ['without a leader', aLease(16, listing([withServers('busy')])), [undefined, undefined]],
   ])('an occupied server %s, and an empty one', (_, lease, counts) => {
     const servers = addServerPlayers(judgeLeases([lease], NOW), [

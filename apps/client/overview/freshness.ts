@@ -86,17 +86,16 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
     return { ...NO_STALE_STATUSES, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };
   }
   const { annotations = {} } = lease.metadata;
-  const holder = lease.spec?.holderIdentity ?? '';
-  const served = parseServed(annotations[SERVED_ANNOTATION], holder);
+  const served = parseServed(annotations[SERVED_ANNOTATION]);
   const staleStatuses = {
-    ...parseStaleStatuses(annotations[STALE_STATUSES_ANNOTATION], holder),
+    ...parseStaleStatuses(annotations[STALE_STATUSES_ANNOTATION]),
     ...(served && { served }),
   };
   // A server's count depends neither on Temporal nor on a status.
-  const serverPlayers = parseServerPlayers(annotations[SERVER_PLAYERS_ANNOTATION], holder);
+  const serverPlayers = parseServerPlayers(annotations[SERVER_PLAYERS_ANNOTATION]);
   if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true')
     return { ...staleStatuses, serverPlayers, outage: WITHOUT_TEMPORAL };
-  return { ...staleStatuses, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
+  return { ...staleStatuses, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION]) };
 }
 
 /** The API server stamps the managed fields with its own clock. `renewTime` is from the leader's. */

@@ -112,9 +112,6 @@ spec:
     - expression: '!variables.isJoin || (!has(oldObject.metadata.deletionTimestamp) && !oldObject.metadata.?labels[?"holdfast.dev/open"].hasValue())'
       message: "The pod cannot be joined: it is terminating, or has the label holdfast.dev/open."
       reason: Invalid
-    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claim-data"] != oldObject.metadata.?annotations[?"holdfast.dev/claim-data"]'
-      message: "The pod cannot be claimed: it still has the annotation holdfast.dev/claim-data of an earlier claim."
-      reason: Invalid
     - expression: object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || size(bytes(object.metadata.?annotations[?"holdfast.dev/claim-data"].orValue(""))) <= 16384
       message: The annotation holdfast.dev/claim-data may have at most 16384 bytes.
       reason: Invalid

@@ -26,7 +26,6 @@ spec:
   # New replicas stand by, and take over when the last old one stops.
   strategy:
     type: RollingUpdate
-    # Set both. A default would have no field manager, and stay in the way of a rollback to the Recreate of 0.4.0.
     rollingUpdate:
       maxSurge: 100%
       {{- /* If the replicas may not share a node, the new ones might never get one. */}}

@@ -154,7 +154,6 @@ const INVALID_CLAIMS: [string, Shape, Patch, string][] = [
   ['with a time that has no zone', 'free', claim('match-1', '2027-01-05T19:00:00'), CLAIMED_AT_ANNOTATION],
   ['again with an invalid time', 'claimed', claim('match-1', '2027-13-05T19:00:00Z'), CLAIMED_AT_ANNOTATION],
   ['with a byte of data too many', 'free', claimWith(`${LARGEST_DATA}a`), 'at most 16384 bytes'],
-  ['the data of an earlier claim', 'free with old data', claim(), 'of an earlier claim'],
   ['a full pod by joining it', 'claimed and full', joinWith(), 'cannot be joined'],
   ['a terminating pod by joining it', 'claimed and terminating', joinWith(), 'cannot be joined'],
   ['a share of a pod that has no places', 'free', share({ b: TIME }), OPEN_LABEL],

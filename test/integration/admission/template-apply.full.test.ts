@@ -1,17 +1,13 @@
 /** `helm template | kubectl apply`. No controller runs, so each Job stays, as it does within its TTL. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { findCertificateFault } from '../../../apps/client/doctor/certificate.ts';
 import { MESH_OPT_OUT } from '../../../core/pods/mesh.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
-import { releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
 import { runSetupPod } from '../install/setup-pod.ts';
 import { listOf } from '../release/fixture.ts';
-import { checkOut } from '../upgrade/release.ts';
 
 const NAMESPACE = 'holdfast-system';
 const WEBHOOKS = 'ValidatingWebhookConfiguration/holdfast';
@@ -66,22 +62,6 @@ test('keeps the certificate when applied again, with a new image, and with a new
   expect(await next.apply()).toContain(`job.batch/${next.job.metadata.name} created`);
   await next.runJob();
   await expectTrusted(issued, 6);
-});
-
-test('the Job of the 0.5.0 chart still works, and an upgrade keeps its certificate', async () => {
-  await cluster.kubectl('delete', 'secret/holdfast-admission-kept', '--ignore-not-found', `--namespace=${NAMESPACE}`);
-  const released = join(await checkOut(releaseOf('0.5.0')), 'deploy/chart');
-  const args = ['template', 'holdfast', released, `--namespace=${NAMESPACE}`];
-  const text = await cluster.helm(args, { image: IMAGE, crds: { install: false } });
-  const objects = parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
-  await cluster.apply(listOf(objects));
-  await runSetupPod(stack, NAMESPACE, objects.find(({ kind }) => kind === 'Job').spec.template.spec);
-  const { data } = objects.find(({ kind }) => kind === 'Secret');
-  await expectTrusted(data, 2);
-  const chart = await render();
-  await chart.apply();
-  await chart.runJob();
-  await expectTrusted(data, 5);
 });
 
 test('takes over the certificate of an earlier installation', async () => {

@@ -53,7 +53,7 @@ beforeAll(async () => {
   user = await createUser();
   const spec = { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/unused' } };
   await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'shared' }, spec });
-  // Restart the controller as its ServiceAccount, in a cluster whose CRDs have not been upgraded.
+  // Restart the controller as its ServiceAccount, in a cluster that lacks a CRD.
   await plane.controllers[0]?.kill();
   await plane.apply({ apiVersion: 'v1', kind: 'List', items: vmControllerObjects() });
   await plane.kubectl('delete', 'crd', 'computedisks.compute.holdfast.dev');

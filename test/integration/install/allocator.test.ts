@@ -118,7 +118,7 @@ describe('rendering', () => {
 });
 
 if (IS_FULL)
-  describe('a release of 0.6.0', () => {
+  describe('a release of 0.8.0', () => {
     const upgrade = (...namespaces: string[]) =>
       cluster.helm(['upgrade', 'holdfast', 'deploy/chart', SYSTEM, '--reuse-values'], { allocator: { namespaces } });
     const ACCOUNT = '--as=system:serviceaccount:holdfast-system:holdfast-allocator';
@@ -129,7 +129,7 @@ if (IS_FULL)
       );
 
     beforeAll(async () => {
-      const chart = join(await checkOut(releaseOf('0.6.0')), 'deploy/chart');
+      const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
       await cluster.helm(['install', 'holdfast', chart, SYSTEM, '--create-namespace'], { image: IMAGE });
     });
 

@@ -16,10 +16,7 @@ beforeAll(async () => {
   installation = await Installation.open({ nodes: 3 });
   cluster = commandsFor(installation.stack.env);
   await cluster.holdfast('install');
-  // As after an upgrade that replaces the controller first.
-  await cluster.kubectl('delete', 'crd/imageloaders.tkex.tencent.com');
   controller = await installation.controller();
-  await cluster.holdfast('install');
 });
 afterAll(async () => {
   await controller?.kill();

@@ -1,7 +1,7 @@
 /** This checkout's controllers start beside those of a release, and take over from them (docs/adr/0049). */
 import { expect, test } from 'vitest';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { releasesSince } from '../../replay/releases.ts';
+import { LATEST_RELEASE } from '../../replay/releases.ts';
 import { ROOT } from '../../support/commands.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { aManifest } from '../plan/fixture.ts';
@@ -36,8 +36,8 @@ async function startWorkloads(installation: Installation) {
   };
 }
 
-test.each(releasesSince('0.4.0'))('new replicas stand by until the last one of $version stops', async (release) => {
-  const released = await checkOut(release);
+test('new replicas stand by until the last one of the latest release stops', async () => {
+  const released = await checkOut(LATEST_RELEASE);
   await withRelease(released, KWOK_STACK, async (installation) => {
     const { cluster, controller, holdfast, get, waitFor } = installation;
     const replacePods = await startWorkloads(installation);

@@ -1,5 +1,6 @@
 /** A handover between two pod templates of this version, when the active replica does not stop in order. */
 import { expect, test } from 'vitest';
+import { LEADER_VERSION_ANNOTATION, VERSION_ANNOTATION } from '../../../crds/api.ts';
 import { withOperator } from '../../../tools/devstack/operator.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
@@ -49,5 +50,27 @@ test('revisions take turns after a hang, and a standby without Temporal leads wh
     await waitForLeader(installation, 'connected');
     await waitForLine(cutOff, 'stopped leading');
     await timeLostPod(installation, 'lobby');
+  });
+});
+
+test('a replica refuses CRDs that are too old, but becomes ready beside such a leader', async () => {
+  const options = { ...KWOK_STACK, useServiceAccount: true, log: () => {}, userAgent: 'upgrade-test' };
+  await withOperator({ ...options, signal: new AbortController().signal }, async (operator) => {
+    const installation = { ...operator, ...commandsFor(operator.stack.env) };
+    const { kubectl, holdfast } = installation;
+    await operator.controller.stop(15_000);
+    await kubectl('annotate', '--overwrite', 'crd/hookruns.tkex.tencent.com', `${VERSION_ANNOTATION}=0.7.0`);
+    const refused = await spawnReplica(installation, 'refused', { checkout: ROOT });
+    expect(await refused.exited).toMatchObject({ code: 1 });
+    expect(refused.tail()).toContain('The installed CRDs are from Holdfast 0.7.0');
+
+    await holdfast('install');
+    const metadata = { annotations: { [LEADER_VERSION_ANNOTATION]: '0.7.0 old' } };
+    const patch = JSON.stringify({ metadata, spec: { holderIdentity: 'old' } });
+    await kubectl('patch', 'lease/holdfast', '--namespace=holdfast-system', '--type=merge', `--patch=${patch}`);
+    const replica = await startReplica(installation, 'new', { checkout: ROOT });
+    await waitForLine(replica, 'The leading replicas are from Holdfast 0.7.0');
+    await waitForLine(replica, 'standing by');
+    await waitForLeader(installation, 'new');
   });
 });
