@@ -14,7 +14,11 @@ RUN node tools/devstack/images/install-package.ts /image && chmod -R a+rX /image
 
 FROM ${BASE}
 COPY --from=build /image /
+# tools/devstack/images/memory-settings.ts explains these settings.
 ENV UV_THREADPOOL_SIZE=64
+ENV NODE_OPTIONS=--max-semi-space-size=8
+ENV MALLOC_ARENA_MAX=2
+ENV MALLOC_MMAP_THRESHOLD_=131072
 USER 1000:1000
-ENTRYPOINT ["holdfast"]
+ENTRYPOINT ["/usr/local/bin/node","--heap-growing-percent=35","--no-wasm-tier-up","--no-wasm-dynamic-tiering","--","/usr/local/bin/holdfast"]
 CMD ["controller"]

@@ -8,7 +8,7 @@ import { chmodSync, copyFileSync, cpSync, mkdirSync, rmSync, writeFileSync } fro
 import { dirname, join, resolve } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
 import { buildAssets, PREBUILT_ASSETS } from '../apps/dashboard/server/assets-folder.ts';
-import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-bundle.ts';
+import { bundleWorkflows, PREBUILT_BUNDLE, WORKFLOWS_PATH } from '../workers/temporal/workflow-bundle.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const DIST = resolve(ROOT, process.argv[2] ?? 'dist');
@@ -32,6 +32,6 @@ if (process.argv[2] === undefined && process.env.npm_command !== 'ci') {
 }
 copyFileSync(join(ROOT, LOADER_SCRIPT), join(DIST, LOADER_SCRIPT));
 execFileSync(process.execPath, ['apps/cli/completion/write-outline.ts', DIST], { cwd: ROOT, stdio: 'inherit' });
-const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), new DefaultLogger('WARN'));
+const { code } = await bundleWorkflows(WORKFLOWS_PATH, new DefaultLogger('WARN'));
 writeFileSync(join(DIST, PREBUILT_BUNDLE), code);
 await buildAssets(join(DIST, PREBUILT_ASSETS));

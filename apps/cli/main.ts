@@ -16,8 +16,7 @@ if (major < MINIMUM[0]! || (major === MINIMUM[0] && minor < MINIMUM[1]!)) {
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '64';
 
 async function main(): Promise<void> {
-  if (process.argv[2] === 'controller') (await import('./memory-settings.ts')).restartWithMemorySettings();
-  else (await import('./compile-cache.ts')).useCompileCache();
+  if (process.argv[2] !== 'controller') (await import('./compile-cache.ts')).useCompileCache();
   await (await import('./command.ts')).runCommand(process.argv);
 }
 

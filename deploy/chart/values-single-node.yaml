@@ -5,7 +5,7 @@ replicas: 1
 resources:
   requests: { cpu: 50m, memory: 192Mi }
 extraEnv:
-  # In MiB, for each of two threads. The controller's default of 8 suits large rollouts.
+  # In MiB, for each of two threads. The image's default of 8 suits large rollouts.
   - { name: NODE_OPTIONS, value: --max-semi-space-size=1 }
 trialTemporal:
   resources:

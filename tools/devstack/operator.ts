@@ -9,6 +9,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/
 import { connectTemporal } from '../../workers/temporal/connection.ts';
 import type { Log } from './build.ts';
 import { childEnvironment } from './child-environment.ts';
+import { MEMORY_ENV, NODE_FLAGS } from './images/memory-settings.ts';
 import { findPorts } from './ports.ts';
 import { type CrashListener, type ProcessSpec, ServerProcess } from './process.ts';
 import { run } from './run.ts';
@@ -129,11 +130,14 @@ async function startController(
   const connection = ['--kubeconfig', kubeconfig, ...temporal];
   const { metrics } = await findPorts(['metrics']);
   const listen = `127.0.0.1:${metrics}`;
+  // As in the image, where the user's own variables win too.
+  const memoryEnv = Object.fromEntries(Object.entries(MEMORY_ENV).filter(([name]) => !(name in process.env)));
   const spec = {
     name: 'controller',
     command: process.execPath,
-    env: stack.env,
+    env: { ...stack.env, ...memoryEnv },
     args: [
+      ...NODE_FLAGS,
       ...(flags?.node ?? []),
       '--',
       controllerEntry,

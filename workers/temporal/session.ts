@@ -18,7 +18,7 @@ import { createReconnector, type Reconnectable } from './reconnect.ts';
 import { type Rotatable, rotateCredentials } from './rotation.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
 import { createTaskWorkers, type TaskWorkers } from './task-workers.ts';
-import { prepareWorkflowBundle } from './workflow-bundle.ts';
+import { loadWorkflowBundle } from './workflow-bundle.ts';
 import { WriteCheck } from './write-check.ts';
 
 /** Generous, because this call waits behind the workflows of a busy server. */
@@ -46,13 +46,13 @@ interface SessionOptions {
 export async function openSession(options: SessionOptions): Promise<TemporalSession> {
   const { config, clusterUid, ports, temporalHealth, getNeed, shutdown } = options;
   const open = config.hasBuiltInTemporal ? await prepareBuiltIn(options) : () => openConnections(config, clusterUid);
-  const [connections, bundlePath] = await Promise.all([
+  const [connections, workflowBundle] = await Promise.all([
     temporalHealth.connect(async () => {
       const opened = await open();
       shutdown.add(() => opened.close());
       return opened;
     }),
-    prepareWorkflowBundle(process.env, temporalLogger(ports.log, 'warn')),
+    loadWorkflowBundle(process.env, temporalLogger(ports.log, 'warn')),
   ]);
   const { client, namespace, address } = connections;
   const temporal = { client, namespace, address };
@@ -60,7 +60,7 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
     ...temporal,
     async createWorkers(listQueues) {
       const connection = connections.native;
-      const workers = await createTaskWorkers({ temporal, connection, bundlePath, config, ports, listQueues });
+      const workers = await createTaskWorkers({ temporal, connection, workflowBundle, config, ports, listQueues });
       const reconnectors = [
         createReconnector(describeClient(connections), ports.log),
         createReconnector(describeWorkers(connections, workers), ports.log),

@@ -13,7 +13,7 @@ test('creates one worker per task queue, with the activities and sinks of every 
   ];
   const options = {
     temporal: { client: {} },
-    bundlePath: 'bundle.js',
+    workflowBundle: { codePath: 'bundle.js' },
     config: { identity: 'me' },
     ports: {},
     listQueues,

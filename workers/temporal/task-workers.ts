@@ -6,6 +6,7 @@ import {
   type NativeConnection,
   Worker,
   type WorkerOptions,
+  type WorkflowBundleOption,
 } from '@temporalio/worker';
 import { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
@@ -21,7 +22,7 @@ import { WorkflowTaskSlots } from './workflow-task-slots.ts';
 export interface TaskWorkersOptions {
   temporal: Temporal;
   connection: NativeConnection;
-  bundlePath: string;
+  workflowBundle: WorkflowBundleOption;
   config: Pick<ControllerConfig, 'identity' | 'cachedWorkflows'>;
   ports: RecorderPorts;
   listQueues: Feature['workers'];
@@ -144,7 +145,7 @@ async function createGroup(options: TaskWorkersOptions, onFailure: (error: unkno
 }
 
 export function buildWorkerOptions(
-  { temporal, connection, bundlePath, config, ports, listQueues }: TaskWorkersOptions,
+  { temporal, connection, workflowBundle, config, ports, listQueues }: TaskWorkersOptions,
   checkpointed: CheckpointedActivities,
 ): WorkerOptions[] {
   // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
@@ -162,7 +163,7 @@ export function buildWorkerOptions(
   const staleRuns = watchForStaleRuns({ ...ports, temporal: temporal.client }, config.cachedWorkflows);
   const workflows: WorkerOptions = {
     taskQueue: WORKFLOW_QUEUE,
-    workflowBundle: { codePath: bundlePath },
+    workflowBundle,
     activities: createSignalActivities({ ...ports, messenger: createSignalSender(temporal.client) }),
     sinks: { ...createSignalSinks(ports), ...staleRuns.sinks },
     maxCachedWorkflows: config.cachedWorkflows,

@@ -1,38 +1,31 @@
-/**
- * The workflows as one JavaScript file. The npm package ships it prebuilt. A checkout builds it once per version of the
- * sources and keeps it in the user's cache, because bundling takes seconds.
- */
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
+/** The workflows as one JavaScript file. The npm package ships it prebuilt, and a checkout bundles it at the start. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundleWorkflowCode, type Logger, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
+import {
+  bundleWorkflowCode,
+  type Logger,
+  type WorkflowBundleOption,
+  type WorkflowBundleWithSourceMap,
+} from '@temporalio/worker';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const INTERCEPTORS = join(ROOT, 'workflows', 'interceptors.ts');
-/** Folders whose code can end up in the bundle. */
-const SOURCES = ['workflows', 'core', 'crds', 'activities'];
-/** Files that determine the SDK version and the bundler options. */
-const BUILD_INPUTS = ['package-lock.json', 'workers/temporal/workflow-bundle.ts'];
+export const WORKFLOWS_PATH: string = join(ROOT, 'workflows', 'index.ts');
 
 /** The file name of the prebuilt bundle, at the top of the compiled code. */
 export const PREBUILT_BUNDLE = 'workflows.bundle.js';
 
-/** Returns the path of the bundle. @throws if bundling fails. */
-export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logger): Promise<string> {
-  const prebuilt = join(ROOT, PREBUILT_BUNDLE);
-  if (existsSync(prebuilt)) return prebuilt;
-  const directory = join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'holdfast', 'workflow-bundles');
-  const path = join(directory, `${hashSources()}.js`);
-  if (existsSync(path)) return path;
-  const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), logger);
-  mkdirSync(directory, { recursive: true });
-  // Write atomically, because another process may be reading the file.
-  const tempPath = `${path}.${process.pid}`;
-  writeFileSync(tempPath, code);
-  renameSync(tempPath, path);
-  return path;
+/**
+ * Bundling takes seconds, so a test run does it once for all its controllers, and names the file in HOLDFAST_TEST_BUNDLE.
+ * That path is relative, so that the checkout of another release does not find it.
+ * @throws if bundling fails.
+ */
+export async function loadWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logger): Promise<WorkflowBundleOption> {
+  const codePath = [PREBUILT_BUNDLE, env.HOLDFAST_TEST_BUNDLE]
+    .flatMap((file) => (file ? join(ROOT, file) : []))
+    .find(existsSync);
+  return codePath === undefined ? await bundleWorkflows(WORKFLOWS_PATH, logger) : { codePath };
 }
 
 /**
@@ -57,20 +50,3 @@ export async function bundleWorkflows(workflowsPath: string, logger: Logger): Pr
 /** One character beyond Latin-1 makes V8 store the whole bundle in two bytes per character, in each thread. */
 export const escapeNonAscii = (code: string): string =>
   code.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
-
-function hashSources(): string {
-  const hash = createHash('sha256').update(process.versions.node);
-  for (const file of [...BUILD_INPUTS, ...SOURCES.flatMap(listSourceFiles)]) {
-    const path = join(ROOT, file);
-    if (existsSync(path)) hash.update(file).update('\0').update(readFileSync(path)).update('\0');
-  }
-  return hash.digest('hex').slice(0, 24);
-}
-
-function listSourceFiles(folder: string): string[] {
-  const names = readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-  return names
-    .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))
-    .sort()
-    .map((name) => join(folder, name));
-}

@@ -2,7 +2,6 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { withMemorySettings } from '../../../apps/cli/memory-settings.ts';
 import { buildBinaries } from '../../../tools/devstack/build.ts';
 import { buildImage, IMAGE_PREREQUISITES } from '../../../tools/devstack/images/build.ts';
 import { holdfastImage } from '../../../tools/devstack/images/holdfast.ts';
@@ -31,17 +30,14 @@ async function unpackImage(folder: string): Promise<{ root: string; node: string
   await buildImage(holdfastImage, layout, undefined, 'arm64');
   const { umoci } = await buildBinaries(['umoci'], console.error);
   await run(umoci, ['unpack', '--image', layout, bundle]);
-  const { user, env } = JSON.parse(readFileSync(join(bundle, 'config.json'), 'utf8')).process;
+  const { user, env, args } = JSON.parse(readFileSync(join(bundle, 'config.json'), 'utf8')).process;
   const root = join(bundle, 'rootfs');
   mkdirSync(join(root, 'proc'));
   copyFileSync(findProgram(QEMU)!, join(root, QEMU));
   const container = [`--root=${root}`, '--mount-proc', `--setuid=${user.uid}`, `--setgid=${user.gid}`];
-  // Without a binfmt handler the kernel starts no arm64 program. So `holdfast` cannot use its #! line, or restart itself.
-  const settings = withMemorySettings({ execPath: '/usr/local/bin/node', execArgv: [], argv: [], env: {} })!;
-  const variables: string[] = [...env, ...Object.entries(settings.env).map(([name, value]) => `${name}=${value}`)];
   // qemu's default processor has pointer authentication, which is very slow to emulate.
-  const qemu = [`/${QEMU}`, '-cpu', 'neoverse-n1', ...variables.flatMap((variable) => ['-E', variable])];
-  return { root, node: [...container, ...qemu, ...settings.argv.filter((arg) => arg !== '--')] };
+  const qemu = [`/${QEMU}`, '-cpu', 'neoverse-n1', ...env.flatMap((variable: string) => ['-E', variable])];
+  return { root, node: [...container, ...qemu, ...args.slice(0, args.indexOf('--'))] };
 }
 
 describeWith(PREREQUISITES, 'the arm64 image', () => {

@@ -81,18 +81,16 @@ describe.each([
     const cluster = commandsFor(env);
     expect(await cluster.exec(holdfast, ['install'])).toContain('are established');
     const listen = `127.0.0.1:${(await findPorts(['metrics'])).metrics}`;
-    const cache = join(folder, 'cache');
     const controller = await startController({
       command: holdfast,
       args: ['controller', '--listen', listen],
       cwd: folder,
-      env: { ...env, XDG_CACHE_HOME: cache },
+      env,
       readyUrl: `http://${listen}/readyz`,
     });
     onTestFinished(async () => void (await controller.stop()));
     const plugin = [`PATH=${bin}:${process.env.PATH}`, binaries.kubectl, 'holdfast'];
     await runCanary(cluster, name, (workload) => cluster.exec('env', [...plugin, 'resume', workload]));
-    expect(existsSync(cache), 'no workflow bundle is built at run time').toBe(false);
   });
 
   test('serves the prebuilt dashboard, without Vite or Preact', async () => {

@@ -3,6 +3,7 @@ import { readVersion } from '../../../workers/version.ts';
 import { ARCHITECTURES } from './architecture.ts';
 import type { ImageDefinition } from './build.ts';
 import { installPackage } from './install-package.ts';
+import { MEMORY_ENV, NODE_FLAGS } from './memory-settings.ts';
 import { addNode } from './node.ts';
 
 export const holdfastImage: ImageDefinition = {
@@ -13,9 +14,9 @@ export const holdfastImage: ImageDefinition = {
     await addNode(root, architecture, signal);
     await installPackage(root, architecture, signal);
   },
-  entrypoint: ['holdfast'],
+  entrypoint: ['/usr/local/bin/node', ...NODE_FLAGS, '--', '/usr/local/bin/holdfast'],
   cmd: ['controller'],
   // See apps/cli/main.ts. Some Node versions start the pool before that file runs.
-  env: { UV_THREADPOOL_SIZE: '64' },
+  env: { UV_THREADPOOL_SIZE: '64', ...MEMORY_ENV },
   labels: { 'org.opencontainers.image.title': 'holdfast', 'org.opencontainers.image.version': readVersion() },
 };
