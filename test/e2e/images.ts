@@ -15,7 +15,11 @@ import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 export const HOLDFAST: CachedImage = {
   name: 'devstack/holdfast:1',
   definition: holdfastImage,
-  sources: ['{activities,apps,core,crds,deploy,kubernetes,workers,workflows}/**', '{package,tsconfig}*.json'],
+  sources: [
+    '{activities,apps,core,crds,deploy,kubernetes,workers,workflows}/**',
+    'tools/compile.ts',
+    '{package,tsconfig}*.json',
+  ],
 };
 const TEMPORAL: CachedImage = {
   name: 'devstack/temporal:1',

@@ -1,5 +1,5 @@
 /** Compiles the controller as the image has it. Run from TypeScript, it would also keep the type stripper in memory. */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../devstack/build.ts';
 import { run } from '../devstack/run.ts';
@@ -20,6 +20,8 @@ async function compile(checkout: string, log: Log, signal: AbortSignal): Promise
   // Inside the checkout, so that Node finds its packages.
   const folder = join(checkout, 'out', `bench-${process.pid}`);
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  await run(process.execPath, [join(checkout, 'deploy', 'compile.ts'), folder], { signal });
-  return join(folder, 'cli', 'main.js');
+  // 0.8.0 has the script in `deploy`.
+  const script = join(checkout, existsSync(join(checkout, 'tools', 'compile.ts')) ? 'tools' : 'deploy', 'compile.ts');
+  await run(process.execPath, [script, folder], { signal });
+  return join(folder, 'apps', 'cli', 'main.js');
 }

@@ -56,7 +56,7 @@ export interface OperatorOptions
   > {
   /** The sources that both commands run from. Defaults to this checkout. */
   checkout?: string;
-  /** The script that the controller runs from instead, such as a compiled `cli/main.js`. */
+  /** The script that the controller runs from instead, such as a compiled `apps/cli/main.js`. */
   controllerEntry?: string;
   /** Runs before `holdfast install`. */
   prepare?: (stack: Devstack) => Promise<OperatorFlags>;

@@ -1,4 +1,4 @@
-/** Writes the outline into the compiled package, whose folder is the argument. `deploy/compile.ts` runs this. */
+/** Writes the outline into the compiled package, whose folder is the argument. `tools/compile.ts` runs this. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildProgram } from '../command.ts';

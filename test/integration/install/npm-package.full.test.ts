@@ -63,7 +63,6 @@ describe.each([
     const wanted = [
       'dist/workflows.bundle.js',
       'dist/apps/dashboard/public/licenses.md',
-      'dist/cli/main.js',
       'dist/agones-sdk/main.js',
       'dist/agones-sdk/wait-for-start.js',
       'allocator/proto/allocation.proto',

@@ -221,6 +221,12 @@ const CASES: readonly Case[] = [
     rejected: 'the devstack',
   },
   {
+    name: 'deploy imports the dashboard',
+    file: 'deploy/b.ts',
+    code: value('../apps/dashboard/server/a.ts'),
+    rejected: 'an app',
+  },
+  {
     name: 'devstack imports deploy',
     file: 'tools/devstack/a.ts',
     code: value('../../deploy/a.ts'),

@@ -26,7 +26,7 @@ const FAILURE_CHANCES: Record<string, number> = { '/healthy': 0.1, '/drained': 0
 
 export interface SoakClusterOptions {
   seed: number;
-  /** The compiled `cli/main.js`. */
+  /** The compiled `apps/cli/main.js`. */
   entry: string;
   nodeFlags: readonly string[];
   log: Log;

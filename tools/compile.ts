@@ -4,27 +4,22 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
+import { build } from 'vite';
 import { buildAssets, PREBUILT_ASSETS } from '../apps/dashboard/server/assets-folder.ts';
 import { bundleWorkflows, PREBUILT_BUNDLE, WORKFLOWS_PATH } from '../workers/temporal/workflow-bundle.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const DIST = resolve(ROOT, process.argv[2] ?? 'dist');
 const LOADER_SCRIPT = 'activities/pods/hot-patch/loader.sh';
-/** Released paths in `dist`, which load the same file in `dist/apps`. Pod specs name those of the sidecar. */
-const FORWARDED = ['cli/main.js', 'agones-sdk/main.js', 'agones-sdk/wait-for-start.js'];
 /** The released path of the allocator's protocol in the package. */
 const PROTO = 'allocator/proto';
 
 rmSync(DIST, { recursive: true, force: true });
 execFileSync('tsc', ['-p', 'tsconfig.build.json', '--outDir', DIST], { cwd: ROOT, stdio: 'inherit' });
 chmodSync(join(DIST, 'apps', 'cli', 'main.js'), 0o755);
-for (const file of FORWARDED) {
-  mkdirSync(dirname(join(DIST, file)), { recursive: true });
-  writeFileSync(join(DIST, file), `#!/usr/bin/env node\nimport '../apps/${file}';\n`, { mode: 0o755 });
-}
 // `npm ci` packs nothing, and would leave one more folder at the top of a checkout.
 if (process.argv[2] === undefined && process.env.npm_command !== 'ci') {
   rmSync(join(ROOT, PROTO), { recursive: true, force: true });
@@ -35,3 +30,18 @@ execFileSync(process.execPath, ['apps/cli/completion/write-outline.ts', DIST], {
 const { code } = await bundleWorkflows(WORKFLOWS_PATH, new DefaultLogger('WARN'));
 writeFileSync(join(DIST, PREBUILT_BUNDLE), code);
 await buildAssets(join(DIST, PREBUILT_ASSETS));
+// Pod specs name these two files: see core/pods/agones-sdk.ts.
+await build({
+  root: join(ROOT, 'apps', 'agones-sdk'),
+  configFile: false,
+  envDir: false,
+  publicDir: false,
+  logLevel: 'error',
+  ssr: { external: true },
+  build: {
+    ssr: true,
+    target: 'esnext',
+    outDir: join(DIST, 'agones-sdk'),
+    rolldownOptions: { input: ['main.ts', 'wait-for-start.ts'].map((file) => join(ROOT, 'apps', 'agones-sdk', file)) },
+  },
+});
