@@ -366,7 +366,7 @@ if (IS_FULL)
       const before = await cluster.get('gamedeployment/arena');
       await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
       expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
-      expect((await cluster.get('crds')).items).toHaveLength(14);
+      expect((await cluster.get('crds')).items).toHaveLength(15);
       for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])
         expect((await cluster.get(kind)).items).toMatchObject([
           ...['', '-namespaces', '-workloads'].map((suffix) => ({ metadata: { name: `holdfast-baseline${suffix}` } })),
