@@ -1,9 +1,9 @@
 /** Builds the missing programs before the first test on servers, so that no test's deadline has to allow for a cold cache. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { BINARY_NAMES, NEWEST_KUBERNETES } from '../../tools/devstack/binaries.ts';
 import { buildBinaries } from '../../tools/devstack/build.ts';
+import { shareWorkflowBundle } from '../../tools/devstack/workflow-bundle.ts';
 import { buildTestImages } from '../e2e/images.ts';
 import { buildArgoCdLua } from '../integration/argocd/argocd.ts';
 import { buildKstatus } from '../integration/kstatus/kstatus.ts';
@@ -40,25 +40,13 @@ export async function buildFor(files: readonly TestFile[]): Promise<void> {
   if (files.some(({ project }) => project === 'e2e')) await buildTestImages(console.error);
 }
 
-/** Saves each controller that starts from the sources a run of webpack. */
-async function bundleForControllers(): Promise<void> {
-  const { DefaultLogger } = await import('@temporalio/worker');
-  const { bundleWorkflows, WORKFLOWS_PATH } = await import('../../workers/temporal/workflow-bundle.ts');
-  const { code } = await bundleWorkflows(WORKFLOWS_PATH, new DefaultLogger('ERROR'));
-  const file = join('out', `workflows-${process.pid}.js`);
-  mkdirSync(join(ROOT, 'out'), { recursive: true });
-  writeFileSync(join(ROOT, file), code);
-  process.once('exit', () => rmSync(join(ROOT, file), { force: true }));
-  process.env.HOLDFAST_TEST_BUNDLE = file;
-}
-
 /** The first global setup of each vitest project that uses servers. */
 export async function setup({ name, vitest }: TestProject): Promise<void> {
   setUpEnvironment();
   await buildPrograms(
     vitest.state.getPaths().map((path) => ({ path: relative(ROOT, path), project: name as Project })),
   );
-  if (process.env.HOLDFAST_TEST_BUNDLE === undefined) await bundleForControllers();
+  await shareWorkflowBundle();
   // Dozens of Go programs share the cores, and idle threads of each would spin. Set after the build, which wants all cores.
   process.env.GOMAXPROCS ??= '1';
 }

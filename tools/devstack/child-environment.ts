@@ -1,7 +1,7 @@
 /** Isolates a stack's child processes from the user's Temporal and Kubernetes settings. */
 
 /** Variables that would point a program at another server or change its defaults. */
-const EXCLUDED_VARIABLES = /^(?:TEMPORAL_|ETCD_|KWOK_|KUBECTL_|KUBE_|KUBECONFIG$|HOLDFAST_(?!DEBUG$|TEST_BUNDLE$))/;
+const EXCLUDED_VARIABLES = /^(?:TEMPORAL_|ETCD_|KWOK_|KUBECTL_|KUBE_|KUBECONFIG$|HOLDFAST_(?!DEBUG$|WORKFLOW_BUNDLE$))/;
 
 /** Returns `inherited` without the excluded variables, plus `overrides`. */
 export function childEnvironment(overrides: NodeJS.ProcessEnv, inherited = process.env): NodeJS.ProcessEnv {

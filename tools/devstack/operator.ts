@@ -15,6 +15,7 @@ import { type CrashListener, type ProcessSpec, ServerProcess } from './process.t
 import { run } from './run.ts';
 import { type Devstack, type DevstackOptions, startDevstack } from './stack.ts';
 import { startWatchdog } from './watchdog.ts';
+import { shareWorkflowBundle } from './workflow-bundle.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -126,6 +127,7 @@ async function startController(
   const install = ['install', '--kubeconfig', stack.kubeconfig, ...temporal, ...(flags?.install ?? [])];
   const env = childEnvironment(stack.env);
   await run(process.execPath, ['--', entryOf(checkout), ...install], { env, signal });
+  if (controllerEntry === entryOf(ROOT)) await shareWorkflowBundle(signal);
   const kubeconfig = useServiceAccount ? await writeControllerKubeconfig(stack) : stack.kubeconfig;
   const connection = ['--kubeconfig', kubeconfig, ...temporal];
   const { metrics } = await findPorts(['metrics']);

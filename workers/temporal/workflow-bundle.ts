@@ -17,12 +17,12 @@ export const WORKFLOWS_PATH: string = join(ROOT, 'workflows', 'index.ts');
 export const PREBUILT_BUNDLE = 'workflows.bundle.js';
 
 /**
- * Bundling takes seconds, so a test run does it once for all its controllers, and names the file in HOLDFAST_TEST_BUNDLE.
+ * The devstack bundles once for all its controllers, and names the file in HOLDFAST_WORKFLOW_BUNDLE.
  * That path is relative, so that the checkout of another release does not find it.
  * @throws if bundling fails.
  */
 export async function loadWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logger): Promise<WorkflowBundleOption> {
-  const codePath = [PREBUILT_BUNDLE, env.HOLDFAST_TEST_BUNDLE]
+  const codePath = [PREBUILT_BUNDLE, env.HOLDFAST_WORKFLOW_BUNDLE]
     .flatMap((file) => (file ? join(ROOT, file) : []))
     .find(existsSync);
   return codePath === undefined ? await bundleWorkflows(WORKFLOWS_PATH, logger) : { codePath };
