@@ -118,6 +118,7 @@ export const REASONS = {
   InvalidCanaryAnnotation: { ...FAILURE, preventsStart: true },
   InvalidRevision: { ...FAILURE, preventsStart: true },
   AdmissionPolicyMissing: { ...FAILURE, preventsStart: true },
+  PausedForm: { ...FAILURE, preventsStart: true },
   PolicyBypassed: { ...FAILURE, preventsStart: true },
   ReplicaSetCreateError: RETRIED,
   WriteRejected: RETRIED,

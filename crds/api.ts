@@ -160,8 +160,6 @@ export const MAX_DNS_NAME = 253;
 export const CANARY_ANNOTATION = 'holdfast.dev/canary';
 /** The ValidatingAdmissionPolicy, and its binding, that keep the native controller from rolling out an opted-in Deployment. */
 export const REPLICA_SET_POLICY = 'holdfast-replica-sets';
-/** The ValidatingAdmissionPolicy, and its binding, that keep a Deployment in the paused form paused. */
-export const UNPAUSE_POLICY = 'holdfast-deployment-unpause';
 /** Warns of a first canary step that updates most pods. */
 export const CANARY_POLICY = 'holdfast-canary-steps';
 

@@ -15,11 +15,7 @@ import { claimObjects } from './manifests/claim-policy.ts';
 import { commandPolicyObjects } from './manifests/command-policy.ts';
 import { CONFINED } from './manifests/confined.ts';
 import { deleteProtectionObjects } from './manifests/delete-protection.ts';
-import {
-  replicaSetPolicyObjects,
-  unpausePolicyObjects,
-  warningPolicyObjects,
-} from './manifests/deployment-policies.ts';
+import { replicaSetPolicyObjects, warningPolicyObjects } from './manifests/deployment-policies.ts';
 import { DEPLOYMENT_RULES } from './manifests/deployments.ts';
 import { hostPortPolicyObjects } from './manifests/host-port-policy.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from './manifests/node-agent.ts';
@@ -78,9 +74,9 @@ const chartVmDeletion = [...vmProtectionObjects().map(keep), ...vmClaimWarningOb
 /** Without these, a namespace with host ports would admit privileged pods. */
 const chartBaselinePolicies = baselinePolicyObjects().map(keep);
 
-/** Opted-in Deployments outlive the release. Without these policies, the native controller would roll out their open canaries. */
+/** Opted-in Deployments outlive the release. Without the first policy, the native controller would roll out their open canaries. */
 const chartDeploymentPolicies = {
-  objects: [...[...replicaSetPolicyObjects(), ...unpausePolicyObjects()].map(keep), ...warningPolicyObjects()],
+  objects: [...replicaSetPolicyObjects().map(keep), ...warningPolicyObjects()],
 };
 
 /** templates/vm.yaml picks one, and replaces each image with the value that it names. */

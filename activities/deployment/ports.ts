@@ -1,6 +1,6 @@
 /** The dependencies of the Deployment activities, and the planner's input from their caches. */
 
-import { type DeploymentMode, type Form, formOf } from '../../core/deployment/forms.ts';
+import type { DeploymentMode } from '../../core/deployment/forms.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { scalesDeployment } from '../../core/deployment/traffic/autoscaler.ts';
 import type { DeploymentInput } from '../../core/deployment/types.ts';
@@ -28,8 +28,8 @@ export interface DeploymentPorts extends Pick<RecorderPorts, 'client' | 'recorde
   routes: Record<Route['kind'], StoreReader<Route>>;
   /** In replace mode, whether the native controller is running too. Always `stopped` in opt-in mode. */
   nativeController(): 'unknown' | 'running' | 'stopped';
-  /** Whether the admission policy that this form needs is missing. */
-  isUnguarded(form: Form | undefined): boolean;
+  /** In opt-in mode, whether the admission policy that holds back the native controller is missing. */
+  isUnguarded(): boolean;
 }
 
 /** Indexes Services, budgets and autoscalers by the name of their Deployment. */
@@ -87,7 +87,7 @@ export function readCachedInput(ports: DeploymentPorts, deployment: Deployment):
     routes: routeStores.flatMap((store) => store.in(namespace).list()),
     areRoutesStale: routeStores.some((store) => isStale(store.in(namespace))),
     nowMs: ports.nowMs(),
-    isUnguarded: ports.isUnguarded(formOf(deployment, ports.mode)),
+    isUnguarded: ports.isUnguarded(),
   };
 }
 

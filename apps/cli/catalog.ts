@@ -77,10 +77,6 @@ const SETUP: readonly CommandModule[] = [
     load: async () => (await import('./doctor.ts')).addDoctorCommand,
   },
   {
-    summaries: { convert: 'Convert a Deployment from the deprecated opt-in' },
-    load: async () => (await import('./convert.ts')).addConvertCommand,
-  },
-  {
     summaries: { 'argocd-config': 'Print health checks and actions for Argo CD' },
     load: async () => (await import('./argocd.ts')).addArgoCdConfigCommand,
   },

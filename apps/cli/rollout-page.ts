@@ -56,7 +56,6 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
       ...renderMembership(overview),
     ),
     wrap(describeTrouble(overview.workload.status?.conditions)),
-    wrap(overview.deprecation ?? ''),
     wrap(...renderRolloutHeader(overview, nowMs)),
     wrap(renderPrewarm(overview)),
     renderSteps(overview, nowMs, width),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ImageLoader } from '../../crds/image-loader.ts';
-import { NOW, PAUSED_FORM, RECREATE, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { NOW, RECREATE, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { resolveBudget } from './budget.ts';
-import { availableOf, DESIRED_ANNOTATION, REVISION_ANNOTATION, sizeOf, sumOf } from './replica-sets.ts';
+import { availableOf, REVISION_ANNOTATION, sizeOf, sumOf } from './replica-sets.ts';
 import { applyAllowance, readRecord } from './rollout-record.ts';
 
 const STEPS = { steps: [{ partition: '80%' }, { pause: {} }] };
@@ -149,49 +149,6 @@ describe('a canary', () => {
   );
 });
 
-describe('in the paused form', () => {
-  const optedIn = (rollout: object = STEPS) =>
-    Object.assign(canary(PAUSED_FORM, rollout), { input: { mode: 'opt-in' } as const });
-
-  it('leaves the counts and the revision to the native controller', () => {
-    const { status, metadata } = optedIn().allow('80%').settle().deployment;
-    expect([Object.keys(status!), metadata.annotations![REVISION_ANNOTATION]]).toEqual([['conditions'], '1']);
-  });
-
-  it('keeps the native controller from undoing an abort', () => {
-    const cluster = optedIn().allow(0).settle().allow(0, { phase: 'Aborted' });
-    const start = cluster.actions.length;
-    expect(cluster.run().actions[start + 1]).toMatchObject({
-      updates: [{ replicas: 10, annotations: { [DESIRED_ANNOTATION]: null } }, { replicas: 3 }],
-    });
-  });
-
-  it('keeps a stable pod when a paused canary is scaled in', () => {
-    const cluster = optedIn().allow('20%').settle().allow('20%', AT_PAUSE);
-    expect([4, 10].map((replicas) => cluster.edit({ replicas }).settle().sizes)).toEqual(['1/3', '2/8']);
-  });
-
-  it('reports a missed progress deadline', () => {
-    const cluster: SimulatedDeployment = optedIn().allow(0).run();
-    cluster.input.nowMs = cluster.plan().recheckAtMs;
-    cluster.input.nowMs = cluster.run().plan().recheckAtMs ?? cluster.input.nowMs;
-    expect(cluster.run().condition('Stalled')?.reason).toBe('ProgressDeadlineExceeded');
-    expect(cluster.startPods().run().condition('Stalled')).toBeUndefined();
-  });
-
-  it('starts nothing without the admission policy', () => {
-    const cluster: SimulatedDeployment = optedIn();
-    cluster.input.isUnguarded = true;
-    expect([cluster.settle().sizes, cluster.condition('Stalled')?.reason]).toEqual(['10', 'AdmissionPolicyMissing']);
-  });
-
-  it('ends the rollout when the Deployment opts out', () => {
-    const cluster = optedIn().allow('80%').edit({ paused: false });
-    cluster.deployment.metadata.annotations = {};
-    expect(cluster.run().plan().action).toEqual({ type: 'end-rollout', status: { conditions: [] } });
-  });
-});
-
 describe('invalid input', () => {
   function expectRefused(cluster: SimulatedDeployment, text: string) {
     expect(cluster.settle().edit({ replicas: 12 }).settle().sizes).toBe('12');
@@ -217,7 +174,6 @@ describe('invalid input', () => {
 
   it('covers a strategy that does not fit', () => {
     expectRefused(canary(RECREATE), 'spec.strategy.type: RollingUpdate');
-    expectRefused(canary(PAUSED_FORM, { maxSurge: 0 }), 'maxSurge cannot be 0');
   });
 
   it.each(['two', '-1', '9223372036854775808'])('covers the revision %s', (text) => {

@@ -18,7 +18,7 @@ export function findCompletion(
   return { type: 'Normal', reason: 'RolloutCompleted', message: `The rollout to ${after?.to} is complete.` };
 }
 
-/** Outside the paused form, a missed deadline shows only in the `Progressing` condition. */
+/** A missed deadline shows only in the `Progressing` condition. */
 export function findMissedDeadline(deployment: Deployment, next: DeploymentCondition[]): EventNote[] {
   const { reason, message = '' } = findCondition(next, 'Progressing') ?? {};
   const isNew = findCondition(conditionsOf(deployment), 'Progressing')?.reason !== reason;

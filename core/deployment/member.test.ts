@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NOW, PAUSED_FORM, type SetSize, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { NOW, type SetSize, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { previewDeployment } from '../preview/deployment.ts';
 import { toMember } from '../release/member.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
@@ -11,12 +11,11 @@ const WAITING = {
 } as const;
 
 describe.each([
-  ['replace', 'replace', {}],
-  ['annotation', 'opt-in', {}],
-  ['paused', 'opt-in', PAUSED_FORM],
-] as const)('a member of a Release in the %s form', (_, mode, spec) => {
+  ['replace', 'replace'],
+  ['annotation', 'opt-in'],
+] as const)('a member of a Release in the %s form', (_, mode) => {
   function member(size: SetSize = 10) {
-    const cluster = new SimulatedDeployment(spec, [size], {});
+    const cluster = new SimulatedDeployment({}, [size], {});
     cluster.deployment.metadata.labels = { [RELEASE_LABEL]: 'shards' };
     cluster.input.mode = mode;
     return cluster.run();

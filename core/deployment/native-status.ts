@@ -13,7 +13,7 @@ const COMPLETE = 'NewReplicaSetAvailable';
 const TIMED_OUT = 'ProgressDeadlineExceeded';
 const PAUSED = 'DeploymentPaused';
 
-export function deadlineMsOf({ deployment }: Snapshot): number | undefined {
+function deadlineMsOf({ deployment }: Snapshot): number | undefined {
   const { progressDeadlineSeconds = NO_DEADLINE } = deployment.spec;
   return progressDeadlineSeconds === NO_DEADLINE ? undefined : progressDeadlineSeconds * 1000;
 }
@@ -147,7 +147,7 @@ function assessProgress(
     : 'unchanged';
 }
 
-export function findReplicaFailure({ newSet, oldSets }: Snapshot): NewCondition | undefined {
+function findReplicaFailure({ newSet, oldSets }: Snapshot): NewCondition | undefined {
   const conditions = [newSet, ...oldSets].flatMap(({ status }) => status?.conditions ?? []);
   const failure = findCondition(conditions, 'ReplicaFailure');
   return failure && { status: failure.status, reason: failure.reason ?? '', message: failure.message ?? '' };

@@ -73,7 +73,7 @@ function findFailure(
   const stalled = findCondition(conditions, 'Stalled');
   if (stalled !== undefined && (record?.to === target || factsOf(stalled.reason).preventsStart)) {
     // A new record is stored before the conditions of the previous rollout are removed.
-    const isAboutRun = ['RolloutAborted', 'HookFailed', 'ProgressDeadlineExceeded'].includes(stalled.reason ?? '');
+    const isAboutRun = ['RolloutAborted', 'HookFailed'].includes(stalled.reason ?? '');
     if (!isAboutRun || record?.last !== undefined) return stalled;
   }
   const progressing = findCondition(conditions, 'Progressing');

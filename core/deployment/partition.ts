@@ -2,8 +2,6 @@
 import { partitionAt } from '../rollout/allowance.ts';
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import type { Budget } from './budget.ts';
-import type { Form } from './forms.ts';
-import { keepStablePod } from './paused-form.ts';
 import type { StoredAllowance } from './rollout-record.ts';
 
 export interface Split {
@@ -14,18 +12,16 @@ export interface Split {
 }
 
 interface PartitionInput {
-  form: Form | undefined;
   budget: Budget;
   last: StoredAllowance | undefined;
   hasSteps: boolean;
 }
 
 /** A percentage between 0 and 100 asks for both revisions, so rounding leaves each at least one pod. */
-export function resolvePartition({ form, budget, last, hasSteps }: PartitionInput): Split {
+export function resolvePartition({ budget, last, hasSteps }: PartitionInput): Split {
   const { replicas, maxTotal } = budget;
   const written = last ? partitionAt(last.allowance, replicas) : hasSteps ? '100%' : 0;
   const partition = resolveIntOrPercent(written, replicas, 'down') ?? 0;
-  if (form === 'paused') return { partition: keepStablePod(partition, last), minUpdated: 0 };
   const isRoundedAway = partition === 0 && Number.parseInt(String(written), 10) > 0;
   return isRoundedAway && replicas > 0 && maxTotal > 1 ? { partition: 1, minUpdated: 1 } : { partition, minUpdated: 0 };
 }

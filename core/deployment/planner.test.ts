@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NOW, PAUSED_FORM, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { NOW, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { RESTARTED_AT } from '../pods/in-place/diff.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import { OUTCOME_LABEL, type Outcome } from './replica-sets.ts';
@@ -62,12 +62,11 @@ describe('the progress deadline', () => {
   const ABORTS = { abortsAtDeadline: true, movesSinceMs: NOW } as const;
 
   describe.each([
-    ['replace mode', {}, 'replace'],
-    ['the annotation form', {}, 'opt-in'],
-    ['the paused form', PAUSED_FORM, 'opt-in'],
-  ] as const)('in %s', (_name, spec, mode) => {
+    ['replace mode', 'replace'],
+    ['the annotation form', 'opt-in'],
+  ] as const)('in %s', (_name, mode) => {
     function stuck(view: Partial<RolloutView>) {
-      const web = new SimulatedDeployment(spec, [10], { steps });
+      const web = new SimulatedDeployment({}, [10], { steps });
       web.input = { mode };
       web.run().setImage(2).allow(8, view).run();
       const isSentAt = (seconds: number) => {

@@ -21,6 +21,7 @@ import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
 import { differs, planLabels } from './labels.ts';
 import { isComplete } from './native-status.ts';
 import { findAnnotationChanges } from './new-replica-set.ts';
+import { isPausedForm } from './old-formats.ts';
 import { isActive, OUTCOME_LABEL, sizeOf } from './replica-sets.ts';
 import { isCompleted, readRecord, withRecord } from './rollout-record.ts';
 import { type RolloutSignal, specKeyOf } from './rollout-spec.ts';
@@ -49,6 +50,10 @@ export function planDeployment(input: DeploymentInput): DeploymentPlan {
   if (isTerminating(deployment)) return { action: writeStatus, isInTransition: false };
   if (snapshot.isOverruled)
     return { action: planTraffic() ?? writeStatus ?? planEndOfBypass(snapshot), isInTransition: false };
+  if (isPausedForm(deployment)) {
+    const labels = obstacle ? undefined : planLabels(snapshot);
+    return { action: labels ?? planTraffic(snapshot) ?? writeStatus, isInTransition: false };
+  }
   const write = obstacle
     ? undefined
     : (growStableFirst(snapshot, planTraffic(snapshot)) ?? planWrite(snapshot, status));
@@ -93,7 +98,7 @@ function planEndOfBypass({ deployment, input, isBypassOver }: Snapshot): Deploym
   return isBypassOver ? { type: 'end-rollout', status: { ...deployment.status, conditions } } : undefined;
 }
 
-/** In opt-in mode, the native controller adopts and cleans up ReplicaSets. In the paused form it also renumbers them. */
+/** In opt-in mode, the native controller adopts and cleans up ReplicaSets. */
 function planWrite(snapshot: Snapshot, status: DeploymentStatus): DeploymentAction | undefined {
   const { input, deployment, form, sets } = snapshot;
   const isReplacing = form === 'replace';
@@ -105,10 +110,10 @@ function planWrite(snapshot: Snapshot, status: DeploymentStatus): DeploymentActi
     (mayRollBack ? planAnnotatedRollback(deployment, sets) : undefined) ??
     planLabels(snapshot) ??
     planRecord(snapshot) ??
-    (isSizing && form !== 'paused' ? planNewSetUpdate(snapshot) : undefined) ??
+    (isSizing ? planNewSetUpdate(snapshot) : undefined) ??
     (isSizing ? planSizes(snapshot) : undefined) ??
     planDependents(snapshot) ??
-    (form === 'paused' ? undefined : planOldSetUpdates(snapshot)) ??
+    planOldSetUpdates(snapshot) ??
     (isReplacing ? planCleanup(snapshot, status) : undefined)
   );
 }
@@ -214,9 +219,7 @@ function planSignal(snapshot: Snapshot): RolloutSignal | undefined {
     : undefined;
 }
 
-function mustAbortAtDeadline({ form, deployment, record, stable, isBlocked, isReached }: Snapshot): boolean {
+function mustAbortAtDeadline({ deployment, record, stable, isBlocked, isReached }: Snapshot): boolean {
   if (record?.last?.view.abortsAtDeadline !== true || stable === undefined || isBlocked || isReached) return false;
-  // In the paused form, `Progressing` belongs to the native controller, and may be about an earlier rollout.
-  const type = form === 'paused' ? 'Stalled' : 'Progressing';
-  return findCondition(conditionsOf(deployment), type)?.reason === 'ProgressDeadlineExceeded';
+  return findCondition(conditionsOf(deployment), 'Progressing')?.reason === 'ProgressDeadlineExceeded';
 }

@@ -68,8 +68,6 @@ export interface RolloutRecord {
   last?: StoredAllowance;
   /** The sequence number for which `reached` was sent. */
   reached?: number;
-  /** The best progress under `last`, for the progress deadline of the paused form. */
-  progress?: { score: number; atMs: number };
   traffic?: TrafficRecord;
 }
 
@@ -107,7 +105,7 @@ export function applyAllowance(
   if (record?.to !== to) return record;
   const { number = 0, sequence = 0 } = record.last ?? {};
   if (incoming.number < number || (incoming.number === number && incoming.sequence <= sequence)) return record;
-  return { ...record, last: incoming, progress: undefined, startsAborted: undefined };
+  return { ...record, last: incoming, startsAborted: undefined };
 }
 
 /** The ImageLoader of a prewarm that has failed. It is named after the new ReplicaSet. */

@@ -8,8 +8,6 @@ import { formatStatusMessage } from '../util/status-message.ts';
 import { conditionsOf, withCondition } from './conditions.ts';
 import { findMissedDeadline } from './events.ts';
 import { isPausedByUser } from './forms.ts';
-import { deadlineMsOf } from './native-status.ts';
-import { type PausedFormProgress, trackProgress } from './paused-form.ts';
 import { RECORD_CONDITION, withRecord } from './rollout-record.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { Problem } from './types.ts';
@@ -32,15 +30,12 @@ interface RolloutStatus {
   conditions: DeploymentCondition[];
   /** One for each condition that is new or has changed. */
   events: EventNote[];
-  recheckAtMs?: number;
 }
 
 export function withRolloutStatus(snapshot: Snapshot, base: DeploymentCondition[]): RolloutStatus {
   const { deployment, input } = snapshot;
-  const { progress, endsAtMs } = findProgress(snapshot);
-  const isLate = endsAtMs !== undefined && endsAtMs <= input.nowMs;
-  const problems = { Paused: findPause(snapshot), Stalled: findStall(snapshot, isLate) };
-  let conditions = withRecord(base, snapshot.record && { ...snapshot.record, progress }, input.nowMs);
+  const problems = { Paused: findPause(snapshot), Stalled: findStall(snapshot) };
+  let conditions = withRecord(base, snapshot.record, input.nowMs);
   const events = findMissedDeadline(deployment, base);
   for (const type of ['Paused', 'Stalled'] as const) {
     const problem = problems[type] && { ...problems[type], message: formatStatusMessage(problems[type].message) };
@@ -48,7 +43,7 @@ export function withRolloutStatus(snapshot: Snapshot, base: DeploymentCondition[
     if (problem !== undefined && isNew(problem, findCondition(conditionsOf(deployment), type)))
       events.push(toEvent(snapshot, EVENT_TYPES[type], problem));
   }
-  return { conditions, events, recheckAtMs: isLate ? undefined : endsAtMs };
+  return { conditions, events };
 }
 
 /** The message of an abort changes once the pods are back, but it is still the same abort. */
@@ -71,7 +66,7 @@ function findPause({ deployment, record, prewarmHold, awaitsReplicas }: Snapshot
     : { reason: view.pause.reason, message: view.message };
 }
 
-function findStall(snapshot: Snapshot, isLate: boolean): Problem | undefined {
+function findStall(snapshot: Snapshot): Problem | undefined {
   const { input, problem, prewarmHold, record, stable, traffic } = snapshot;
   const view = record?.last?.view;
   if (problem !== undefined) return problem;
@@ -82,17 +77,5 @@ function findStall(snapshot: Snapshot, isLate: boolean): Problem | undefined {
     return { reason: 'RolloutAborted', message: stable === undefined ? NOTHING_TO_RETURN_TO.message : view.message };
   }
   if (view?.pause?.reason === 'PausedByStepBasedHook') return { reason: 'HookFailed', message: view.message };
-  if (!isLate) return traffic?.stall;
-  return {
-    reason: 'ProgressDeadlineExceeded',
-    message: `ReplicaSet ${record?.to} has made no progress within progressDeadlineSeconds`,
-  };
-}
-
-/** In the other forms, the `Progressing` condition holds the clock. */
-function findProgress(snapshot: Snapshot): PausedFormProgress {
-  const { input, form, record, target, sets, isBlocked, isReached } = snapshot;
-  const deadlineMs = deadlineMsOf(snapshot);
-  if (form !== 'paused' || deadlineMs === undefined || record === undefined || isBlocked || isReached) return {};
-  return trackProgress({ record, target, sets }, { deadlineMs, nowMs: input.nowMs });
+  return traffic?.stall;
 }

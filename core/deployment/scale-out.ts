@@ -2,6 +2,7 @@
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { findHeldStable } from './held.ts';
+import { isPausedForm } from './old-formats.ts';
 import { countAnnotationOf, DESIRED_ANNOTATION, isActive, lowestRevisionFirst, sizeOf, sumOf } from './replica-sets.ts';
 import { isAborted, type RolloutRecord, readRecord } from './rollout-record.ts';
 import { isScalingEvent } from './scaling.ts';
@@ -10,6 +11,7 @@ import { buildSnapshot, type Snapshot } from './snapshot.ts';
 import type { DeploymentAction, DeploymentInput } from './types.ts';
 
 export function planScaleOut(input: DeploymentInput): Extract<DeploymentAction, { type: 'update' }> | undefined {
+  if (isPausedForm(input.deployment)) return undefined;
   if (readRecord(input.deployment)?.traffic) return planTrafficScaleOut(buildSnapshot(input));
   const snapshot = buildSnapshot({ ...input, isBootstrap: true });
   const { sets, budget } = snapshot;
@@ -43,7 +45,7 @@ const wasSizedForZero = (set: ReplicaSet): boolean => countAnnotationOf(set, DES
 /** The stable ReplicaSet of a rollout, unless the pods have left it and need not stay. Otherwise the largest, and among equals the latest. */
 function chooseReplicaSet(snapshot: Snapshot, record: RolloutRecord | undefined): ReplicaSet | undefined {
   const { sets, form, newSet, isOverruled } = snapshot;
-  if (form === undefined || form === 'paused' || isOverruled) return undefined;
+  if (form === undefined || isOverruled) return undefined;
   if (form === 'annotation' && record === undefined) {
     // The native controller scales, except from zero while the template waits for its rollout.
     const held = findHeldStable(sets);

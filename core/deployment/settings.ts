@@ -4,8 +4,7 @@ import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet, RollingBudget } from '../../crds/deployment.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
 import { truncateText } from '../util/truncate.ts';
-import { isPausedForm, isRecreate } from './forms.ts';
-import { NO_SURGE_ERROR } from './paused-form.ts';
+import { isRecreate } from './forms.ts';
 import { parseRevision, REVISION_ANNOTATION } from './replica-sets.ts';
 import type { DeploymentInput, Problem } from './types.ts';
 
@@ -14,7 +13,7 @@ const DEFAULT_BUDGET: RollingBudget = { maxSurge: '25%', maxUnavailable: '25%' }
 
 /** Undefined for the Recreate strategy. */
 export function rollingBudgetOf(deployment: Deployment, settings?: CanarySettings): RollingBudget | undefined {
-  if (isRecreate(deployment) && !isPausedForm(deployment)) return undefined;
+  if (isRecreate(deployment)) return undefined;
   const { maxSurge, maxUnavailable } = deployment.spec.strategy?.rollingUpdate ?? DEFAULT_BUDGET;
   return { maxSurge: settings?.maxSurge ?? maxSurge, maxUnavailable: settings?.maxUnavailable ?? maxUnavailable };
 }
@@ -40,15 +39,10 @@ export function findSettingsError({
   settings,
 }: Pick<DeploymentInput, 'deployment' | 'settings'>): string | undefined {
   if (typeof settings !== 'object') return settings;
-  if (isRecreate(deployment) && !isPausedForm(deployment)) return `${FIELD} needs spec.strategy.type: RollingUpdate`;
-  if (settings.traffic && isPausedForm(deployment))
-    return `${FIELD} is invalid: traffic cannot be used with spec.paused and Recreate: run \`holdfast convert\` first`;
+  if (isRecreate(deployment)) return `${FIELD} needs spec.strategy.type: RollingUpdate`;
   const { maxSurge, maxUnavailable } = rollingBudgetOf(deployment, settings) ?? {};
-  if (Number.parseInt(String(maxSurge), 10) === 0) {
-    if (isPausedForm(deployment)) return `${FIELD} is invalid: ${NO_SURGE_ERROR}`;
-    if (Number.parseInt(String(maxUnavailable), 10) === 0)
-      return `${FIELD} is invalid: maxSurge and maxUnavailable cannot both be 0`;
-  }
+  if ([maxSurge, maxUnavailable].every((limit) => Number.parseInt(String(limit), 10) === 0))
+    return `${FIELD} is invalid: maxSurge and maxUnavailable cannot both be 0`;
   const prewarm = settings.prewarm ? parsePrewarmSettings(deployment) : undefined;
   return typeof prewarm === 'string' ? prewarm : undefined;
 }

@@ -3,7 +3,6 @@ import type { ReplicaSet } from '../../crds/deployment.ts';
 import { hasCanaryAnnotation, isPausedByUser } from './forms.ts';
 import { differs, heldLabelsFor } from './labels.ts';
 import { sizeAnnotations } from './new-replica-set.ts';
-import { hiddenSaturationFirst, hideSaturation } from './paused-form.ts';
 import { isActive, type Sizes, sizeOf, sumOf } from './replica-sets.ts';
 import { scaleToward, stepToward } from './rolling.ts';
 import { isAborted } from './rollout-record.ts';
@@ -41,10 +40,10 @@ function needsScaling({ deployment, form, sets, budget, isBlocked, partition, ta
 }
 
 function scaleOnly(snapshot: Snapshot): Sizes {
-  const { deployment, form, sets, budget, target, stable, partition, goals, prewarmHold } = snapshot;
+  const { deployment, sets, budget, target, stable, partition, goals, prewarmHold } = snapshot;
   const active = sets.filter(isActive);
   if (snapshot.isUnadmitted && exists(stable ?? target)) return scaleUnadmitted(snapshot, stable ?? target);
-  const isStableEmpty = form !== 'paused' && stable !== undefined && !isActive(stable);
+  const isStableEmpty = stable !== undefined && !isActive(stable);
   if (partition > 0 && active.length > (isStableEmpty ? 0 : 1))
     return withCurrentSizes(active, scaleToward(sets, new Map([...goals].filter(([set]) => exists(set))), budget));
   const preferred = partition > 0 || prewarmHold !== undefined ? stable : [target].find(exists);
@@ -52,10 +51,10 @@ function scaleOnly(snapshot: Snapshot): Sizes {
 }
 
 /** Adds pods at the stable revision, and removes those of other revisions first. It replaces none. */
-export function scaleUnadmitted({ form, sets, budget }: Snapshot, stable: ReplicaSet): Sizes {
+export function scaleUnadmitted({ sets, budget }: Snapshot, stable: ReplicaSet): Sizes {
   const active = sets.filter(isActive);
-  // Recreate never runs two revisions at once. In the paused form, the native controller scales a single ReplicaSet.
-  if (active.length === 1 && (!budget.isRolling || form === 'paused')) return new Map([[active[0]!, budget.replicas]]);
+  // Recreate never runs two revisions at once.
+  if (active.length === 1 && !budget.isRolling) return new Map([[active[0]!, budget.replicas]]);
   let surplus = sumOf(sets, sizeOf) - budget.replicas;
   if (surplus < 0) return withCurrentSizes(active, new Map([[stable, sizeOf(stable) - surplus]]));
   const sizes: Sizes = new Map();
@@ -123,14 +122,11 @@ function toUpdate(snapshot: Snapshot, sizes: Sizes): ActionOf<'update'> | undefi
     .map(([set, replicas]) => resize(snapshot, set, replicas))
     .filter(
       ({ set, replicas, annotations }) => replicas !== sizeOf(set) || differs(set.metadata.annotations, annotations),
-    )
-    .sort(hiddenSaturationFirst);
+    );
   return updates.length === 0 ? undefined : { type: 'update', updates };
 }
 
 export function resize(snapshot: Snapshot, set: ReplicaSet, replicas: number): ReplicaSetUpdate {
-  const { form, budget, newSet, goals } = snapshot;
-  const hidden = form === 'paused' && set === newSet ? hideSaturation(newSet, goals, budget.replicas) : {};
-  const annotations = { ...sizeAnnotations(budget), ...hidden };
+  const annotations = sizeAnnotations(snapshot.budget);
   return { set, replicas, annotations, labels: heldLabelsFor(snapshot, set, replicas) };
 }

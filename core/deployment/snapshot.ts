@@ -12,8 +12,8 @@ import { conditionsOf } from './conditions.ts';
 import { formOf, isPausedByUser, isRecreate } from './forms.ts';
 import { findBypass, POLICY_BYPASSED, POLICY_MISSING } from './held.ts';
 import { buildReplicaSet } from './new-replica-set.ts';
+import { findPausedForm } from './old-formats.ts';
 import { resolvePartition } from './partition.ts';
-import { UNPAUSE_POLICY_MISSING } from './paused-form.ts';
 import { buildImageLoader, findPrewarmHold } from './prewarm.ts';
 import { availableOf, findNewReplicaSet, isActive, sizeOf } from './replica-sets.ts';
 import { areGoalsReached, splitReplicas } from './rolling.ts';
@@ -59,7 +59,7 @@ function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
   const target = (isAborted || record === undefined) && stable !== undefined ? stable : newSet;
   const isUnadmitted = !isAborted && awaitsAdmission(record, rolloutSpec);
   const hasSteps = rolloutSpec.steps.length > 0 || isUnadmitted;
-  const split = resolvePartition({ form, budget, last: record?.last, hasSteps });
+  const split = resolvePartition({ budget, last: record?.last, hasSteps });
   const goals = splitReplicas(sets, { target, stable }, { replicas: budget.replicas, ...split });
   const mayPrewarm = settings?.prewarm && stable !== undefined && !isAborted && record?.to === newSet.metadata.name;
   const imageLoader = mayPrewarm ? buildImageLoader(deployment, newSet, stable) : undefined;
@@ -76,7 +76,7 @@ function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
     isPausedByCommand ||
     (isAborted && stable === undefined);
   const isReached = !isBlocked && exists(target) && areGoalsReached(sets, goals, target);
-  const isCanary = form !== 'paused' && stable !== undefined && target === newSet && hasChecksLeft(record, rolloutSpec);
+  const isCanary = stable !== undefined && target === newSet && hasChecksLeft(record, rolloutSpec);
   const awaitsReplicas = budget.replicas === 0 && isCanary;
   const { partition } = split;
   return {
@@ -159,8 +159,9 @@ function findProblem(
   { sets, newSet, oldSets, usesLabels }: ReplicaSets,
 ): Pick<Revisions, 'problem' | 'isOverruled' | 'isBypassOver'> {
   const { deployment, isUnguarded } = input;
-  const usual = { problem: findInputProblem(input, sets), isOverruled: false, isBypassOver: false };
-  if (!usesLabels) return { ...usual, problem: usual.problem ?? (isUnguarded ? UNPAUSE_POLICY_MISSING : undefined) };
+  const problem = findPausedForm(input) ?? findInputProblem(input, sets);
+  const usual = { problem, isOverruled: false, isBypassOver: false };
+  if (!usesLabels) return usual;
   if (isUnguarded) return { ...usual, problem: POLICY_MISSING, isOverruled: true };
   const bypass = findBypass(sets, newSet);
   if (bypass === undefined) return usual;

@@ -3,15 +3,8 @@ import type { DeploymentStatus } from '../../crds/deployment.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
 import { findStoredPodTrouble, withAttention } from './attention.ts';
-import { conditionsOf, withCondition } from './conditions.ts';
-import {
-  computeNativeStatus,
-  countReplicas,
-  findReplicaFailure,
-  isComplete,
-  isUnderWay,
-  timesOutAtMs,
-} from './native-status.ts';
+import { conditionsOf } from './conditions.ts';
+import { computeNativeStatus, countReplicas, isComplete, isUnderWay, timesOutAtMs } from './native-status.ts';
 import { revisionOf } from './replica-sets.ts';
 import { withRolloutStatus } from './rollout-status.ts';
 import { exists, type Snapshot } from './snapshot.ts';
@@ -27,7 +20,7 @@ interface StatusPlan {
 export function planStatus(snapshot: Snapshot): StatusPlan {
   const isOwner = ownsStatus(snapshot);
   const base = isOwner ? computeNativeStatus(snapshot) : amendNativeStatus(snapshot);
-  const { recheckAtMs, ...rollout } = withRolloutStatus(snapshot, base.conditions ?? []);
+  const rollout = withRolloutStatus(snapshot, base.conditions ?? []);
   const { deployment, sets, input } = snapshot;
   const next = { ...deployment, status: { ...base, conditions: rollout.conditions } };
   const verdict = withAttention(next, sets, findStoredPodTrouble(next, sets), input.nowMs);
@@ -39,7 +32,7 @@ export function planStatus(snapshot: Snapshot): StatusPlan {
   return {
     status,
     writeStatus: isChanged ? { type: 'write-status', status, revision, events } : undefined,
-    recheckAtMs: isOwner ? timesOutAtMs(snapshot, conditions) : recheckAtMs,
+    recheckAtMs: isOwner ? timesOutAtMs(snapshot, conditions) : undefined,
   };
 }
 
@@ -66,15 +59,10 @@ function ownsStatus({ deployment, form, record, problem, isOverruled }: Snapshot
 
 /** Adds only what the native controller agrees with, or the two would rewrite the status without end. */
 function amendNativeStatus(snapshot: Snapshot): DeploymentStatus {
-  const { deployment, form, isOverruled, input } = snapshot;
-  const { status = {}, metadata } = deployment;
-  if (isOverruled) {
-    const { terminatingReplicas } = status;
-    return { ...status, ...countReplicas(snapshot), terminatingReplicas, observedGeneration: metadata.generation };
-  }
-  if (form !== 'paused') return status;
-  const failure = findReplicaFailure(snapshot);
-  return { ...status, conditions: withCondition(conditionsOf(deployment), 'ReplicaFailure', failure, input.nowMs) };
+  const { status = {}, metadata } = snapshot.deployment;
+  if (!snapshot.isOverruled) return status;
+  const { terminatingReplicas } = status;
+  return { ...status, ...countReplicas(snapshot), terminatingReplicas, observedGeneration: metadata.generation };
 }
 
 /** The native controller scales only once this annotation is right, so an invalid canary annotation does not hold it back. */

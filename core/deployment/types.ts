@@ -36,7 +36,7 @@ export interface DeploymentInput {
   /** A watch of routes is failing, so no change counts as settled. */
   areRoutesStale?: boolean;
   nowMs: number;
-  /** In opt-in mode, the admission policy that the Deployment's form needs is not installed. */
+  /** In opt-in mode, the admission policy that holds back the native controller is not installed. */
   isUnguarded?: boolean;
   /** Temporal is unavailable, so no rollout workflow is started or signaled. */
   isBootstrap?: boolean;

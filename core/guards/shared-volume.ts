@@ -1,7 +1,7 @@
 /** A rolling update starts the new server before it deletes the old one. Holding that deletion would run one world twice. */
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { DESIRED_ANNOTATION, MAX_ANNOTATION } from '../deployment/replica-sets.ts';
+import { readDesiredReplicas } from '../deployment/old-formats.ts';
 import { isActive } from '../pods/predicates.ts';
 import { listWritableVolumes } from '../pods/volume-claims.ts';
 import { controllerOf } from '../util/ownership.ts';
@@ -28,12 +28,9 @@ function listWorlds({ spec }: Pod): string[] {
 export const hasOwnWorld = (pod: Pod, owner: NativeOwner): boolean =>
   owner.kind === 'ReplicaSet' && countDesired(owner) <= 1 && listWorlds(pod).length > 0;
 
-/** The Deployment's replicas. The paused form of canaries hides that annotation, and has a surge of at least one. */
-function countDesired({ metadata: { annotations = {} }, status }: NativeOwner): number {
-  const desired = Number(annotations[DESIRED_ANNOTATION] ?? Number(annotations[MAX_ANNOTATION] ?? 1) - 1);
-  // After a scale to zero, only the pods that are left tell how many there were.
-  return desired || (status?.replicas ?? 0);
-}
+/** The Deployment's replicas. After a scale to zero, only the pods that are left tell how many there were. */
+const countDesired = ({ metadata, status }: NativeOwner): number =>
+  readDesiredReplicas(metadata.annotations) || (status?.replicas ?? 0);
 
 /** The volume that the pod would have to share in its next update. */
 export function findSharedVolume(server: {

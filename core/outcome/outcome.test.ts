@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { PAUSED_FORM, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { makeInput, makeView, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import { judgeDeployment } from '../deployment/outcome.ts';
 import type { StatusInput } from '../workload/status/assessment.ts';
@@ -51,10 +51,10 @@ describe('a game workload', () => {
 describe('a Deployment', () => {
   const judge = ({ deployment, sets }: SimulatedDeployment) => summarize(judgeDeployment(deployment, sets));
   const settled = (spec = {}) => new SimulatedDeployment(spec, [10], { steps: [{ pause: {} }] }).settle();
-  const canary = (view: object) => settled(PAUSED_FORM).setImage(2).allow('80%', view).settle();
+  const canary = (view: object) => settled().setImage(2).allow('80%', view).settle();
   const pause = (reason: string, endsAtMs?: number) => ({ pause: { reason, startedAtMs: 0, endsAtMs } });
   const cases: [string, () => SimulatedDeployment][] = [
-    ['completed NewReplicaSetAvailable', () => settled(PAUSED_FORM)],
+    ['completed NewReplicaSetAvailable', () => settled()],
     ['progressing RolloutInProgress', () => canary({})],
     ['paused PausedByCanaryPauseStep', () => canary(pause('PausedByCanaryPauseStep'))],
     ['progressing PausedByCanaryPauseStep', () => canary(pause('PausedByCanaryPauseStep', 1))],

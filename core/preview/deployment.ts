@@ -2,8 +2,9 @@
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
-import { hasCanaryAnnotation, isPausedByUser, isPausedForm } from '../deployment/forms.ts';
+import { hasCanaryAnnotation, isPausedByUser } from '../deployment/forms.ts';
 import { isHeldAsStable } from '../deployment/held.ts';
+import { isPausedForm, PAUSED_FORM_ADVICE } from '../deployment/old-formats.ts';
 import { resolvePartition } from '../deployment/partition.ts';
 import { isActive, outcomeOf, sizeOf, sumOf } from '../deployment/replica-sets.ts';
 import { splitReplicas } from '../deployment/rolling.ts';
@@ -66,7 +67,7 @@ export function previewDeployment(state: DeploymentState): WorkloadPreview {
 function snapshotAfterApply(state: DeploymentState, isPaused: boolean): Snapshot {
   const { live, applied, replicaSets, nowMs } = state;
   // Only opt-in mode sets this label. Without it, the rules of replace mode are also those of the native controller.
-  const isOptIn = replicaSets.some(isHeldAsStable) || (live !== undefined && isPausedForm(live));
+  const isOptIn = replicaSets.some(isHeldAsStable);
   const mode = isOptIn && hasCanaryAnnotation(applied) ? 'opt-in' : 'replace';
   const spec = { ...applied.spec, ...(isPaused && { paused: false }) };
   const input = { mode, settings: state.settings.applied, imageLoaders: [], hookRuns: [], nowMs } as const;
@@ -150,13 +151,13 @@ const withSize = (set: ReplicaSet, replicas: number): ReplicaSet => ({ ...set, s
 
 /** The sizes at which the planner considers the allowance reached. */
 function reach(sets: ReplicaSet[], snapshot: Snapshot, allowance: Allowance): ReplicaSet[] {
-  const { form, budget } = snapshot;
+  const { budget } = snapshot;
   const named = (name: string | undefined): ReplicaSet | undefined => sets.find((set) => set.metadata.name === name);
   const target = named(allowance.revision) ?? named(snapshot.newSet.metadata.name)!;
   const stable = named(snapshot.stable?.metadata.name);
   const partition = allowance.partition === 'spec' ? 0 : allowance.partition;
   const last = { allowance: { ...allowance, partition }, view: {} } as StoredAllowance;
-  const split = resolvePartition({ form, budget, last, hasSteps: true });
+  const split = resolvePartition({ budget, last, hasSteps: true });
   const others = { target, stable: stable === target ? undefined : stable };
   const goals = splitReplicas(sets, others, { replicas: budget.replicas, ...split });
   return sets.map((set) => withSize(set, goals.get(set) ?? 0));
@@ -219,6 +220,7 @@ function countSteps(
 }
 
 function listWarnings({ live, applied, replicaSets }: DeploymentState, { rollout }: RolloutOutline): string[] {
+  if (isPausedForm(applied)) return [`${PAUSED_FORM_ADVICE}.`];
   const isManaged = replicaSets.some((set) => outcomeOf(set) !== undefined);
   if (rollout === undefined || !hasCanaryAnnotation(applied) || isManaged) return [];
   return live !== undefined && hasCanaryAnnotation(live)

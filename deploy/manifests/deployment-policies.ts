@@ -2,7 +2,7 @@
 import { HELD_LABEL, STABLE_VALUES } from '../../core/deployment/held.ts';
 import { DESIRED_ANNOTATION, REVISION_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import { RECORD_CONDITION } from '../../core/deployment/rollout-record.ts';
-import { CANARY_ANNOTATION, REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
+import { CANARY_ANNOTATION, REPLICA_SET_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { policyObjects } from './objects.ts';
 
@@ -68,35 +68,8 @@ export const replicaSetPolicyObjects = (users: string[] = NATIVE_CONTROLLER_USER
         'This is expected: Holdfast needs the stable ReplicaSet for an abort.',
       ),
       refuse(
-        `variables.isStatus && ${hasAnnotation('oldObject')} && !${isPausedForm('oldObject')} && ${hadCondition(RECORD_CONDITION, 'Stalled')}`,
+        `variables.isStatus && ${hasAnnotation('oldObject')} && ${hadCondition(RECORD_CONDITION, 'Stalled')}`,
         'This is expected: Holdfast writes the status of this Deployment until its rollout has ended.',
-      ),
-    ],
-  });
-
-/** The status is current and shows no rollout, and this update does not start one. */
-const IS_IDLE = [
-  'oldObject.status.?observedGeneration.orValue(0) == oldObject.metadata.generation',
-  'oldObject.status.?updatedReplicas.orValue(0) == oldObject.status.?replicas.orValue(0)',
-  `!${hadCondition(RECORD_CONDITION)}`,
-  'object.spec.template == oldObject.spec.template',
-].join(' && ');
-
-/** Guards the deprecated paused form. */
-export const unpausePolicyObjects = (): KubernetesObject[] =>
-  policyObjects(UNPAUSE_POLICY, {
-    matchConstraints: { resourceRules: [matching('deployments', ['UPDATE'])] },
-    matchConditions: [{ name: 'opted-in', expression: isPausedForm('oldObject') }],
-    validations: [
-      // The native controller would delete every pod that is not updated yet.
-      refuse(
-        `!${isPausedForm('object')} && ${isRecreate('object')} && (${hasAnnotation('object')} || !(${IS_IDLE}))`,
-        `Holdfast rolls out this Deployment, and unpausing it would recreate its pods. To continue a rollout, use holdfast resume. To stop using spec.paused, use holdfast convert. To opt out, remove the annotation ${CANARY_ANNOTATION} and set spec.strategy.type to RollingUpdate in one update.`,
-      ),
-      // The ReplicaSets are not held yet, so the native controller would add pods of the canary.
-      refuse(
-        `${hasAnnotation('object')} && !${isRecreate('object')} && ${hadCondition(RECORD_CONDITION)}`,
-        'A Deployment cannot leave the paused form during a rollout. Complete the rollout, or run holdfast rollback, and try again.',
       ),
     ],
   });
@@ -122,7 +95,7 @@ export const warningPolicyObjects = (): KubernetesObject[] =>
         ),
         refuse(
           isPausedForm('object'),
-          `Opting in with spec.paused and Recreate is deprecated, because the annotation ${CANARY_ANNOTATION} alone is enough. Use holdfast convert.`,
+          `Holdfast neither scales nor rolls out a Deployment that has spec.paused, Recreate and the annotation ${CANARY_ANNOTATION}. Its condition Stalled says what to edit.`,
         ),
         refuse(
           `!${hasAnnotation('object')} && ${hasAnnotation('object.spec.template')}`,

@@ -1,10 +1,10 @@
 /** The permissions and the other objects of each `--deployments` mode. */
 
 import type { DeploymentMode } from '../../core/deployment/forms.ts';
-import { API_GROUP, GATEWAY_GROUP, IMAGE_LOADER, REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
+import { API_GROUP, GATEWAY_GROUP, IMAGE_LOADER, REPLICA_SET_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { admissionPolicies, admissionPolicyBindings } from '../../kubernetes/resource-types.ts';
-import { replicaSetPolicyObjects, unpausePolicyObjects, warningPolicyObjects } from './deployment-policies.ts';
+import { replicaSetPolicyObjects, warningPolicyObjects } from './deployment-policies.ts';
 import { boundRole, type PolicyRule, rule, WATCH } from './rbac.ts';
 
 const COMMON_RULES: PolicyRule[] = [
@@ -25,7 +25,7 @@ export const DEPLOYMENT_RULES: Record<DeploymentMode, PolicyRule[]> = {
     ...COMMON_RULES,
     {
       ...rule(admissionPolicies.group, [admissionPolicies.plural, admissionPolicyBindings.plural], ['get']),
-      resourceNames: [REPLICA_SET_POLICY, UNPAUSE_POLICY],
+      resourceNames: [REPLICA_SET_POLICY],
     },
   ],
   replace: [
@@ -39,7 +39,5 @@ export const DEPLOYMENT_RULES: Record<DeploymentMode, PolicyRule[]> = {
 
 export const deploymentObjects = (mode: DeploymentMode, nativeUsers?: string[]): KubernetesObject[] => [
   ...boundRole('holdfast-deployments', DEPLOYMENT_RULES[mode]),
-  ...(mode === 'opt-in'
-    ? [...replicaSetPolicyObjects(nativeUsers), ...unpausePolicyObjects(), ...warningPolicyObjects()]
-    : []),
+  ...(mode === 'opt-in' ? [...replicaSetPolicyObjects(nativeUsers), ...warningPolicyObjects()] : []),
 ];

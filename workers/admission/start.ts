@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';
-import { isPausedForm, isRecreate } from '../../core/deployment/forms.ts';
+import { isRecreate } from '../../core/deployment/forms.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
@@ -129,8 +129,7 @@ export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest):
   if (settings === undefined) return ALLOWED;
   if (typeof settings === 'string') return { allowed: false, message: settings };
   // A strategy that does not fit is not refused, because a script may change it after the annotation.
-  const fitsStrategy = !isRecreate(deployment) || isPausedForm(deployment);
-  const message = fitsStrategy ? findSettingsError({ deployment, settings }) : undefined;
+  const message = isRecreate(deployment) ? undefined : findSettingsError({ deployment, settings });
   if (message !== undefined) return { allowed: false, message };
   const warning = findBackwardStep('Deployment', settings, deployment.spec.replicas)?.message;
   return warning === undefined ? ALLOWED : { allowed: true, warning };

@@ -10,7 +10,7 @@ import { createChangeReader, templatesOfReplicaSets } from '../../activities/rol
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { isPausedByRelease } from '../../core/rollout/release-gate.ts';
-import { REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
+import { REPLICA_SET_POLICY } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
@@ -47,10 +47,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   const { mode } = config.deployments;
   await checkInstalled(shared, config.deployments);
   const native = new NativeControllerDetector();
-  const policies = {
-    annotation: new PolicyCheck(shared, REPLICA_SET_POLICY),
-    paused: new PolicyCheck(shared, UNPAUSE_POLICY),
-  };
+  const policy = new PolicyCheck(shared, REPLICA_SET_POLICY);
   const traffic = await watchTraffic(context);
   const ports: DeploymentPorts = {
     ...shared,
@@ -65,21 +62,20 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
     imageLoaders: caches.watch(imageLoaders, { indexes: controllerIndex }),
     hookRuns: shared.stores.hookRuns,
     nativeController: () => (mode === 'replace' ? native.state : 'stopped'),
-    isUnguarded: (form) =>
-      mode === 'opt-in' && (form === 'annotation' || form === 'paused') && policies[form].isMissing,
+    isUnguarded: () => policy.isMissing,
   };
   context.workloadStores.push(ports.deployments);
   await caches.whenSynced('Deployment');
-  if (mode === 'opt-in') await Promise.all(Object.values(policies).map((policy) => policy.start(context.signal)));
+  if (mode === 'opt-in') await policy.start(context.signal);
   exposeBlocked(shared.metrics.registry, ports);
   const createRestoreScan = scanDeploymentRollouts(context, ports.deployments);
   const rescans = new EventTarget();
   const rescan = (): void => void rescans.dispatchEvent(new Event('rescan'));
-  for (const policy of Object.values(policies)) policy.onChange(rescan);
+  policy.onChange(rescan);
   return {
     tasks: [
       ...traffic.tasks,
-      ...listReplicaTasks(context, ports, { native, policies, rescan }),
+      ...listReplicaTasks(context, ports, { native, policy, rescan }),
       onLeader('pod-check', () => startPodCheck(ports)),
       onLeader('traffic-guard', () => startTrafficGuard(ports)),
       onLeader('traffic-warnings', () => startTrafficWarnings(ports)),
@@ -111,14 +107,14 @@ function isUnderWay(deployment: Deployment): boolean {
 
 interface Checks {
   native: NativeControllerDetector;
-  policies: Record<'annotation' | 'paused', PolicyCheck>;
+  policy: PolicyCheck;
   rescan: () => void;
 }
 
 function listReplicaTasks(
   { config, isFallbackDue, isInOutageMode, isStandby }: FeatureContext,
   ports: DeploymentPorts,
-  { native, policies, rescan }: Checks,
+  { native, policy, rescan }: Checks,
 ): Task[] {
   const namespaces = config.deployments?.bootstrapNamespaces ?? [];
   // A standby may lack Temporal while the workflows of the active replicas run.
@@ -128,11 +124,7 @@ function listReplicaTasks(
       runLoop(scaleOutDeployments(ports, skipped, isInOutageMode), signal),
     );
   if (ports.mode === 'opt-in')
-    return [
-      onEveryReplica('policy-checks', (signal) => policies.annotation.run(signal)),
-      onEveryReplica('policy-checks', (signal) => policies.paused.run(signal)),
-      scaleOutExcept([]),
-    ];
+    return [onEveryReplica('policy-checks', (signal) => policy.run(signal)), scaleOutExcept([])];
   return [
     onEveryReplica('native-controller-probe', (signal) => native.run(ports, rescan, signal)),
     onEveryReplica('deployment-bootstrap', (signal) =>
@@ -148,8 +140,7 @@ function exposeBlocked(registry: Registry, ports: DeploymentPorts): void {
     help: '1 if the native Deployment controller is running in replace mode, or an admission policy is missing in opt-in mode; otherwise 0.',
     registers: [registry],
     collect() {
-      const isUnguarded = ports.isUnguarded('annotation') || ports.isUnguarded('paused');
-      this.set(Number(ports.nativeController() === 'running' || isUnguarded));
+      this.set(Number(ports.nativeController() === 'running' || ports.isUnguarded()));
     },
   });
 }

@@ -2,6 +2,7 @@
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { Cause } from '../../core/cause.ts';
 import { type DeploymentMode, hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
+import { isPausedForm } from '../../core/deployment/old-formats.ts';
 import { findBackwardStep } from '../../core/rollout/backward-steps.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -39,9 +40,10 @@ export function warnAboutSpecs({
 }
 
 function findWarnings(mode: DeploymentMode, deployment: Deployment): Cause[] {
-  const { paused, replicas, template } = deployment.spec;
+  const { replicas, template } = deployment.spec;
   const settings = readCanarySettings(deployment);
-  const hasNoCanary = mode === 'opt-in' && hasCanaryAnnotation(deployment) && isRecreate(deployment) && !paused;
+  const hasNoCanary =
+    mode === 'opt-in' && hasCanaryAnnotation(deployment) && isRecreate(deployment) && !isPausedForm(deployment);
   return [
     hasNoCanary ? NOT_OPTED_IN : undefined,
     template.metadata?.annotations?.[CANARY_ANNOTATION] === undefined ? undefined : MISPLACED,

@@ -21,7 +21,6 @@ test.each([
   ['restart ', ['gamedeployment/', 'gamestatefulset/', 'deployment/']],
   ['resume release/', ['release/release-in-default']],
   ['status gs', ['gsts/']],
-  ['convert ', ['deployment/']],
   ['claim ', ['gamedeployment/']],
   ['unclaim --id a gd/', ['gd/gamedeployment-in-default']],
   ['get hook', ['hookrun']],

@@ -5,7 +5,7 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { DELETE_PROTECTION_LABEL } from '../../../core/compute-node/names.ts';
 import { hasConfig, isConfigChanging } from '../../../core/config-maps/template.ts';
-import { hasCanaryAnnotation, isPausedForm } from '../../../core/deployment/forms.ts';
+import { hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
 import { HASH_LABEL } from '../../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { pinOf } from '../../../core/deployment/traffic/selectors.ts';
@@ -140,8 +140,7 @@ async function findOpenReleases({ client }: DoctorContext): Promise<Finding[]> {
 async function findManagedDeployments({ client, installation }: DoctorContext): Promise<Finding[]> {
   const findings = (await listAll(client, deployments)).filter(hasCanaryAnnotation).map((deployment) => {
     const target = argsOf(deployment);
-    const convert = isPausedForm(deployment) ? `\`holdfast convert ${target}\` and ` : '';
-    const fix = `Between rollouts, run ${convert}\`kubectl annotate ${target} holdfast.dev/canary-\`.`;
+    const fix = `Between rollouts, run \`kubectl annotate ${target} holdfast.dev/canary-\`.`;
     return problem(`${target} is opted in`, fix);
   });
   if (installation.features.deployments === 'replace') {

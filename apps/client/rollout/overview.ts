@@ -32,7 +32,6 @@ type DescribedRevision = RevisionCount & Partial<RevisionSummary>;
 
 export interface RolloutOverview {
   workload: WorkloadView;
-  deprecation?: string;
   /** Omits revisions without pods. */
   revisions: DescribedRevision[];
   /** The revision that the rollout leads to, while it has no pods. */
@@ -63,7 +62,7 @@ export async function readRolloutOverview(
   temporal: TemporalOrError,
   key: WorkloadKey,
 ): Promise<RolloutOverview> {
-  const { workload, deprecation, countPods, listClaims, listServers, listRevisions } = await readWorkload(client, key);
+  const { workload, countPods, listClaims, listServers, listRevisions } = await readWorkload(client, key);
   const [counts, entries, commands, rollout] = await Promise.all([
     countPods(),
     listRevisions().catch((error: unknown): HistoryEntry[] => {
@@ -88,7 +87,6 @@ export async function readRolloutOverview(
   const servers = workload.spec.players && (await listServers?.());
   return {
     workload,
-    deprecation,
     revisions,
     revisionWithoutPods,
     rollout,

@@ -15,8 +15,6 @@ export interface WorkloadAdapter {
 /** A workload as it was read. Its methods read only the other objects that they need. */
 export interface LoadedWorkload {
   workload: WorkloadView;
-  /** One line, if the workload uses something that is deprecated. */
-  deprecation?: string;
   judgeRollout(): RolloutOutcome;
   /** Omits revisions without pods. */
   countPods(): Promise<RevisionCount[]>;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { HELD_LABEL } from '../../../core/deployment/held.ts';
 import { OUTCOME_LABEL } from '../../../core/deployment/replica-sets.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { PAUSED_FORM, SimulatedDeployment } from '../../../test/support/fixtures/deployments.ts';
+import { SimulatedDeployment } from '../../../test/support/fixtures/deployments.ts';
 import { deploymentAdapter } from './deployment.ts';
 
 function read({ deployment, sets }: SimulatedDeployment) {
@@ -24,7 +24,7 @@ test('reads the outcomes and the stable revision from labels, also without repli
 });
 
 test('shows the ReplicaFailure of a ReplicaSet once, whether or not the Deployment has it', async () => {
-  const app = new SimulatedDeployment(PAUSED_FORM, [10], {});
+  const app = new SimulatedDeployment({ paused: true }, [10], {});
   const failure = {
     type: 'ReplicaFailure',
     status: 'True',
@@ -35,12 +35,4 @@ test('shows the ReplicaFailure of a ReplicaSet once, whether or not the Deployme
   expect((await read(app)).workload.status?.conditions).toEqual([failure]);
   app.deployment.status = { conditions: [failure] };
   expect((await read(app)).workload.status?.conditions).toEqual([failure]);
-});
-
-test('calls only the paused form deprecated', async () => {
-  const deprecation = async (spec: object) => (await read(new SimulatedDeployment(spec, [10], {}))).deprecation;
-  expect(await deprecation(PAUSED_FORM)).toBe(
-    'The paused form is deprecated: `holdfast convert deployment/web -n default`',
-  );
-  expect(await deprecation({ paused: true })).toBeUndefined();
 });

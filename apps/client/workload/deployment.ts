@@ -11,7 +11,6 @@ import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../crds/
 import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../../kubernetes/resource-types.ts';
-import { describeDeprecation } from '../deployment/convert.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
 import { findStableSet, listOwnedSets, ownedSets } from './deployment-sets.ts';
@@ -29,7 +28,6 @@ async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise
   const revisions = sets.map(toHistoryEntry);
   return {
     workload: await toDeploymentView(deployment, sets),
-    deprecation: describeDeprecation(deployment),
     judgeRollout: () => judgeDeployment(deployment, sets),
     countPods: async () =>
       revisions.filter(({ pods }) => pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready })),

@@ -102,10 +102,10 @@ function limitBudget({ budget, deployment, settings, sets, input }: BaseSnapshot
 
 /** Undefined unless a rollout with `traffic` is open, or is handing over. */
 export function observeRoutes(base: BaseSnapshot): Observation | undefined {
-  const { input, deployment, sets, isOverruled, form, isRecordNew } = base;
+  const { input, deployment, sets, isOverruled, isRecordNew } = base;
   const { services = [], routes = [] } = input;
   const settings = findSettings(base);
-  const revisions = settings && !isOverruled && form !== 'paused' ? findRevisions(base) : undefined;
+  const revisions = settings && !isOverruled ? findRevisions(base) : undefined;
   if (settings === undefined || revisions === undefined) return undefined;
 
   const { stable, canary } = revisions;

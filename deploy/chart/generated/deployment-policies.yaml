@@ -47,7 +47,7 @@ objects:
         - expression: '!(request.operation == "DELETE" && variables.held in ["stable","pinned"] && !has(request.options.propagationPolicy))'
           message: "This is expected: Holdfast needs the stable ReplicaSet for an abort."
           reason: Forbidden
-        - expression: '!(variables.isStatus && oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && !(oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && oldObject.spec.?paused.orValue(false) && (oldObject.spec.strategy.type == "Recreate")) && oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState","Stalled"]))'
+        - expression: '!(variables.isStatus && oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState","Stalled"]))'
           message: "This is expected: Holdfast writes the status of this Deployment until its rollout has ended."
           reason: Forbidden
   - apiVersion: admissionregistration.k8s.io/v1
@@ -59,46 +59,6 @@ objects:
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
     spec:
       policyName: holdfast-replica-sets
-      validationActions:
-        - Deny
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicy
-    metadata:
-      name: holdfast-deployment-unpause
-      annotations:
-        helm.sh/resource-policy: keep
-        argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    spec:
-      failurePolicy: Fail
-      matchConstraints:
-        resourceRules:
-          - apiGroups:
-              - apps
-            apiVersions:
-              - v1
-            resources:
-              - deployments
-            operations:
-              - UPDATE
-      matchConditions:
-        - name: opted-in
-          expression: (oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && oldObject.spec.?paused.orValue(false) && (oldObject.spec.strategy.type == "Recreate"))
-      validations:
-        - expression: '!(!(object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.spec.?paused.orValue(false) && (object.spec.strategy.type == "Recreate")) && (object.spec.strategy.type == "Recreate") && (object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() || !(oldObject.status.?observedGeneration.orValue(0) == oldObject.metadata.generation && oldObject.status.?updatedReplicas.orValue(0) == oldObject.status.?replicas.orValue(0) && !oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState"]) && object.spec.template == oldObject.spec.template)))'
-          message: Holdfast rolls out this Deployment, and unpausing it would recreate its pods. To continue a rollout, use holdfast resume. To stop using spec.paused, use holdfast convert. To opt out, remove the annotation holdfast.dev/canary and set spec.strategy.type to RollingUpdate in one update.
-          reason: Forbidden
-        - expression: '!(object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && !(object.spec.strategy.type == "Recreate") && oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState"]))'
-          message: A Deployment cannot leave the paused form during a rollout. Complete the rollout, or run holdfast rollback, and try again.
-          reason: Forbidden
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicyBinding
-    metadata:
-      name: holdfast-deployment-unpause
-      annotations:
-        helm.sh/resource-policy: keep
-        argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    spec:
-      policyName: holdfast-deployment-unpause
       validationActions:
         - Deny
   - apiVersion: admissionregistration.k8s.io/v1
@@ -123,7 +83,7 @@ objects:
           message: With spec.strategy.type Recreate, a new template deletes all pods at once, which is an outage, and the steps in holdfast.dev/canary do not run. Use the strategy RollingUpdate.
           reason: Forbidden
         - expression: '!((object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.spec.?paused.orValue(false) && (object.spec.strategy.type == "Recreate")))'
-          message: Opting in with spec.paused and Recreate is deprecated, because the annotation holdfast.dev/canary alone is enough. Use holdfast convert.
+          message: Holdfast neither scales nor rolls out a Deployment that has spec.paused, Recreate and the annotation holdfast.dev/canary. Its condition Stalled says what to edit.
           reason: Forbidden
         - expression: '!(!object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.spec.template.?metadata.?annotations[?"holdfast.dev/canary"].hasValue())'
           message: The annotation holdfast.dev/canary has no effect on the pod template. Move it to metadata.annotations of the Deployment.

@@ -523,7 +523,6 @@ deployments:
         - get
       resourceNames:
         - holdfast-replica-sets
-        - holdfast-deployment-unpause
   replace:
     - apiGroups:
         - apps

@@ -81,14 +81,10 @@ export const COMPUTE_CLUSTER_HEALTH: string = byReadyCondition(
   'ready.reason == "NoNodes" and "Progressing" or "Degraded"',
 );
 
-/**
- * Replaces the built-in check, so a Deployment without Holdfast's conditions must get the built-in result. In the paused
- * form, `spec.paused` is no pause, and the Progressing condition may date from before the opt-in.
- */
+/** Replaces the built-in check, so a Deployment without Holdfast's conditions must get the built-in result. */
 export const DEPLOYMENT_HEALTH: string = lua`
   ${HELPERS}
   local isOptedIn = (obj.metadata.annotations or {})["holdfast.dev/canary"] ~= nil
-  local isPausedForm = isOptedIn and obj.spec.paused and (obj.spec.strategy or {}).type == "Recreate"
   if obj.spec.paused and not isOptedIn then
     return { status = "Suspended", message = "spec.paused is true" }
   end
@@ -99,7 +95,7 @@ export const DEPLOYMENT_HEALTH: string = lua`
     return health(pause.reason == "${SCALED_TO_ZERO.reason}" and "Healthy" or "Progressing", pause)
   end
   local progress = conditions.Progressing
-  if progress and progress.reason == "ProgressDeadlineExceeded" and not isPausedForm then
+  if progress and progress.reason == "ProgressDeadlineExceeded" then
     return health("Degraded", progress)
   end
   local desired, total = obj.spec.replicas or 1, status.replicas or 0

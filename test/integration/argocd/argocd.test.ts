@@ -34,7 +34,6 @@ const having = (...conditions: string[]) => ({
 
 const STALE = { observedGeneration: 1 };
 const OPTED_IN = { annotations: { 'holdfast.dev/canary': '{}' } };
-const PAUSED_FORM = { paused: true, strategy: { type: 'Recreate' } };
 const LATE = having('Progressing:ProgressDeadlineExceeded');
 const OPEN = { currentRevision: 'lobby-1', updateRevision: 'lobby-2', currentStepIndex: 0 };
 
@@ -56,16 +55,13 @@ describe('health', () => {
     ['one with old pods', plain({ replicas: 4 }), 'Progressing'],
     ['one with unavailable pods', plain({ availableReplicas: 2 }), 'Progressing'],
     ['one past its deadline', plain(LATE), 'Degraded'],
-    ['one that is paused', plain(STALE, PAUSED_FORM), 'Suspended'],
+    ['one that is paused', plain(STALE, { paused: true }), 'Suspended'],
     ['a canary that prewarms', canary(having('Paused:Prewarming')), 'Progressing'],
     ['a canary at zero replicas', canary(having('Paused:ScaledToZero', 'RolloutState:Paused')), 'Healthy'],
     ['a canary with a failed hook', canary(having('Paused:PausedByStepBasedHook', 'Stalled:HookFailed')), 'Degraded'],
     ['an edit after an abort', canary({ ...STALE, ...having('Stalled:RolloutAborted') }), 'Progressing'],
     ['an open rollout whose pods are updated', canary(having('RolloutState:Progressing')), 'Progressing'],
     ['the hand-over of traffic', canary({ replicas: 6, ...having('RolloutState:Completed') }), 'Progressing'],
-    ['the paused form at rest, with an old deadline', canary(LATE, PAUSED_FORM), 'Healthy'],
-    ['the paused form with a new template', canary({ updatedReplicas: 0 }, PAUSED_FORM), 'Progressing'],
-    ['the paused form after an abort', canary(having('Stalled:RolloutAborted'), PAUSED_FORM), 'Degraded'],
     ['one that is not observed', build('GameDeployment', { ...STALE, ...having('Ready:Ready') }), 'Progressing'],
     [
       'a member that waits for its Release',

@@ -7,7 +7,6 @@ import { run } from '../../../tools/devstack/run.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { backupAt, nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
-import { PAUSED_FORM } from '../../support/fixtures/deployments.ts';
 import { makeComputeCluster, makeComputeNode, makeHookTemplate } from '../crds/objects.ts';
 import { untilRelease } from '../release/fixture.ts';
 import { type ArgoCdFixture, createApplication, type TestApplication } from './application.ts';
@@ -104,12 +103,6 @@ function testDeployments(argo: ArgoCdFixture) {
     await app.commit([web]);
     await app.hasHealth('Deployment/web', health);
     expect(await readBuiltInHealth(app)).toContain(`STATUS: ${health}`);
-  });
-
-  test("only Holdfast's check finds the paused form Healthy", async () => {
-    const app = await createApplication(argo, 'paused-form');
-    await app.isHealthyAt(await app.commit([aWeb('1', {}, PAUSED_FORM)]));
-    expect(await readBuiltInHealth(app)).toContain('STATUS: Suspended');
   });
 }
 

@@ -50,14 +50,14 @@ describe('Argo CD', () => {
     await app.hasHealth('Degraded');
   });
 
-  test.concurrent.each(['annotation', 'paused'] as const)('runs a canary in the %s form', async (form) => {
-    const app = await startCanary(cluster, form, form, { steps: STEPS }, { replicas: 5 });
+  test.concurrent('runs the canary of a Deployment', async () => {
+    const app = await startCanary(cluster, 'canary', { steps: STEPS }, { replicas: 5 });
     await app.hasHealth('Suspended');
-    await click(`deployment/${form}`, 'holdfast-abort');
+    await click('deployment/canary', 'holdfast-abort');
     await app.hasHealth('Degraded');
-    await click(`deployment/${form}`, 'holdfast-retry');
+    await click('deployment/canary', 'holdfast-retry');
     await app.hasHealth('Suspended');
-    await click(`deployment/${form}`, 'holdfast-promote');
+    await click('deployment/canary', 'holdfast-promote');
     await app.hasHealth('Healthy');
     await app.hasPods('web:2=5/5');
   });

@@ -89,8 +89,6 @@ describe('a mistyped object', () => {
     [`get gd/${typo}`, 1, threeKinds],
     [`get hook/${typo} -A`, 1, `hookrun/${TWICE} or ${gd} or gamestatefulset/${TWICE}`],
     [`claim ${typo} --id=a`, 2, gd],
-    [`convert deploy ${typo}`, 1, deploy],
-    [`convert deploy/${ONCE}`, 1, `deployment/${ONCE} -n ${OTHER}`],
     [`set image ${TWICE} game=game:2`, 2, threeKinds],
     [`status gsst/${TWICE}`, 2, 'the kind gsts'],
   ])('`%s` exits with %i and suggests %s', async (line, code, meant) => {

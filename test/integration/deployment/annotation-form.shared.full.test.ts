@@ -11,8 +11,7 @@ const ABORTED = ['Stalled', 'RolloutAborted'] as const;
 
 describe('the annotation form', () => {
   const cluster = useSharedOperator('deployments,replicasets,hookruns');
-  const start = (name: string, rollout: object, spec: object) =>
-    startCanary(cluster, 'annotation', name, rollout, spec);
+  const start = (name: string, rollout: object, spec: object) => startCanary(cluster, name, rollout, spec);
   const send = (name: string, command: string) =>
     cluster.temporal.workflow
       .getHandle(`deployment/${cluster.namespace}/${name}/rollout`)
@@ -156,20 +155,15 @@ describe('the annotation form', () => {
     expect(await readBudget()).toEqual({ maxTotal: 5, minAvailable: 4 });
   });
 
-  test.concurrent('shows pods that a quota refuses, in both forms', async () => {
+  test.concurrent('shows pods that a quota refuses', async () => {
     await cluster.kubectl('create', 'namespace', 'quota');
-    await cluster.kubectl('create', 'quota', 'four', '--hard=pods=4', '--namespace=quota');
-    const forms = { plain: {}, paused: { ...RECREATE, paused: true } };
-    for (const [name, form] of Object.entries(forms)) {
-      const manifest = aDeployment(name, 'web:1', { replicas: 2, ...form }, { steps: STEPS });
-      await cluster.apply({ ...manifest, metadata: { ...manifest.metadata, namespace: 'quota' } });
-      await observe(cluster.cluster, name, 'quota').isDone();
-    }
-    for (const name of Object.keys(forms)) {
-      await cluster.kubectl('set', 'image', `deployment/${name}`, 'web=web:2', '--namespace=quota');
-      const { message } = await observe(cluster.cluster, name, 'quota').hasCondition('ReplicaFailure', 'FailedCreate');
-      expect(message).toContain('exceeded quota: four');
-    }
+    await cluster.kubectl('create', 'quota', 'two', '--hard=pods=2', '--namespace=quota');
+    const manifest = aDeployment('plain', 'web:1', { replicas: 2 }, { steps: STEPS });
+    await cluster.apply({ ...manifest, metadata: { ...manifest.metadata, namespace: 'quota' } });
+    const app = observe(cluster.cluster, 'plain', 'quota');
+    await app.isDone();
+    await cluster.kubectl('set', 'image', 'deployment/plain', 'web=web:2', '--namespace=quota');
+    expect((await app.hasCondition('ReplicaFailure', 'FailedCreate')).message).toContain('exceeded quota: two');
   });
 
   test.concurrent('warns of Recreate at apply, and still rolls it out', async () => {

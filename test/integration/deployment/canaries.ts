@@ -1,8 +1,7 @@
-/** The canary tests, which every form must pass. */
+/** The canary tests, which both modes must pass. */
 import { expect, test } from 'vitest';
-import type { Form } from '../../../core/deployment/forms.ts';
 import { eventually } from '../../support/eventually.ts';
-import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts';
+import { aDeployment } from '../../support/fixtures/deployments.ts';
 import type { OperatorFixture } from '../../support/operator.ts';
 import type { SharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
@@ -12,15 +11,8 @@ export const STEPS = [{ partition: '80%' }, { pause: {} }];
 export const PAUSE = ['Paused', 'PausedByCanaryPauseStep'] as const;
 
 /** Rolls out web:1, then applies web:2. */
-export async function startCanary(
-  cluster: SharedOperator,
-  form: Form,
-  name: string,
-  rollout: object | string,
-  spec = {},
-) {
-  const manifest = (image: string, annotation = rollout) =>
-    aDeployment(name, image, { ...(form === 'paused' && PAUSED_FORM), ...spec }, annotation);
+export async function startCanary(cluster: SharedOperator, name: string, rollout: object | string, spec = {}) {
+  const manifest = (image: string, annotation = rollout) => aDeployment(name, image, spec, annotation);
   const app = observe(cluster.cluster, name, cluster.namespace);
   await cluster.apply(manifest('web:1', {}));
   await app.isDone();
@@ -31,8 +23,8 @@ export async function startCanary(
 
 type Start = (name: string, rollout: object | string, spec?: object) => ReturnType<typeof startCanary>;
 
-export function testCanaries(cluster: SharedOperator, form: Form) {
-  const start: Start = (name, rollout, spec) => startCanary(cluster, form, name, rollout, spec);
+export function testCanaries(cluster: SharedOperator) {
+  const start: Start = (name, rollout, spec) => startCanary(cluster, name, rollout, spec);
   testCommands(cluster, start);
   testFailures(cluster, start);
 }
@@ -152,11 +144,10 @@ function testFailures(cluster: SharedOperator, start: Start) {
     });
 }
 
-export function testCrash(cluster: OperatorFixture, form: Form) {
+export function testCrash(cluster: OperatorFixture) {
   test('survives kill -9 and scaling during a pause, within its budget', async () => {
     const app = await startCanary(
       cluster,
-      form,
       'killed',
       { steps: [...STEPS, { partition: '50%' }], maxSurge: 2, maxUnavailable: 1 },
       { minReadySeconds: 1 },

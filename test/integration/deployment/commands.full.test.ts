@@ -1,5 +1,5 @@
 /** The commands that read and edit a Deployment, next to the native controller, Helm 4 and other appliers. */
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Deployment } from '../../../crds/deployment.ts';
@@ -8,7 +8,6 @@ import { aDeployment, PAUSED_FORM, rolling } from '../../support/fixtures/deploy
 import { observe, useDeployments } from './fixture.ts';
 
 const CANARY = { steps: [{ partition: '50%' }, { pause: {} }] };
-const FORMS = Object.entries({ annotation: {}, paused: PAUSED_FORM });
 const PAUSE = ['Paused', 'PausedByCanaryPauseStep'] as const;
 
 const manifest = (name: string, image: string, spec: Partial<Deployment['spec']> = {}, rollout: object = CANARY) =>
@@ -49,55 +48,20 @@ describe('commands for Deployments', () => {
     ['server', 'own', rolling(1, 0)],
     ['helm', 'default', {}],
     ['helm', 'own', rolling(1, 0)],
-  ] as const)('after convert, a %s apply with the %s budget works', async (applier, budget, spec) => {
+  ] as const)('a %s apply with the %s budget ends the paused form', async (applier, budget, spec) => {
     const [name, apply] = [`${applier}-${budget}`, appliers[applier]];
     const app = observe(cluster.cluster, name);
     await apply(manifest(name, 'web:1', PAUSED_FORM));
-    await app.isDone();
-    const pods = await app.podNames();
-    expect(await cluster.holdfast('convert', `deploy/${name}`)).toMatch(/ converted\nRemove `paused: true`/);
-    expect((await app.read()).spec.strategy).toEqual(rolling('25%', '25%').strategy);
+    await app.hasCondition('Stalled', 'PausedForm');
+    expect(await run('status', `deploy/${name}`)).toMatch(/PausedForm[\s\S]+remove spec.paused[\s\S]+exit 4/);
     await apply(manifest(name, 'web:1', spec));
     const { paused, strategy } = (await app.isDone()).spec;
     expect({ paused, strategy }).toEqual({ ...rolling('25%', '25%'), ...spec });
-    expect(await app.podNames()).toEqual(pods);
+    await app.isHeld();
     await apply(manifest(name, 'web:2', spec));
     await app.hasCondition(...PAUSE);
     await app.hasPods('web:1=1/1 web:2=1/1');
   });
-
-  test('convert waits for the rollout, needs few permissions, and survives the old chart', async () => {
-    const app = observe(cluster.cluster, 'old');
-    await upgrade(manifest('old', 'web:1', PAUSED_FORM));
-    await app.isDone();
-    await upgrade(manifest('old', 'web:2', PAUSED_FORM));
-    await app.hasCondition(...PAUSE);
-    expect(await cluster.holdfast('get', 'deploy/old')).toContain('deprecated: `holdfast convert deployment/old');
-    await expect(cluster.holdfast('convert', 'deploy/old')).rejects.toThrow('a rollout is open');
-    await cluster.holdfast('resume', 'deploy/old');
-    await app.isDone();
-    const kubeconfig = await writeLimitedKubeconfig();
-    expect(await cluster.holdfast('convert', 'deploy/old', kubeconfig)).toContain('deployment/old converted');
-    expect(await cluster.holdfast('convert', 'deploy/old', kubeconfig)).toContain('deployment/old unchanged');
-    expect(await cluster.holdfast('get', 'deploy/old')).not.toContain('deprecated');
-    await upgrade(manifest('old', 'web:2', PAUSED_FORM));
-    expect((await app.isDone()).spec).toMatchObject(PAUSED_FORM);
-  });
-
-  /** Returns the flag for a user who can only read and patch Deployments, and list ReplicaSets. */
-  async function writeLimitedKubeconfig() {
-    const { kubectl } = cluster;
-    await kubectl('create', 'serviceaccount', 'converter');
-    for (const [resource, verbs] of Object.entries({ deployments: 'get,patch', replicasets: 'list' })) {
-      await kubectl('create', 'role', resource, `--resource=${resource}`, `--verb=${verbs}`);
-      await kubectl('create', 'rolebinding', resource, `--role=${resource}`, '--serviceaccount=default:converter');
-    }
-    const path = join(cluster.stack.dir, 'converter.kubeconfig');
-    copyFileSync(cluster.stack.kubeconfig, path);
-    const token = (await kubectl('create', 'token', 'converter')).trim();
-    await kubectl(`--kubeconfig=${path}`, 'config', 'set-credentials', 'devstack', `--token=${token}`);
-    return `--kubeconfig=${path}`;
-  }
 
   test.each(['Deployment', 'GameDeployment', 'GameStatefulSet'])('Helm upgrades a %s after each edit', async (kind) => {
     const name = `edit-${kind.toLowerCase()}`;
@@ -131,29 +95,29 @@ describe('commands for Deployments', () => {
     expect(restarted.spec.containers).toMatchObject([{ image: 'web:5' }]);
   });
 
-  test.each(FORMS)('Helm upgrades after the rollback of a canary in the %s form', async (form, spec) => {
-    const name = `undo-${form}`;
+  test('Helm upgrades after the rollback of a canary', async () => {
+    const name = 'undo';
     const app = observe(cluster.cluster, name);
-    await upgrade(manifest(name, 'web:1', spec));
+    await upgrade(manifest(name, 'web:1'));
     await app.isDone();
-    await upgrade(manifest(name, 'web:2', spec));
+    await upgrade(manifest(name, 'web:2'));
     await app.hasCondition(...PAUSE);
     expect(await run('rollback', `deploy/${name}`)).toMatch(/pods are recreated\.\nexit 0/);
     await app.isDone();
-    await upgrade(manifest(name, 'web:3', spec));
+    await upgrade(manifest(name, 'web:3'));
     await app.hasPods('web:1=1/1 web:3=1/1');
   });
 
-  test.each(FORMS)('rollback skips an aborted revision in the %s form', async (form, spec) => {
-    const name = `skip-${form}`;
+  test('rollback skips an aborted revision', async () => {
+    const name = 'skip';
     const [app, target] = [observe(cluster.cluster, name), `deploy/${name}`];
-    await cluster.apply(manifest(name, 'web:1', spec));
+    await cluster.apply(manifest(name, 'web:1'));
     await app.isDone();
-    await cluster.apply(manifest(name, 'web:2', spec));
+    await cluster.apply(manifest(name, 'web:2'));
     expect(await run('status', target)).toMatch(/PausedByCanaryPauseStep[\s\S]+exit 3/);
     await cluster.holdfast('abort', target);
     await app.hasCondition('Stalled', 'RolloutAborted');
-    await cluster.apply(manifest(name, 'web:3', spec, {}));
+    await cluster.apply(manifest(name, 'web:3', {}, {}));
     await cluster.holdfast('status', target);
     await prints(
       ['history', target],
@@ -167,11 +131,11 @@ describe('commands for Deployments', () => {
     await app.hasPods('web:1=2/2');
   });
 
-  test.each(FORMS)('get and status name a refused pod in the %s form', async (form, spec) => {
-    const name = `refused-${form}`;
-    await cluster.apply(manifest(name, 'web:1', spec));
+  test('get and status name a refused pod', async () => {
+    const name = 'refused';
+    await cluster.apply(manifest(name, 'web:1'));
     await observe(cluster.cluster, name).isDone();
-    const refused = manifest(name, 'web:2', spec);
+    const refused = manifest(name, 'web:2');
     Object.assign(refused.spec.template.spec, { priorityClassName: 'missing' });
     await cluster.apply(refused);
     await prints(['get', `deploy/${name}`], /ReplicaFailure +True +FailedCreate[\s\S]+PriorityClass/);

@@ -1,7 +1,7 @@
 /** `--deployments=opt-in`, next to the native controller. */
-import { describe, expect, test } from 'vitest';
+import { describe } from 'vitest';
 import { useSharedOperator } from '../../support/shared-operator.ts';
-import { STEPS, startCanary, testCanaries } from './canaries.ts';
+import { testCanaries } from './canaries.ts';
 import { testHelm } from './helm.ts';
 
 describe('opt-in mode', () => {
@@ -9,11 +9,5 @@ describe('opt-in mode', () => {
 
   testHelm(cluster);
 
-  test.concurrent('runs a canary in the deprecated paused form', async () => {
-    const app = await startCanary(cluster, 'paused', 'paused', { steps: STEPS }, { replicas: 5 });
-    await app.hasPods('web:1=4/4 web:2=1/1');
-    await expect(cluster.kubectl('rollout', 'resume', 'deployment/paused')).rejects.toThrow('would recreate');
-  });
-
-  testCanaries(cluster, 'annotation');
+  testCanaries(cluster);
 });

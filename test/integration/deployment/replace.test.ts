@@ -100,6 +100,6 @@ describe('replace mode', () => {
     expect((await app.isDone()).status?.collisionCount).toBe(1);
   });
 
-  testCanaries(cluster, 'replace');
-  testCrash(cluster, 'replace');
+  testCanaries(cluster);
+  testCrash(cluster);
 });

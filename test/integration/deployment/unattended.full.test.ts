@@ -10,7 +10,7 @@ const POLICY = 'holdfast-replica-sets';
 describe('the annotation form', () => {
   const cluster = useDeployments('opt-in', { controller: ['--outage-after-seconds=5'] });
   const start = (name: string, rollout: object = { steps: STEPS }, spec = {}) =>
-    startCanary(cluster, 'annotation', name, rollout, { replicas: 5, ...spec });
+    startCanary(cluster, name, rollout, { replicas: 5, ...spec });
 
   /** Counts every request for Deployments and ReplicaSets except watches, whoever sent it. */
   async function countRequests() {
@@ -126,7 +126,7 @@ describe('the annotation form', () => {
     await cluster.controller.start();
   });
 
-  testCrash(cluster, 'annotation');
+  testCrash(cluster);
 
   test('reports a native controller that the policy does not match, and holds the next rollout once it does', async () => {
     const app = await start('bypassed', {});

@@ -72,17 +72,6 @@ export function testHealth(flux: Flux): void {
     });
   }
 
-  appTest(flux, 'a Deployment in the paused form never becomes healthy', async (app) => {
-    const spec = { paused: true, strategy: { type: 'Recreate' } };
-    await app.commit(asFolder([aCanary('Deployment', '1', { spec })]));
-    await app.apply(aKustomization(app.namespace, { wait: true, timeout: '12s' }));
-    await untilVersions(app, '1,1');
-    await untilStatus(app, 0, ['Deployment']);
-    await app.reconcile('kustomization');
-    await untilReason(app, 'kustomization/app', 'HealthCheckFailed');
-    expect((await app.readFlux('kustomization')).status.lastAppliedRevision).toBeUndefined();
-  });
-
   testOtherKinds(flux);
   testReleases(flux);
   testHelmTimeouts(flux);

@@ -370,7 +370,6 @@ if (IS_FULL)
       for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])
         expect((await cluster.get(kind)).items).toMatchObject([
           ...['', '-namespaces', '-workloads'].map((suffix) => ({ metadata: { name: `holdfast-baseline${suffix}` } })),
-          { metadata: { name: 'holdfast-deployment-unpause' } },
           { metadata: { name: 'holdfast-replica-sets' } },
         ]);
       await upgrade(CHART, optIn);

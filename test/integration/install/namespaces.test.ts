@@ -68,7 +68,6 @@ test('what holds something back is limited to the list, and what protects is not
     'holdfast-delete-protection-crds',
     'holdfast-delete-protection-hook-templates',
     'holdfast-delete-protection-workloads',
-    'holdfast-deployment-unpause',
     'holdfast-deployment-warnings',
     'holdfast-replica-sets',
   ]);

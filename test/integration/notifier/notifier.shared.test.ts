@@ -11,7 +11,7 @@ test('a Notifier sends the pause of a canary, again after a 500, and then its co
   const receiver = await startReceiver([{ status: 500 }]);
   const notifier = notifierIn(operator.cluster, operator.namespace);
   await notifier.connect(receiver);
-  const app = await startCanary(operator, 'annotation', 'notified', { steps: [{ pause: {} }] }, { replicas: 1 });
+  const app = await startCanary(operator, 'notified', { steps: [{ pause: {} }] }, { replicas: 1 });
   const [refused, accepted] = await receiveEvents(receiver, 2);
   expect(accepted).toEqual(refused);
   expect(accepted?.data).toMatchObject({

@@ -21,7 +21,6 @@ import { rolloutId } from '../../../../workflows/ids.ts';
 import { describeClaims } from '../../../client/claims/describe.ts';
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeConfig } from '../../../client/config-maps/describe.ts';
-import { describeDeprecation } from '../../../client/deployment/convert.ts';
 import { findPlayers } from '../../../client/overview/freshness.ts';
 import {
   fromDeployment,
@@ -199,7 +198,7 @@ async function loadDeployment(sources: Sources, key: WorkloadKey): Promise<Loade
     sets,
     findRevision: (pod) => sets.find(({ metadata }) => isControlledBy(pod, metadata))?.metadata.name,
     podHooks: {},
-    facts: { Strategy: deployment.spec.strategy?.type, Deprecated: describeDeprecation(deployment) },
+    facts: { Strategy: deployment.spec.strategy?.type },
   };
 }
 
