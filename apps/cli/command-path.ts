@@ -1,18 +1,17 @@
-/** Chooses how a rollout or VM command travels: as a Command through Kubernetes, or directly to Temporal. */
+/** Sends a rollout or VM command: as a Command through Kubernetes, or with `--via temporal` or `--by` directly to Temporal. */
 import { type Command, Option } from 'commander';
 import { UserFacingError } from '../../core/errors.ts';
 import { resumeToken } from '../../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { CommandStatus } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { findOtherCluster } from '../client/commands/other-cluster.ts';
-import { type CommandRequest, NoApiServerError, NotSubmittedError, submitCommand } from '../client/commands/submit.ts';
+import { type CommandRequest, NotSubmittedError, submitCommand } from '../client/commands/submit.ts';
 import type { WithTemporal } from '../client/connections.ts';
 import { isWorkloadKind } from '../client/kinds.ts';
 import { hasKubeconfig, withCluster } from './cluster.ts';
 import type { ClusterFlags, TemporalFlags } from './options.ts';
-import { optionalTemporalConnector, temporalConnector } from './temporal.ts';
+import { temporalConnector } from './temporal.ts';
 
 export interface PathFlags extends ClusterFlags, TemporalFlags {
   via?: 'kubernetes' | 'temporal';
@@ -26,8 +25,10 @@ export interface Paths<T> {
 
 export const CHECK_SETTINGS = 'check --context, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE';
 
+const SUGGEST_TEMPORAL = 'To send it directly to Temporal, under an unverified name, add --via temporal';
+
 export function addPathOptions(command: Command): Command {
-  const via = 'create a Command, or send an update to Temporal (default: kubernetes where possible)';
+  const via = 'create a Command, or send an update to Temporal (default: kubernetes)';
   return command
     .option(
       '--by <name>',
@@ -42,55 +43,20 @@ export async function sendCommand<T>(flags: PathFlags, request: CommandRequest, 
     throw new UserFacingError('--by cannot be used with --via kubernetes, which records your own name', {
       exitCode: 2,
     });
+  const isDirect = via === 'temporal' || by !== undefined;
   if (!(await hasKubeconfig(flags))) {
-    if (via === 'kubernetes') throw new UserFacingError('--via kubernetes needs a kubeconfig');
-    return await paths.sendToTemporal(temporalConnector(flags));
+    if (isDirect) return await paths.sendToTemporal(temporalConnector(flags));
+    throw new UserFacingError(`There is no kubeconfig, so no Command can be created\n${SUGGEST_TEMPORAL}`);
   }
   return await withCluster({ ...flags, namespace: request.namespace }, async (client) => {
-    if (via === 'temporal' || by !== undefined)
-      return await paths.sendToTemporal(forSameCluster(temporalConnector(flags), client, request));
-    if (via === undefined && namesTemporal(flags)) await refuseOtherCluster(flags, client, request);
-    const canUseTemporal = async (): Promise<boolean> =>
-      via === undefined &&
-      (await forSameCluster(
-        optionalTemporalConnector(flags),
-        client,
-        request,
-      )(async (each) => typeof each !== 'string'));
+    if (isDirect) return await paths.sendToTemporal(forSameCluster(temporalConnector(flags), client, request));
     try {
-      return paths.fromCommand(await submitCommand(client, request, canUseTemporal));
-    } catch (error) {
-      if (via === 'kubernetes' || !(error instanceof NotSubmittedError)) throw error;
-      if (error instanceof NoApiServerError) {
-        // An expired token is no outage, and whoever names a context means that cluster.
-        if (isApiError(error.cause, 'unauthorized') || flags.context !== undefined)
-          throw new UserFacingError(`${error.message}. To send the command without this cluster, use --via temporal`);
-        process.stderr.write(`holdfast: ${error.message}; trying Temporal, without checking which cluster it serves\n`);
-        return await paths.sendToTemporal(temporalConnector(flags));
-      }
-      // Most users who lack the permission have no route to Temporal either, and should not wait for one.
-      const connector = isApiError(error.cause, 'forbidden') ? optionalTemporalConnector : temporalConnector;
-      return await paths.sendToTemporal(asFallback(forSameCluster(connector(flags), client, request), error, request));
+      return paths.fromCommand(await submitCommand(client, request));
+    } catch (cause) {
+      if (!(cause instanceof NotSubmittedError)) throw cause;
+      throw new UserFacingError([cause.message, SUGGEST_TEMPORAL, ...suggestAnnotation(request)].join('\n'), { cause });
     }
   });
-}
-
-const namesTemporal = ({ temporalAddress, temporalNamespace }: TemporalFlags): boolean =>
-  [
-    temporalAddress,
-    temporalNamespace,
-    process.env.TEMPORAL_ADDRESS,
-    process.env.TEMPORAL_NAMESPACE,
-    process.env.TEMPORAL_PROFILE,
-  ].some(Boolean);
-
-/** Before 0.3.0 the Temporal settings alone chose the cluster, so a script that sets them may not mean the kubeconfig's. */
-async function refuseOtherCluster(flags: PathFlags, client: KubernetesClient, request: CommandRequest): Promise<void> {
-  const key = { ...request.target, namespace: request.namespace };
-  const mismatch = await optionalTemporalConnector(flags)(async (temporal) =>
-    typeof temporal === 'string' ? undefined : await findOtherCluster(client, temporal, key),
-  );
-  if (mismatch !== undefined) throw new UserFacingError(`${mismatch}: ${CHECK_SETTINGS}`);
 }
 
 /** Treats a Temporal of another cluster like one that cannot be reached. */
@@ -101,12 +67,6 @@ function forSameCluster(withTemporal: WithTemporal, client: KubernetesClient, re
       const mismatch = await findOtherCluster(client, temporal, { ...request.target, namespace: request.namespace });
       return await use(mismatch ? `${mismatch}: ${CHECK_SETTINGS}` : temporal);
     });
-}
-
-/** If Temporal cannot be used either, the error names both problems. */
-function asFallback(withTemporal: WithTemporal, { message }: NotSubmittedError, request: CommandRequest): WithTemporal {
-  const explain = (problem: string): string => [problem, message, ...suggestAnnotation(request)].join('\n');
-  return (use) => withTemporal((temporal) => use(typeof temporal === 'string' ? explain(temporal) : temporal));
 }
 
 /** The annotation needs neither Commands nor a route to Temporal. */

@@ -105,7 +105,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   if (pod !== undefined) requirePodHooks(kind);
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
-  const needsObject = (commandName === 'resume' || binding.stage !== undefined) && (await hasKubeconfig(flags));
+  const needsObject = commandName === 'resume' && (await hasKubeconfig(flags));
   const object = needsObject ? await useCluster((client) => readTarget(client, { ...target, namespace })) : undefined;
   // Read before sending, because the abort may restart them. A command needs no permission to read pods.
   const abortsGames = commandName === 'abort' && pod === undefined && kind.startsWith('Game');
@@ -132,8 +132,6 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   unseen.forEach(warn);
   if (resumesPastFailure(commandName, binding, object))
     warn('passing a failure with resume is deprecated: use `holdfast skip`');
-  if (input.stage !== undefined && input.step === undefined)
-    warn(`release/${name} cannot be read, so --stage was checked only if Holdfast is 0.4.0 or newer: add --step`);
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
   if (isMissing) warn(`there is no pod ${pod} in namespace ${namespace}`);

@@ -1,8 +1,4 @@
-/**
- * Binds a command to what its sender has seen. Release 0.3.0 drops `version` and `stage` from a Command, and `revision` and
- * `stage` from an update. So each binding is repeated in the fields that 0.3.0 checks.
- */
-import { UserFacingError } from '../../../core/errors.ts';
+/** Binds a command to what its sender has seen. The controller and the workflow check each field. */
 import { isPausedByFailedHook } from '../../../core/outcome/commands.ts';
 import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
@@ -10,7 +6,6 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { COMMAND_TARGETS } from '../../../kubernetes/resource-types.ts';
-import { requireStage } from '../release/read.ts';
 import type { TargetKey } from './other-cluster.ts';
 
 export type Binding = Pick<CommandInput, 'version' | 'stage' | 'waitingFor' | 'revision' | 'step' | 'unlessFailed'>;
@@ -26,19 +21,13 @@ export const readTarget = (client: KubernetesClient, key: TargetKey): Promise<Ta
     () => undefined,
   );
 
-/** `step` does not count: with it alone, `resume` has always passed a failure. */
+/** `step` does not count: with it alone, `resume` passes a failure. */
 const isBound = ({ version, stage, revision }: Binding): boolean => (version ?? stage ?? revision) !== undefined;
 
-/** @throws UserFacingError if the Release has no such stage. */
+/** A bound `resume` never passes a failure. During a freeze it ends only that, so a failure is no reason to reject it. */
 export function completeBinding(verb: RolloutCommand, binding: Binding, target: Target | undefined): Binding {
-  const release = target?.kind === 'Release' ? target : undefined;
-  const { stage, version, revision = version } = binding;
-  const step = release && stage !== undefined ? requireStage(release, stage) : binding.step;
-  if (binding.step !== undefined && binding.step !== step)
-    throw new UserFacingError(`Stage ${stage} is step ${step}, not step ${binding.step}`);
-  // During a freeze, `resume` ends only that.
-  const isGuarded = verb === 'resume' && isBound(binding) && release?.status?.freeze === undefined;
-  return { ...binding, revision, step, unlessFailed: isGuarded || undefined };
+  const isFrozen = target?.kind === 'Release' && target.status?.freeze !== undefined;
+  return verb === 'resume' && isBound(binding) && !isFrozen ? { ...binding, unlessFailed: true } : binding;
 }
 
 /** Whether this is the deprecated use of `resume` in place of `skip`. */

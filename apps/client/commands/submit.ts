@@ -20,9 +20,6 @@ export class NotSubmittedError extends UserFacingError {}
 /** The command may have acted, or may still act. */
 export class NoResultError extends UserFacingError {}
 
-/** The API server is unreachable, or rejects the credentials. */
-export class NoApiServerError extends NotSubmittedError {}
-
 const POLL_INTERVAL_MS = 100;
 const SLOW_POLL_INTERVAL_MS = 500;
 /** A running leader takes a Command within milliseconds. */
@@ -32,13 +29,13 @@ const EXPIRY_MARGIN_MS = 15_000;
 const MAX_REASON_LENGTH = 1024;
 
 /**
- * Returns the status of the applied Command. If no controller takes it soon and `hasOtherWay` agrees, it is withdrawn.
+ * Returns the status of the applied Command. With `withdraws`, it is deleted if no controller takes it soon.
  * @throws NotSubmittedError, or UserFacingError if it is rejected, expires or has no known result.
  */
 export async function submitCommand(
   client: KubernetesClient,
   request: CommandRequest,
-  hasOtherWay: () => Promise<boolean>,
+  { withdraws = false } = {},
 ): Promise<CommandStatus> {
   const created = await createCommand(client, request);
   const { namespace, name, uid, resourceVersion } = created.metadata;
@@ -53,7 +50,7 @@ export async function submitCommand(
     );
   const notTaken = (): Error =>
     new NotSubmittedError('No controller took the Command: check that one runs, and has its permissions for Commands');
-  if (command && isUntouched(command) && (await hasOtherWay()) && (await withdraw())) throw notTaken();
+  if (command && isUntouched(command) && withdraws && (await withdraw())) throw notTaken();
   const deadline = startedAt + DELIVERY_TIMEOUT_MS + EXPIRY_MARGIN_MS;
   if (!command || !isFinished(command)) command = await waitForResult(client, created, deadline, SLOW_POLL_INTERVAL_MS);
   if (command && isUntouched(command)) throw notTaken();
@@ -70,7 +67,7 @@ export async function submitCommand(
 
 async function createCommand(client: KubernetesClient, { namespace, ...request }: CommandRequest): Promise<Command> {
   const { user, serverTimeMs } = await reviewSelf(client).catch((cause: unknown) => {
-    throw new NoApiServerError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
+    throw new NotSubmittedError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
   });
   // With the API server's time, a wrong local clock cannot make the Command expire.
   const notAfter = new Date(serverTimeMs + DELIVERY_TIMEOUT_MS).toISOString();

@@ -57,7 +57,7 @@ export function sendRolloutCommand(
   });
 }
 
-/** Only the rollout workflow checks `revision`, and only since 0.4.0. Pod hooks and image pulls have other workflows. */
+/** Only the rollout workflow checks `revision`. Pod hooks and image pulls have other workflows. */
 async function requireRevision(temporal: Client, rolloutId: string, revision: string): Promise<void> {
   const open = await readMemo(temporal, rolloutId, 'toRevision').catch((error: unknown) => {
     if (error instanceof Error && error.name === 'WorkflowNotFoundError') return undefined;

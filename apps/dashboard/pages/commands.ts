@@ -58,12 +58,12 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
     );
   }
   const { verb, step, stage, revision, unlessFailed } = action;
-  const version = key.kind === 'Release' ? revision : undefined;
+  const bound = key.kind === 'Release' ? { version: revision } : { revision };
   // Withdraws a Command that no controller takes, so that it cannot act long after the click.
   const { message = '' } = await submitCommand(
     client,
-    { namespace, target: { kind, name }, verb, step, stage, revision, version, unlessFailed, reason },
-    async () => true,
+    { namespace, target: { kind, name }, verb, step, stage, ...bound, unlessFailed, reason },
+    { withdraws: true },
   );
   // A rollout responds with its state and the command lines that continue it. The page shows that state, with buttons.
   return { message: kind === 'Release' || kind === 'ComputeNode' ? message : '' };

@@ -263,7 +263,7 @@ describe('a paused rollout', () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/according to the workload status\nTemporal: .+/);
     expect(stdout).toMatch(/^▶ +3 +pause +paused/m);
-    const result = await installation.holdfast(['resume', 'gd/lobby']);
+    const result = await installation.holdfast(['resume', 'gd/lobby', '--via', 'temporal']);
     expect([result.code, result.stderr]).toEqual([
       1,
       expect.stringMatching(/^holdfast: No response to resume within 15 s/),

@@ -125,13 +125,26 @@ describe.each(
       await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { until });
     });
 
-  test('resume suggests the annotation only to a user who can reach neither Commands nor Temporal', async () => {
+  test('a user who may not create a Command is told why and the other ways, although Temporal is reachable', async () => {
     const viewer = await createAccount(new Installation(cluster.stack), `${kind}-viewer`, 'view', cluster.namespace);
+    const { TEMPORAL_ADDRESS } = cluster.stack.env;
     const { stdout } = await viewer.holdfast(`get ${target}`);
     const [, revision] = /holdfast resume .*--revision (\S+)/s.exec(stdout) ?? expect.unreachable(stdout);
-    const { code, stderr } = await viewer.holdfast(`resume ${target} --revision ${revision} --step 1`);
+    const { code, stderr } = await viewer.holdfast(`resume ${target} --revision ${revision} --step 1`, {
+      TEMPORAL_ADDRESS,
+    });
     const annotate = `kubectl annotate ${target} -n ${cluster.namespace} --overwrite holdfast.dev/resume=${revision}/1`;
     expect([code, stderr]).toEqual([1, expect.stringContaining(`\n  ${annotate}\n`)]);
+    expect(stderr).toMatch(/cannot create resource.*add --via temporal/s);
+  });
+
+  test('without a kubeconfig, only --via temporal sends a command', async () => {
+    const pause = (...flags: string[]) =>
+      new Installation(cluster.stack).holdfast(['pause', target, '-n', cluster.namespace, ...flags], {
+        KUBECONFIG: '/dev/null',
+      });
+    expect(await pause()).toMatchObject({ code: 1, stderr: expect.stringMatching(/no kubeconfig.*--via temporal/s) });
+    expect((await pause('--via=temporal')).stderr).toContain('Already paused');
   });
 
   test('skip and promote complete the rollout, and later commands are rejected', async () => {

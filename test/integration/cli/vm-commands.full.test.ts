@@ -75,5 +75,5 @@ test('while the node is down, --no-wait succeeds and --timeout expires', async (
 test('without a controller, the error says how to enable VMs', async () => {
   await plane.controllers[0]?.kill();
   await plane.createVm('unmanaged');
-  await expect(holdfast('vm stop unmanaged')).rejects.toThrow('a controller runs with --vms');
+  await expect(holdfast('vm stop unmanaged --via temporal')).rejects.toThrow('a controller runs with --vms');
 });

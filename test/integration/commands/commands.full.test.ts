@@ -150,13 +150,12 @@ test('a Temporal of another cluster gets no command, even from a user who cannot
   const refusal = { code: 1, stderr: expect.stringContaining('serves another cluster') };
   expect(await installation.holdfast(['promote', 'gd/arena', '--by', 'ana'], env)).toMatchObject(refusal);
   expect(await developer.holdfast('promote gd/lobby --via temporal', env)).toMatchObject(refusal);
-  expect(await installation.holdfast(['promote', 'gd/arena'], env)).toMatchObject(refusal);
   const expired = await writeModifiedKubeconfig(installation, 'expired', (config) => {
     config.users = [{ name: 'devstack', user: { token: 'expired' } }];
   });
   expect(await installation.holdfast(['promote', 'gd/arena'], { KUBECONFIG: expired })).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('use --via temporal'),
+    stderr: expect.stringContaining('add --via temporal'),
   });
   expect((await developer.holdfast('get gd/lobby', env)).stdout).toContain('serves another cluster');
   const client = createKubernetesClient({ kubeconfigPath: developer.kubeconfig });
@@ -205,10 +204,12 @@ test('a leader that is killed before it stores the result ends one pause, even a
   expect(await developer.holdfast('resume gd/killed --step 2')).toMatchObject({ code: 0 });
 });
 
-test('without the binding a Command is rejected, and the CLI uses Temporal', async () => {
+test('without the binding a Command is rejected, and the CLI uses Temporal only when told to', async () => {
   await kubectl('delete validatingadmissionpolicybinding holdfast-commands');
   expect((await resultOf(await create('arena'))).status).toMatchObject({ phase: 'Rejected', reason: 'NotVerified' });
-  const resumed = await installation.holdfast(['resume', 'gd/arena']);
+  const refused = await installation.holdfast(['resume', 'gd/arena']);
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(/holdfast-commands.*add --via temporal/s) });
+  const resumed = await installation.holdfast(['resume', 'gd/arena', '--via', 'temporal']);
   expect(resumed).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Resumed step 2/) });
   await installation.holdfast(['install']);
   const reason = async () => (await resultOf(await create('arena', { step: 9 }))).status?.reason;

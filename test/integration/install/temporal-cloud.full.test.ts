@@ -69,5 +69,5 @@ test('once an administrator has added them, install succeeds and the controller 
   const controller = await installation.controller(env);
   onTestFinished(() => controller.kill());
   expect(proxy.rejectedPaths).toEqual([expect.stringContaining('ListSearchAttributes')]);
-  await runCanary(cluster, 'arena', (workload) => throughProxy.holdfast('resume', workload));
+  await runCanary(cluster, 'arena', (workload) => throughProxy.holdfast('resume', workload, '--via=temporal'));
 });

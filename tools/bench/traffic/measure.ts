@@ -64,7 +64,7 @@ async function timeAbort({ operator, log }: Testbed, gateway: FakeGateway, versi
   await waitFor(isPaused, { what: 'the pause' });
   const startedAt = performance.now();
   const target = { kind: 'Deployment', name: REF.name } as const;
-  await submitCommand(cluster, { namespace: NAMESPACE, target, verb: 'abort' }, async () => false);
+  await submitCommand(cluster, { namespace: NAMESPACE, target, verb: 'abort' });
   await waitFor(async () => gateway.weight === 0, { what: 'weight 0' });
   const elapsedMs = gateway.changedAt - startedAt;
   log(`abort to weight 0: ${elapsedMs.toFixed(0)} ms`);

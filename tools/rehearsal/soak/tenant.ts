@@ -101,7 +101,7 @@ export class Tenant {
   /** @throws UserFacingError if the Command is rejected. */
   async command({ type, name }: Target, verb: CommandSpec['verb']): Promise<void> {
     const target = { kind: type.kind as Kind, name };
-    await submitCommand(this.#cluster, { namespace: this.namespace, target, verb }, async () => false);
+    await submitCommand(this.#cluster, { namespace: this.namespace, target, verb });
   }
 
   /** Repeats a write through an outage, so that the number of workloads stays the same. */
