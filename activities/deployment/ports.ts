@@ -20,11 +20,12 @@ export interface DeploymentPorts extends Pick<RecorderPorts, 'client' | 'recorde
   replicaSets: StoreReader<ReplicaSet>;
   imageLoaders: StoreReader<ImageLoader>;
   hookRuns: StoreReader<HookRun>;
-  /** Only those with `DEPLOYMENT_LABEL`. This store and the next three stay unsynced until their resource can be listed. */
+  /** Only those with `DEPLOYMENT_LABEL`. */
   services: StoreReader<Service>;
   /** Only those with `DEPLOYMENT_LABEL`. */
   budgets: StoreReader<DisruptionBudget>;
   autoscalers: StoreReader<Autoscaler>;
+  /** Each stays unsynced until its CRD is installed. */
   routes: Record<Route['kind'], StoreReader<Route>>;
   /** In replace mode, whether the native controller is running too. Always `stopped` in opt-in mode. */
   nativeController(): 'unknown' | 'running' | 'stopped';

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { NOW, PAUSED_FORM, rolling, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { Scenario } from '../../test/support/fixtures/traffic.ts';
 import { conditionsOf } from './conditions.ts';
 import { HELD_LABEL } from './held.ts';
 import { judgeDeployment } from './outcome.ts';
@@ -91,4 +92,14 @@ describe.each(['opt-in', 'replace'] as const)('the paused form in %s mode', (mod
       expect(JSON.stringify(conditionsOf(app.deployment))).not.toContain('RollingUpdate');
     });
   }
+});
+
+test('a route that 0.4.0 left at weight 100, without a list of fixed rules, returns to weight 0', () => {
+  const scenario = new Scenario().reachHalf().reachAll();
+  const { deployment } = scenario.simulated;
+  const record = readRecord(deployment)!;
+  const { fixed, ...traffic } = record.traffic!;
+  expect([fixed, traffic.weight]).toEqual([[], 100]);
+  deployment.status!.conditions = withRecord(conditionsOf(deployment), { ...record, traffic }, NOW);
+  expect(scenario.complete().wait(180).weight).toBe(0);
 });

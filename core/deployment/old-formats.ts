@@ -4,7 +4,7 @@ import { findCondition } from '../util/conditions.ts';
 import { conditionsOf } from './conditions.ts';
 import { hasCanaryAnnotation, isRecreate } from './forms.ts';
 import { DESIRED_ANNOTATION, MAX_ANNOTATION } from './replica-sets.ts';
-import { readRecord } from './rollout-record.ts';
+import { readRecord, type TrafficRecord } from './rollout-record.ts';
 import type { DeploymentInput, Problem } from './types.ts';
 
 const PAUSED_FORM = 'PausedForm';
@@ -43,3 +43,7 @@ export function findPausedForm({ deployment, mode, obstacle }: DeploymentInput):
 /** The Deployment's replicas, by a ReplicaSet's annotations. A canary of the paused form lacks the first, and had a surge of at least one. */
 export const readDesiredReplicas = (annotations: Record<string, string> = {}): number =>
   Number(annotations[DESIRED_ANNOTATION] ?? Number(annotations[MAX_ANNOTATION] ?? 1) - 1);
+
+/** 0.4.0 did not list the user's rules at weight 100. Every rule then counts as Holdfast's, so that it can return to weight 0. */
+export const readFixedRules = ({ fixed, weight }: TrafficRecord): string[] | undefined =>
+  fixed ?? (weight === 100 ? [] : undefined);

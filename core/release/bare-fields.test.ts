@@ -36,18 +36,6 @@ test.each(['days', 'timeZone'])("a window's %s without a value blocks the releas
   expect(release.message).toContain(`spec.stages[0].windows[0].${field} has no value`);
 });
 
-test.each([
-  ['matchLabels.zone', { matchLabels: { ring: 'a', zone: null } }],
-  ['matchLabels', { matchLabels: null }],
-  ['matchExpressions', { matchExpressions: null }],
-])("a selector's %s without a value blocks the next version, but not a completed one", (field, selector) => {
-  const release = twoStages({}).settle().finishAll();
-  expect(release.editSpec({ stages: [stageOf('a', { selector }), stageOf('b')] }).settle().position).toBe(
-    '- ReleaseCompleted',
-  );
-  expect(release.commit('3').message).toContain(`spec.stages[0].selector.${field} has no value`);
-});
-
 const applied = (stages: unknown): string => JSON.stringify({ status: null, spec: { stages } });
 
 test.each<[string, object, string, object]>([

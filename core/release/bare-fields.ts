@@ -5,8 +5,10 @@
 import type { LabelSelector } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { listKeysWith } from '../util/bare-selectors.ts';
 import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../well-known-keys.ts';
+import { toleratesBareTerms } from './old-formats.ts';
 
 const NEED_A_VALUE = ['selector', 'windows', 'hook'] as const;
 const SAFEGUARDS = [...NEED_A_VALUE, 'pause'] as const;
@@ -71,15 +73,14 @@ function findBareTerm({ selector }: Stage): string | undefined {
   return field && `selector.${field}`;
 }
 
-/** Holdfast 0.3.0 accepted bare keys within a selector, so those do not block a version that has completed. */
-export function findMissingValue(stage: Stage, index: number, isCompleted = false): string | undefined {
+export function findMissingValue(stage: Stage, index: number, status: ReleaseStatus = {}): string | undefined {
   const inWindows = (stage.windows ?? []).flatMap((window, at) =>
     WINDOW_FIELDS.filter((each) => window[each] === null).map((each) => `windows[${at}].${each}`),
   );
   const field =
     NEED_A_VALUE.find((each) => stage[each] === null) ??
     inWindows[0] ??
-    (isCompleted ? undefined : findBareTerm(stage));
+    (toleratesBareTerms(status) ? undefined : findBareTerm(stage));
   return field && `spec.stages[${index}].${field} has no value; give it one, or remove the key`;
 }
 

@@ -26,7 +26,7 @@ export function findInvalidSpec(draft: Draft): Wait | undefined {
 
 function findInvalidStage({ release, status, clusters }: Draft): string | undefined {
   for (const [index, stage] of release.spec.stages.entries()) {
-    const missing = findMissingValue(stage, index, status.completionTime !== undefined);
+    const missing = findMissingValue(stage, index, status);
     if (missing !== undefined) return missing;
     const unknown = clustersOf(stage).find((name) => !clusters.some((cluster) => cluster.name === name));
     if (unknown !== undefined)

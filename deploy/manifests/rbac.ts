@@ -48,7 +48,7 @@ export const RELEASE_MEMBER_RULES: PolicyRule[] = [
   rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'create']),
 ];
 
-/** Lets a Release name more of what it leaves out. It works without these, so its author need not have them. */
+/** Lets a Release name what it leaves out. It changes none of these kinds, so its author need not have them. */
 export const RELEASE_SURVEY_RULES: PolicyRule[] = [
   rule('apps', ['statefulsets', 'daemonsets'], ['list', 'watch']),
   rule('batch', ['cronjobs', 'jobs'], ['list', 'watch']),

@@ -1,6 +1,4 @@
-/**
- * The caches of Services, routes, budgets and autoscalers. A cluster may lack the Gateway API.
- */
+/** The caches of Services, routes, budgets and autoscalers. A cluster may lack the Gateway API. */
 
 import { autoscalerIndex, type DeploymentPorts, labeledIndex, usesTraffic } from '../../activities/deployment/ports.ts';
 import { isOwnEntry } from '../../activities/deployment/traffic-owner.ts';
@@ -83,15 +81,17 @@ const trimRoute =
 
 interface TrafficCaches {
   stores: Pick<DeploymentPorts, 'services' | 'budgets' | 'autoscalers' | 'routes'>;
-  /** Fill the stores of the resources that are installed later. */
+  /** Fill the stores of the kinds of routes that are installed later. */
   tasks: Task[];
 }
 
 /** Fills the stores at once if it can, so that a starting controller does not take a rollout's route for missing. */
 export async function watchTraffic({ ports, caches, signal }: FeatureContext): Promise<TrafficCaches> {
   const tasks: Task[] = [];
-  const watch = async <T extends KubernetesObject>(type: ResourceType<T>, store: ObjectStore<T>, selector?: string) => {
-    const fill = (): void => caches.fill(type, store, { labelSelector: selector });
+  const watchRoutes = async (kind: Route['kind']): Promise<ObjectStore<Route>> => {
+    const store = caches.createStore<Route>({ trim: trimRoute(kind) });
+    const type = routeTypes[kind];
+    const fill = (): void => caches.fill(type, store);
     if (await isMissing(ports, type, signal))
       tasks.push(
         onEveryReplica('optional-watches', (stop) => waitUntilInstalled(ports, type, stop).then(fill, () => undefined)),
@@ -99,20 +99,11 @@ export async function watchTraffic({ ports, caches, signal }: FeatureContext): P
     else fill();
     return store;
   };
-  const watchRoutes = (kind: Route['kind']) =>
-    watch(routeTypes[kind], caches.createStore<Route>({ trim: trimRoute(kind) }));
-  const budgets = caches.createStore<DisruptionBudget>({ indexes: labeledIndex, trim: trimBudget });
+  const labeled = { indexes: labeledIndex, labelSelector: DEPLOYMENT_LABEL };
   const stores = {
-    services: await watch(
-      services,
-      caches.createStore<Service>({ indexes: labeledIndex, trim: trimService }),
-      DEPLOYMENT_LABEL,
-    ),
-    budgets: await watch(podDisruptionBudgets as ResourceType<DisruptionBudget>, budgets, DEPLOYMENT_LABEL),
-    autoscalers: await watch(
-      autoscalers,
-      caches.createStore<Autoscaler>({ indexes: autoscalerIndex, trim: trimAutoscaler }),
-    ),
+    services: caches.watch<Service>(services, { ...labeled, trim: trimService }),
+    budgets: caches.watch(podDisruptionBudgets as ResourceType<DisruptionBudget>, { ...labeled, trim: trimBudget }),
+    autoscalers: caches.watch<Autoscaler>(autoscalers, { indexes: autoscalerIndex, trim: trimAutoscaler }),
     routes: { HTTPRoute: await watchRoutes('HTTPRoute'), GRPCRoute: await watchRoutes('GRPCRoute') },
   };
   return { stores, tasks };

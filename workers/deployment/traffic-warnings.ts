@@ -11,7 +11,6 @@ import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { readCanarySettings, type TrafficSettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import {
   autoscalers,
@@ -77,15 +76,8 @@ async function warn(ports: Ports, deployment: Deployment, signal: AbortSignal): 
   const traffic = trafficOf(deployment);
   if (traffic === undefined) return;
   const { namespace } = deployment.metadata;
-  async function list<T extends KubernetesObject>(type: ResourceType<T>, labelSelector?: string): Promise<T[]> {
-    try {
-      return (await ports.client.list(type, { namespace, labelSelector, mayBeStale: true, signal })).items;
-    } catch (error) {
-      // An older installation lacks some of the permissions.
-      if (isApiError(error, 'forbidden')) return [];
-      throw error;
-    }
-  }
+  const list = async <T extends KubernetesObject>(type: ResourceType<T>, labelSelector?: string): Promise<T[]> =>
+    (await ports.client.list(type, { namespace, labelSelector, mayBeStale: true, signal })).items;
   const warnings = listTrafficWarnings(deployment, traffic, {
     services: await list(services),
     budgets: await list(podDisruptionBudgets),

@@ -50,8 +50,7 @@ export async function sendChange(ports: SendPorts, pod: Pod, change: ClaimChange
     return await send();
   } catch (error) {
     if (change.claims.length === 0 || managedKeysOf(pod).length === 0 || !isRefusal(error)) throw error;
-    // The admission policy of 0.5.0 refuses the annotations for autoscalers, and the pods still ask for them after a
-    // rollback. A cluster's own policies may refuse them too. The claim matters more.
+    // A cluster's own policy may refuse the annotations for autoscalers. The claim matters more.
     return await send([]);
   }
 }

@@ -144,7 +144,7 @@ function findReturn(
   const isLater = Date.parse(entry.createdAt) > releasedAtMs && member.createdAtMs <= releasedAtMs;
   const isRestoredByUser = template === undefined && member.version === to;
   if (isLater && !isRestoredByUser)
-    return `its recorded revision is newer than version ${to}, as when Holdfast 0.3.0 has updated it`;
+    return `its recorded revision is newer than version ${to}: restore its template and version annotation first`;
   const restoration = template && restoreRevision(object, entry, { entries, live });
   return typeof restoration === 'string' ? restoration : { template, pods, ...restoration };
 }

@@ -38,7 +38,7 @@ export function chooseVersion(release: Release, expected: string | undefined): V
     );
   if (revisions.length === 0 || (completionTime !== undefined && !revisions.some(({ change }) => change === 'Forward')))
     throw refuse(
-      `its status records no member that version ${spec.version} changed. Holdfast keeps these records since 0.4.0. Apply the manifests of version ${target.version} instead`,
+      `its status records no member that version ${spec.version} changed. Apply the manifests of version ${target.version} instead`,
     );
   return toChoice(spec.version, target, revisions, (record) => revisionBefore(record, completionTime !== undefined));
 }

@@ -60,8 +60,8 @@ describe('the version', () => {
     ['1 is a rollback itself', aRelease(returned, '1', '2')],
     ['2 is a rollback itself', aRelease({ revisions: [record({ change: 'Back' })] })],
     ['but was rolled back', aRelease({ history: [past('1'), past('3', { outcome: 'Superseded', rollback: true })] })],
-    ['since 0.4.0', aRelease({ revisions: undefined })],
-    ['since 0.4.0', aRelease({ ...COMPLETED, revisions: [{ member: 'a', revision: 'r2', released: 'r2' }] })],
+    ['records no member', aRelease({ revisions: undefined })],
+    ['records no member', aRelease({ ...COMPLETED, revisions: [{ member: 'a', revision: 'r2', released: 'r2' }] })],
   ])('is refused: %s', (message, release) => {
     expect(() => chooseVersion(release, release.spec.version)).toThrow(message);
   });
@@ -99,7 +99,7 @@ describe('a member', () => {
 
   test.each([
     ['revisionHistoryLimit', aMember(), { released: 'r0' }],
-    ['Holdfast 0.3.0', aMember(), { released: 'r2', change: undefined }],
+    ['is newer than version', aMember(), { released: 'r2', change: undefined }],
     ['no record', aMember('b'), {}],
     ['cannot hold it back', aMember('a', { state: 'Unmanaged' }), {}],
     ['a VM has no revision history', aMember('a', { kind: 'ComputeNode' }), {}],

@@ -5,6 +5,7 @@
 import type { Route, Service } from '../../../crds/gateway.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
+import { readFixedRules } from '../old-formats.ts';
 import type { TrafficRecord } from '../rollout-record.ts';
 import { findPairs, type Pair, type ServiceNames } from './routes.ts';
 import { pinOf } from './selectors.ts';
@@ -30,11 +31,12 @@ export function findRules(
   stored: TrafficRecord | undefined,
 ): Rules {
   const all = findPairs(routes, names);
-  // Release 0.4.0 kept no list, and a restore from a backup drops the record. Weight 0 is the safe guess then.
-  const isUnlisted = stored
-    ? stored.weight === 100
-    : services.some((service) => service.metadata.name === names.canaryService && pinOf(service) !== undefined);
-  const listed = stored?.fixed ?? (isUnlisted ? [] : undefined);
+  // A restore from a backup drops the record, and leaves the canary Service pinned. Weight 0 is the safe guess then.
+  const isPinned = services.some(
+    (service) => service.metadata.name === names.canaryService && pinOf(service) !== undefined,
+  );
+  const guessed = isPinned ? [] : undefined;
+  const listed = stored ? readFixedRules(stored) : guessed;
   const isFixed = (pair: Pair): boolean => (listed ? listed.includes(idOf(pair)) : isOneSided(pair));
   return {
     pairs: all.filter((pair) => !isFixed(pair)),

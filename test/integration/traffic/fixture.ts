@@ -55,7 +55,7 @@ export const aService = (name: string, spec = {}) => ({
   spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec },
 });
 
-/** The form that 0.4.0 requires. */
+/** Services that get their whole selector from Holdfast. */
 export const withoutSelectors = (spec = {}) => SERVICES.map((name) => aService(name, { selector: undefined, ...spec }));
 
 export const aBudget = (selector: object = { matchLabels: { app: 'web' } }) => ({
