@@ -1,5 +1,22 @@
-/** Finds the objects that Helm, Flux or Argo CD would delete because the input lacks them. */
+/**
+ * Finds the objects that Helm, Flux or Argo CD would delete because the input lacks them.
+ *
+ * An owner is the Helm release, Flux Kustomization or Argo CD Application of an object of the input. Its objects that the
+ * input lacks are deleted, unless they are marked to be kept. They become deletions only if the input replaces all of that
+ * owner's manifests, and otherwise a note:
+ *
+ * | `isComplete` | Owner                                        | What the input lacks |
+ * | ------------ | -------------------------------------------- | -------------------- |
+ * | true         | that of most of the input's workloads        | deletions            |
+ * | true         | another, of which the input has half or more | deletions            |
+ * | true         | any other                                    | a note               |
+ * | undefined    | any                                          | a note               |
+ * | false        | any                                          | nothing              |
+ *
+ * Example: the Helm release `shop` has the Deployments `web` and `cart`. With `--prune`, an input with only `web` deletes `cart`.
+ */
 import { UserFacingError } from '../../../core/errors.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import { type Fields, fieldsOf, itemsOf } from '../../../core/util/plain-json.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
@@ -19,7 +36,7 @@ export interface DeletionRequest {
   drafts: Draft[];
   /** The objects of the input that are not planned. */
   others: KubernetesObject[];
-  /** Whether the input has all manifests of its owners. If that is unknown, what it lacks is only a note. */
+  /** Whether the input has all manifests of its owners. Undefined if that is unknown. */
   isComplete: boolean | undefined;
 }
 
@@ -43,11 +60,12 @@ export async function findDeletions(request: DeletionRequest): Promise<Deleted[]
     const owned = inventory ?? (await listByMetadata(reader, owner, namespaces));
     const lacking = owned.filter((each) => !keys.has(keyOf(each)));
     // An object that moves here from another owner does not make the input that owner's.
-    const isCovered = isComplete && (owner === owners[0] || lacking.length <= owned.length / 2);
+    const isOwnerOfInput = owner === owners[0] || lacking.length <= owned.length / 2;
+    const isReplaced = isComplete === true && isOwnerOfInput;
     const stored =
-      inventory && isCovered ? (await mapLimited(lacking, (each) => readEntry(reader, owner, each))).flat() : lacking;
-    const objects = stored.filter((each) => !(isKept(owner, each) || each.metadata.deletionTimestamp));
-    if (isCovered || objects.length === 0) return objects.map((object) => ({ object, owner }));
+      inventory && isReplaced ? (await mapLimited(lacking, (each) => readEntry(reader, owner, each))).flat() : lacking;
+    const objects = stored.filter((each) => !isKept(owner, each) && !isTerminating(each));
+    if (isReplaced || objects.length === 0) return objects.map((object) => ({ object, owner }));
     const advice = isComplete
       ? 'That is most of it, so the plan assumes that they stay. Plan its manifests separately.'
       : 'If the input is complete, pass --prune to plan their deletion.';

@@ -1,4 +1,13 @@
-/** Chooses the version that a Release goes back to, and the revision that each member had in it. */
+/**
+ * Chooses the version that a Release goes back to, and the revision that each member had in it.
+ *
+ * A rollback undoes `spec.version` and returns to the last version that completed before it. It goes back only once: it is
+ * refused if the current version is a rollback itself, or if the target was rolled back. Running the command again finishes
+ * the rollback that it began.
+ *
+ * Example: version 1 completed with member `a` at revision r1, and version 2 gave it r2. The choice is from 2 to 1, with
+ * `a` at r1. The member's record has r1 in `released` while version 2 is open, and in `previous` once that has completed.
+ */
 import { UserFacingError } from '../../../core/errors.ts';
 import { findLastCompleted, judgeRollback, type PastVersions, wasRolledBack } from '../../../core/release/rollback.ts';
 import type { Release } from '../../../crds/release/release.ts';
@@ -25,10 +34,12 @@ export function chooseVersion(release: Release, expected: string | undefined): V
   if (begun !== undefined && (expected ?? begun.from) === begun.from) return begun;
   if ((expected ?? spec.version) !== spec.version) throw refuse(`its version is ${spec.version}, not ${expected}`);
   if (status.version !== spec.version) throw refuse(`the controller has not seen version ${spec.version} yet`);
-  const { history = [], revisions = [], completionTime } = status;
+  const { history = [], revisions = [] } = status;
+  const hasCompleted = status.completionTime !== undefined;
   const target = findLastCompleted(history);
   if (target === undefined) throw refuse(`its status has no completed version before ${spec.version}`);
-  if (begun !== undefined || target.version === spec.version || judgeRollback(status).possible)
+  const isRollback = begun !== undefined || target.version === spec.version || judgeRollback(status).possible;
+  if (isRollback)
     throw refuse(
       `version ${spec.version} is a rollback itself. To go anywhere else, apply the manifests of that version`,
     );
@@ -36,28 +47,33 @@ export function chooseVersion(release: Release, expected: string | undefined): V
     throw refuse(
       `version ${target.version} completed last, but was rolled back. Apply the manifests of a good version`,
     );
-  if (revisions.length === 0 || (completionTime !== undefined && !revisions.some(({ change }) => change === 'Forward')))
+  const canBeUndone = hasCompleted ? revisions.some(({ change }) => change === 'Forward') : revisions.length > 0;
+  if (!canBeUndone)
     throw refuse(
       `its status records no member that version ${spec.version} changed. Apply the manifests of version ${target.version} instead`,
     );
-  return toChoice(spec.version, target, revisions, (record) => revisionBefore(record, completionTime !== undefined));
+  return toChoice(spec.version, target, revisions, (record) => revisionBefore(record, hasCompleted));
 }
 
 const revisionBefore = ({ released, previous }: MemberRecord, hasCompleted: boolean): string | undefined =>
   hasCompleted ? (previous ?? released) : released;
 
+/** The choice of an earlier run, if `spec.version` is its target and the version before it is the one that it marked as undone. */
 function findBegunRollback({ metadata, spec, status = {} }: Release): VersionChoice | undefined {
   const { history = [], revisions = [] } = status;
+  const isCompleted = status.completionTime !== undefined;
+  // The controller moves the undone version to the history when it sees the new `spec.version`.
   const isObserved = status.version === spec.version;
-  const from = isObserved ? history.at(-1)?.version : status.version;
-  const hasCompleted = isObserved ? history.at(-1)?.outcome === 'Completed' : status.completionTime !== undefined;
+  const undone = isObserved
+    ? { version: history.at(-1)?.version, hasCompleted: history.at(-1)?.outcome === 'Completed' }
+    : { version: status.version, hasCompleted: isCompleted };
   const target = findLastCompleted(isObserved ? history.slice(0, -1) : history);
-  if (from === undefined || from !== metadata.annotations?.[UNDONE_VERSION_ANNOTATION]) return undefined;
-  if (target?.version !== spec.version) return undefined;
+  const from = metadata.annotations?.[UNDONE_VERSION_ANNOTATION];
+  if (from === undefined || from !== undone.version || target?.version !== spec.version) return undefined;
   return toChoice(from, target, revisions, (record) => {
-    // Completion rewrites `released` and `previous`, for the members that had the version by then.
-    const settled = isObserved && status.completionTime !== undefined ? record.revision : undefined;
-    return settled ?? revisionBefore(record, hasCompleted);
+    // Completion of the rollback rewrites `released` and `previous`, for the members that had its version by then.
+    const settled = isObserved && isCompleted ? record.revision : undefined;
+    return settled ?? revisionBefore(record, undone.hasCompleted);
   });
 }
 
