@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type EventRecorder, recordWarning } from '../kubernetes/event-recorder.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { LeaderTask } from './leader/election.ts';
+import { warnOnChange } from './warn-on-change.ts';
 
 const messages = new WeakMap<KubernetesObject, string>();
 
@@ -18,16 +19,7 @@ export function warnAboutBareSelectors<T extends Required<KubernetesObject>>(
   recorder: Pick<EventRecorder, 'record'>,
   store: StoreReader<T>,
 ): LeaderTask {
-  const warn = (object: T, known?: string): void => {
-    const message = messages.get(object);
-    if (message !== undefined && message !== known)
-      recordWarning(recorder, object, 'Sync', { reason: 'BareSelector', message });
-  };
-  return () => {
-    for (const object of store.list()) warn(object);
-    return store.onChange((change) => {
-      if (change.kind !== 'deleted')
-        warn(change.object, change.kind === 'modified' ? messages.get(change.previous) : undefined);
-    });
-  };
+  const warn = (object: T, message: string): void =>
+    recordWarning(recorder, object, 'Sync', { reason: 'BareSelector', message });
+  return () => warnOnChange(store, (object) => [messages.get(object)], warn);
 }

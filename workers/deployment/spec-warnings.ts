@@ -9,6 +9,7 @@ import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import { warnOnChange } from '../warn-on-change.ts';
 
 const NOT_OPTED_IN: Cause = {
   reason: 'NotOptedIn',
@@ -19,27 +20,16 @@ const MISPLACED: Cause = {
   message: `${CANARY_ANNOTATION} has no effect in spec.template.metadata.annotations. Move it to the Deployment's own metadata.annotations.`,
 };
 
-/** Records each warning when it starts to apply, and once for those that began while this replica did not lead. */
-export function warnAboutSpecs({
-  mode,
-  deployments,
-  recorder,
-}: Pick<DeploymentPorts, 'mode' | 'deployments' | 'recorder'>): Unsubscribe {
-  const warn = (deployment: Deployment, previous?: Deployment): void => {
-    const known = previous === undefined ? [] : findWarnings(mode, previous).map(({ message }) => message);
-    for (const warning of findWarnings(mode, deployment))
-      if (!known.includes(warning.message)) recordWarning(recorder, deployment, 'Sync', warning);
-  };
-  for (const deployment of deployments.list()) warn(deployment);
-  return deployments.onChange((change) => {
-    if (change.kind === 'added') warn(change.object);
-    // A Deployment also gets a new generation when its annotations change.
-    else if (change.kind === 'modified' && change.previous.metadata.generation !== change.object.metadata.generation)
-      warn(change.object, change.previous);
-  });
-}
+type Ports = Pick<DeploymentPorts, 'mode' | 'deployments' | 'recorder'>;
 
-function findWarnings(mode: DeploymentMode, deployment: Deployment): Cause[] {
+export const warnAboutSpecs = ({ mode, deployments, recorder }: Ports): Unsubscribe =>
+  warnOnChange(
+    deployments,
+    (deployment) => findWarnings(mode, deployment),
+    (deployment, warning: Cause) => recordWarning(recorder, deployment, 'Sync', warning),
+  );
+
+function findWarnings(mode: DeploymentMode, deployment: Deployment): (Cause | undefined)[] {
   const { replicas, template } = deployment.spec;
   const settings = readCanarySettings(deployment);
   const hasNoCanary =
@@ -48,5 +38,5 @@ function findWarnings(mode: DeploymentMode, deployment: Deployment): Cause[] {
     hasNoCanary ? NOT_OPTED_IN : undefined,
     template.metadata?.annotations?.[CANARY_ANNOTATION] === undefined ? undefined : MISPLACED,
     typeof settings === 'object' ? findBackwardStep('Deployment', settings, replicas) : undefined,
-  ].filter((warning) => warning !== undefined);
+  ];
 }

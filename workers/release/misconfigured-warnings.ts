@@ -8,25 +8,14 @@ import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { warnIfLasting } from '../repeated-scan.ts';
+import { warnOnChange } from '../warn-on-change.ts';
 
 type Ports = Pick<ReleasePorts, 'recorder' | 'releases' | 'memberClusters'>;
 
-/** Warns when a mistake appears, and once about those that appeared while this replica did not lead. */
 export function warnAboutMisconfigured(ports: Ports, stores: readonly StoreReader<MemberObject>[]): Unsubscribe {
   const warn = (object: MemberObject, { message }: Misconfiguration): void =>
     recordWarning(ports.recorder, object, 'Release', { reason: 'LeftOutOfRelease', message: `${message}.` });
-  const check = (object: MemberObject, previous?: MemberObject): void => {
-    const misconfiguration = findMisconfiguration(object);
-    const known = misconfiguration && previous && findMisconfiguration(previous);
-    if (misconfiguration && (misconfiguration.message !== known?.message || misconfiguration.version !== known.version))
-      warn(object, misconfiguration);
-  };
-  const stops = stores.map((store) => {
-    for (const object of store.list()) check(object);
-    return store.onChange((change) => {
-      if (change.kind !== 'deleted') check(change.object, change.kind === 'modified' ? change.previous : undefined);
-    });
-  });
+  const stops = stores.map((store) => warnOnChange(store, (object) => [findMisconfiguration(object)], warn));
   const stopScans = warnIfLasting({
     everyMs: APPLY_GRACE_MS,
     // At the first, its Release may be about to be applied.
