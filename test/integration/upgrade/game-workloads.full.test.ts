@@ -30,9 +30,10 @@ async function abortCanary(fixture: ChaosFixture) {
   return workload;
 }
 
-/** A rollout that is rebuilt in the middle of a step waits there. */
+/** A rollout that is rebuilt in the middle of a step waits there. One that had yet to reach the status starts anew. */
 async function resumeRebuilt(workload: ChaosWorkload, step: number) {
   const { status } = await workload.waitFor('is paused', (each) => Boolean(each.status?.pauseConditions?.length));
+  if (step === 0 && status?.pauseConditions?.[0]?.reason === 'PausedByCanaryPauseStep') return;
   expect(status?.currentStepIndex, `the step of ${workload.namespace}`).toBe(step);
   await workload.resume(step);
 }
@@ -107,6 +108,7 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
     'hook-run-open-step': await waitForHook(stepHook.workload, 'Running'),
     'hook-run-open-pod': await waitForHook(podHook.workload, 'Running'),
   };
+  await stepHook.workload.waitFor('is at its hook', ({ status }) => status?.currentStepIndex === HOOK_STEP);
   const midWavePods = await midWave.pods();
   await stopInWave(oldOperator, midWave);
 
