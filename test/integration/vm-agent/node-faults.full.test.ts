@@ -17,7 +17,10 @@ const LAUNCHERS = ['current', '0.5.0'];
 async function boot(version: string, setup = ':', pod = new HostPod()): Promise<HostPod> {
   const script = join(version === 'current' ? SCRIPTS : pod.root, 'launcher.sh');
   if (version !== 'current')
-    writeFileSync(script, await run('git', ['-C', SCRIPTS, 'show', `${releaseOf(version).commit}:./launcher.sh`]));
+    writeFileSync(
+      script,
+      await run('git', ['-C', SCRIPTS, 'show', `${releaseOf(version).commit}:vm-agent/scripts/launcher.sh`]),
+    );
   pod.launcher = ['unshare', '--mount', 'sh', '-ec', `${setup}; exec busybox sh "$@"`, 'sh', script];
   await pod.receiveGuestImage();
   await pod.start();
