@@ -2,12 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DENIED_BY_DEFAULT } from '../../../activities/hooks/http/addresses.ts';
-import type { Row } from '../../../apps/client/overview/types.ts';
 import { readAttention, withoutAttention } from '../../../core/outcome/attention.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import { buildEventObject, EVENT_SOURCE, eventTimes, referenceTo } from '../../../kubernetes/event-format.ts';
 import { events, gameDeployments, namespaces } from '../../../kubernetes/resource-types.ts';
-import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../support/webhook-receiver.ts';
@@ -205,7 +203,9 @@ test('a change of leader and a Temporal outage neither repeat nor lose a message
 
 test('a new leader completes the statuses of a release before 0.4.0, without an edit or a message', async () => {
   const { notifier, writeEvent } = await setUp('old');
-  const { apply, get, kubectl } = commandsFor(operator.stack.env, 'old');
+  const kubectl = (...args: string[]) => operator.kubectl(...args, '-n', 'old');
+  const get = async (target: string) => JSON.parse(await kubectl('get', target, '-o', 'json'));
+  const apply = (list: object) => operator.exec('kubectl', ['apply', '-n', 'old', '-f', '-'], list);
   const receiver = await startReceiver();
   const applyAll = (version: string) => {
     const web = aMember('web', { release: '', ring: '', version, kind: 'Deployment' });
@@ -234,22 +234,24 @@ test('a new leader completes the statuses of a release before 0.4.0, without an 
         return { verdict: readAttention(conditions)?.reason, waits, commands, images };
       }),
     );
+  await expect
+    .poll(readFields)
+    .toMatchObject([
+      { verdict: 'Suspended', images: ['game:1'] },
+      { waits: ['PausedByRelease'] },
+      { verdict: 'PausedByCanaryPauseStep' },
+      { verdict: 'PausedByStage' },
+    ]);
   await operator.controller.kill();
   const fields = await readFields();
-  expect(fields).toMatchObject([
-    { verdict: 'Suspended', images: ['game:1'] },
-    { waits: ['PausedByRelease'] },
-    { verdict: 'PausedByCanaryPauseStep' },
-    { verdict: 'PausedByStage' },
-  ]);
   for (const target of targets) {
     const conditions = withoutAttention((await get(target)).status.conditions);
     const status = { conditions, waiting: null, commands: null, images: null };
     await kubectl('patch', target, '--subresource=status', '--type=merge', '--patch', JSON.stringify({ status }));
   }
   const { items } = JSON.parse(await operator.holdfast('get', '-n', 'old', '-o', 'json'));
-  const rows = (items as Row[]).filter(({ name }) => name !== 'test');
-  expect(rows.map(({ status }) => status.tone === 'healthy')).toEqual(targets.map(() => false));
+  const healthy = (items as { name: string; state: string }[]).filter(({ state }) => /Healthy|Completed/.test(state));
+  expect([items.length, healthy]).toEqual([5, []]);
 
   await operator.controller.start();
   await expect.poll(readFields).toEqual(fields);
