@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { notifiers } from '../../kubernetes/resource-types.ts';
 import { authorPolicy, secretValidation } from './author-policy.ts';
 
-export const NOTIFIER_POLICY = 'holdfast-notifier-secrets';
+const NOTIFIER_POLICY = 'holdfast-notifier-secrets';
 
 export const notifierPolicyObjects = (): KubernetesObject[] =>
   authorPolicy(NOTIFIER_POLICY, notifiers, { validations: [secretValidation('spec.secretName')] });

@@ -5,7 +5,7 @@ import { secretValidation } from './author-policy.ts';
 import { policyObjects } from './objects.ts';
 import { WORKLOADS } from './rbac.ts';
 
-export const PLAYERS_POLICY = 'holdfast-players-secrets';
+const PLAYERS_POLICY = 'holdfast-players-secrets';
 
 const SECRET_FIELDS = [
   'spec.players.passwordSecretRef.name',

@@ -12,7 +12,7 @@ import { describeReinstall, flagValue } from './installation.ts';
 import { builtIn } from './resources.ts';
 
 const CONFIGURATION = 'holdfast';
-export const ADMISSION_SERVICE = 'holdfast-admission';
+const ADMISSION_SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
 /** It always has `failurePolicy: Fail`, but gets only the deletions of guarded pods. */
 const GUARD_WEBHOOK = 'guarded-pod.holdfast.dev';
