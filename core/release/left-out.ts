@@ -189,9 +189,9 @@ function isMeantForRelease(
   const wasMember = draft.records.has(id);
   const hasSameVersion = misconfiguration.version === spec.version;
   if (written === undefined)
-    return isStored || wasMember || hasSameVersion || survey.releases.every((each) => each === name);
+    return isStored || wasMember || hasSameVersion || survey.releases?.every((each) => each === name) === true;
   if (written.toLowerCase() === name) return true;
-  if (survey.releases.includes(written)) return false;
+  if (survey.releases === undefined || survey.releases.includes(written)) return false;
   // Any other name may be that of a Release in another cluster.
   const isAlike = resemblesRelease(written, name, hasSameVersion);
   return isStored || ((isAlike || wasMember) && isSettled(draft, cluster, misconfiguration.editedAtMs));

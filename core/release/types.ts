@@ -116,8 +116,8 @@ export type ClusterView = ClusterState & {
 export interface NamespaceSurvey {
   /** Those of any Release. */
   misconfigured: SurveyedMisconfiguration[];
-  /** The Releases that are known to reach the namespace. */
-  releases: string[];
+  /** The Releases that are known to reach the namespace. Undefined if its own cannot be read. */
+  releases: string[] | undefined;
   find(id: string): { hasLabel: boolean; editedAtMs: number } | undefined;
 }
 

@@ -44,12 +44,14 @@ const CHECK_INTERVAL_MS = 250;
 const CONNECTING_CHECK_INTERVAL_MS = 50;
 const CACHE_TIMEOUT_MS = 10_000;
 const REQUIRED_TYPES: readonly ResourceType[] = [deployments, replicaSets, commands];
+/** A role need not allow the optional watches, and then refuses them for good. */
+const OPTIONAL_BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 
 export class NamespaceConnection implements MemberCluster {
   readonly #options: ConnectionOptions;
   readonly #cache: MemberCache;
   readonly #watches: Watch[];
-  /** The kinds that cannot be members, in which a Release looks for misconfigured workloads. */
+  /** These only serve to find misconfigured workloads, so the cluster is usable without them. */
   readonly #otherKinds: Watch[];
   readonly #remoteReleases: Watch | undefined;
   readonly #stopped = new AbortController();
@@ -66,15 +68,15 @@ export class NamespaceConnection implements MemberCluster {
     for (const [type, store] of this.#cache.members) group.add(type, store, { namespace });
     group.add(replicaSets, this.#cache.replicaSets, { namespace });
     group.add(commands, this.#cache.commands, labeled);
-    const addOther = (type: ResourceType, labelSelector?: string): Watch =>
-      group.add(type, createWorkloadStore(), { namespace, labelSelector });
+    this.#watches = group.list();
+    const addOptional = (type: ResourceType, labelSelector?: string): Watch =>
+      group.add(type, createWorkloadStore(), { namespace, labelSelector, backoff: OPTIONAL_BACKOFF });
     // Jobs can be many and short-lived.
     this.#otherKinds = [
-      ...[statefulSets, daemonSets, cronJobs].map((type) => addOther(type)),
-      addOther(jobs, RELEASE_LABEL),
+      ...[statefulSets, daemonSets, cronJobs].map((type) => addOptional(type)),
+      addOptional(jobs, RELEASE_LABEL),
     ];
-    this.#remoteReleases = options.server === undefined ? undefined : addOther(releases);
-    this.#watches = group.list();
+    this.#remoteReleases = options.server === undefined ? undefined : addOptional(releases);
     this.#running = this.#run().then(() => group.stop());
   }
 
@@ -104,15 +106,17 @@ export class NamespaceConnection implements MemberCluster {
   }
 
   survey(knownReleases: string[]): NamespaceSurvey | undefined {
-    if (this.#watches.some((watch) => !watch.store.isSynced && !isAbsent(watch))) return undefined;
+    if (this.#optionalWatches.some(({ store, error }) => !store.isSynced && error === undefined)) return undefined;
+    const remote = this.#remoteReleases;
     const names = [
       ...knownReleases,
-      ...(this.#remoteReleases?.store.list().map(({ metadata }) => metadata.name) ?? []),
+      ...(remote?.store.list().map(({ metadata }) => metadata.name) ?? []),
       // Its Commands are the only trace of a Release in a third cluster.
       ...new Set(this.#cache.commands.list().map(releaseOf)),
     ];
     const members = [...this.#cache.members].map(([type, store]) => ({ type, store }));
-    return surveyNamespace(this.#options.namespace, [...members, ...this.#otherKinds], names);
+    const sources = [...members, ...this.#otherKinds.filter(isReadable)];
+    return surveyNamespace(this.#options.namespace, sources, remote && !isReadable(remote) ? undefined : names);
   }
 
   async send(command: MemberCommand, signal: AbortSignal): Promise<void> {
@@ -153,6 +157,10 @@ export class NamespaceConnection implements MemberCluster {
     }
   }
 
+  get #optionalWatches(): Watch[] {
+    return this.#otherKinds.concat(this.#remoteReleases ?? []);
+  }
+
   #listStale(): Watch[] {
     return this.#watches.filter((watch) => !watch.store.isFresh() && !isAbsent(watch));
   }
@@ -172,7 +180,8 @@ export class NamespaceConnection implements MemberCluster {
   }
 
   #recordFreshness(): void {
-    for (const watch of this.#watches) if (watch.store.isFresh()) watch.error = undefined;
+    for (const watch of [...this.#watches, ...this.#optionalWatches])
+      if (watch.store.isFresh()) watch.error = undefined;
     this.#staleTimer.recordCheck(this.#listStale().length === 0);
   }
 
@@ -188,3 +197,5 @@ export class NamespaceConnection implements MemberCluster {
 /** A kind whose CRD is not installed has no members. Its reflector keeps trying. */
 const isAbsent = (watch: Watch): boolean =>
   !REQUIRED_TYPES.includes(watch.type) && isApiError(watch.error, 'notFound') && !watch.store.isFresh();
+
+const isReadable = ({ store, error }: Watch): boolean => store.isSynced && !isApiError(error, 'forbidden', 'notFound');

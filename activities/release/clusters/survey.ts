@@ -57,12 +57,12 @@ const editTimeOf = (object: KubernetesObject): number => notes.get(object)?.edit
 export function surveyNamespace(
   namespace: string,
   sources: { type: ResourceType; store: WorkloadStore }[],
-  releases: string[],
+  releases: string[] | undefined,
 ): NamespaceSurvey {
   const stores = sources.map(({ store }) => store.in(namespace));
   const byKind = new Map(sources.map(({ type, store }) => [type.kind.toLowerCase(), store]));
   const names = new Set(stores.flatMap((store) => store.byIndex(MEMBER_INDEX)).map(releaseOf));
-  const unknown = [...names].filter((name) => !releases.includes(name));
+  const unknown = [...names].filter((name) => releases?.includes(name) === false);
   const mistaken = stores
     .flatMap((store) => store.byIndex(MISCONFIGURED_INDEX, ''))
     .map((object) => ({ ...notes.get(object)!.misconfiguration!, id: idOf(object), editedAtMs: editTimeOf(object) }));
