@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { ApiError } from '../kubernetes/errors.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
@@ -54,10 +55,19 @@ describe('leader lock of the BCS operators', () => {
 });
 
 test('names the missing CRDs and the command that installs them', async () => {
-  const one = { 'customresourcedefinitions/hookruns.tkex.tencent.com': {} };
-  await expect(checkCrdsInstalled(clientWith(one))).rejects.toThrow(
-    'CRDs are missing (gamedeployments.tkex.tencent.com, gamestatefulsets.tkex.tencent.com, hooktemplates.tkex.tencent.com): run `holdfast install`',
-  );
+  const crdsWithout = (...missing: string[]) =>
+    clientWith(
+      Object.fromEntries(
+        KIND_DEFINITIONS.map(toCustomResourceDefinition)
+          .filter(({ metadata }) => !missing.includes(metadata.name))
+          .map((crd) => [`customresourcedefinitions/${crd.metadata.name}`, crd]),
+      ),
+    );
+  for (const { metadata } of KIND_DEFINITIONS.map(toCustomResourceDefinition))
+    await expect(checkCrdsInstalled(crdsWithout(metadata.name), true)).rejects.toThrow(
+      `CRDs are missing (${metadata.name}): run \`holdfast install\``,
+    );
+  await expect(checkCrdsInstalled(crdsWithout('computenodes.compute.holdfast.dev'), false)).resolves.toBeUndefined();
 });
 
 test('reports an unreachable API server in one line', async () => {

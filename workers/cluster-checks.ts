@@ -3,28 +3,54 @@
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { BCS_LOCKS } from '../core/installation/confinement.ts';
 import { describeTooOld } from '../core/installation/versions.ts';
-import {
-  API_GROUP,
-  GAME_DEPLOYMENT,
-  GAME_STATEFUL_SET,
-  HOOK_RUN,
-  HOOK_TEMPLATE,
-  VERSION_ANNOTATION,
-} from '../crds/api.ts';
+import { VERSION_ANNOTATION } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
 import { isApiError, isApiServerOutage } from '../kubernetes/errors.ts';
 import {
+  commands,
+  computeBackupRepositories,
+  computeBackupSchedules,
+  computeClusters,
+  computeDisks,
+  computeNodeBackups,
+  computeNodes,
   customResourceDefinitions,
+  gameDeployments,
+  gameStatefulSets,
+  hookRuns,
+  hookTemplates,
+  imageLoaders,
   type Lease,
   leases,
   namespaces,
+  notifiers,
+  playerGuards,
   type ResourceType,
+  releases,
 } from '../kubernetes/resource-types.ts';
 import { canI } from '../kubernetes/self-review.ts';
 
-const KINDS = [GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE, HOOK_RUN];
+const TYPES = [
+  gameDeployments,
+  gameStatefulSets,
+  hookTemplates,
+  hookRuns,
+  imageLoaders,
+  commands,
+  releases,
+  notifiers,
+  playerGuards,
+];
+const VM_TYPES = [
+  computeNodes,
+  computeClusters,
+  computeDisks,
+  computeNodeBackups,
+  computeBackupRepositories,
+  computeBackupSchedules,
+];
 const { namespace: LOCK_NAMESPACE, names: LOCK_NAMES } = BCS_LOCKS;
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const DEFAULT_LEASE_SECONDS = 15;
@@ -57,8 +83,8 @@ export async function readClusterUid(client: KubernetesClient): Promise<string> 
 }
 
 /** @throws UserFacingError if CRDs are missing or too old. */
-export async function checkCrdsInstalled(client: KubernetesClient): Promise<void> {
-  const names = KINDS.map(({ plural }) => `${plural}.${API_GROUP}`);
+export async function checkCrdsInstalled(client: KubernetesClient, hasVms: boolean): Promise<void> {
+  const names = [...TYPES, ...(hasVms ? VM_TYPES : [])].map(({ plural, group }) => `${plural}.${group}`);
   const found = await Promise.all(names.map((name) => find(client, customResourceDefinitions, { name })));
   const missing = names.filter((_, index) => found[index] === 'notFound');
   if (missing.length > 0)

@@ -212,7 +212,7 @@ async function checkCluster(
   served?: ServedNamespaces,
 ): Promise<string> {
   const clusterUid = await readClusterUid(client);
-  await checkCrdsInstalled(client);
+  await checkCrdsInstalled(client, config.vms !== undefined);
   if (served === undefined || (await mayReadLeaderLocks(client))) await checkLeaderLocks(client, Date.now());
   await served?.checkAll();
   await checkLeaseAccess(client, config.leaderElectionNamespace, log);
