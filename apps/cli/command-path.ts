@@ -27,6 +27,9 @@ export const CHECK_SETTINGS = 'check --context, TEMPORAL_ADDRESS and TEMPORAL_NA
 
 const SUGGEST_TEMPORAL = 'To send it directly to Temporal, under an unverified name, add --via temporal';
 
+const ADDRESS_WITHOUT_PATH =
+  '--temporal-address does not choose the cluster of a Command: add --via temporal, or name the cluster with --context';
+
 export function addPathOptions(command: Command): Command {
   const via = 'create a Command, or send an update to Temporal (default: kubernetes)';
   return command
@@ -44,6 +47,9 @@ export async function sendCommand<T>(flags: PathFlags, request: CommandRequest, 
       exitCode: 2,
     });
   const isDirect = via === 'temporal' || by !== undefined;
+  // The address may be that of another cluster's Temporal, so the current context is no safe guess.
+  if (!isDirect && flags.temporalAddress !== undefined && (via ?? flags.context ?? flags.kubeconfig) === undefined)
+    throw new UserFacingError(ADDRESS_WITHOUT_PATH, { exitCode: 2 });
   if (!(await hasKubeconfig(flags))) {
     if (isDirect) return await paths.sendToTemporal(temporalConnector(flags));
     throw new UserFacingError(`There is no kubeconfig, so no Command can be created\n${SUGGEST_TEMPORAL}`);
