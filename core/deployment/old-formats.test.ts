@@ -7,6 +7,7 @@ import { judgeDeployment } from './outcome.ts';
 import { DESIRED_ANNOTATION } from './replica-sets.ts';
 import { readRecord, withRecord } from './rollout-record.ts';
 import { planScaleOut } from './scale-out.ts';
+import { readDeploymentWaiting } from './waiting.ts';
 
 const STEPS = { steps: [{ partition: '80%' }, { pause: {} }] };
 const AT_PAUSE = { phase: 'Paused', stepIndex: 1, pause: { reason: 'PausedByCanaryPauseStep', startedAtMs: NOW } };
@@ -56,6 +57,10 @@ describe.each(['opt-in', 'replace'] as const)('the paused form in %s mode', (mod
     expect(events).toMatchObject([{ type: 'Warning', reason: 'PausedForm' }]);
     expect(events[0]!.message).toContain('remove spec.paused and set spec.strategy.type to RollingUpdate');
     expect(events[0]!.message.includes('holdfast-deployment-unpause')).toBe(mode === 'opt-in');
+  });
+
+  test('offers no command, because none would change a pod', () => {
+    expect(readDeploymentWaiting(canary().settle().deployment).commands).toBeUndefined();
   });
 
   test('is not recreated when it is only unpaused', () => {

@@ -15,7 +15,7 @@ const LEFTOVER_POLICY = 'holdfast-deployment-unpause';
 export const PAUSED_FORM_ADVICE: string =
   'Holdfast neither scales nor rolls out a Deployment that opts in with spec.paused and Recreate. ' +
   'In its manifest, remove spec.paused and set spec.strategy.type to RollingUpdate, and keep the canary annotation. ' +
-  'That restarts no pod: a canary continues at its step, and an aborted one stays aborted';
+  'That restarts no pod: a canary continues at its step. An abort is kept, and takes effect with that edit';
 
 /**
  * Up to 0.8.0, the canary annotation, `paused: true` and `Recreate` together asked for a canary with rolling updates.

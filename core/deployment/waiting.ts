@@ -11,6 +11,7 @@ import type { RolloutView } from '../rollout/types.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { conditionsOf } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
+import { isPausedForm } from './old-formats.ts';
 import { isCompleted, readRecord } from './rollout-record.ts';
 import { NOTHING_TO_RETURN_TO } from './rollout-status.ts';
 
@@ -26,7 +27,7 @@ export function readDeploymentWaiting(deployment: Deployment): { waiting: Status
     record && !isCompleted(record)
       ? { revision: record.to, step: view?.stepCount ? view.stepIndex : undefined }
       : undefined;
-  return { waiting, commands: offerRolloutCommands(conditions, open) };
+  return { waiting, commands: isPausedForm(deployment) ? undefined : offerRolloutCommands(conditions, open) };
 }
 
 /**

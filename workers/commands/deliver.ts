@@ -7,6 +7,7 @@ import {
   needsFailedHook,
   selectPodRuns,
 } from '../../core/commands/idle-command.ts';
+import { isPausedForm, PAUSED_FORM_ADVICE } from '../../core/deployment/old-formats.ts';
 import { failedLoaderName } from '../../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { Command } from '../../crds/command.ts';
@@ -42,7 +43,10 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
   };
   const applied = await route.deliver(channel, key, spec.verb, input);
   if (applied === undefined) throw new UserFacingError(route.describeMissing(key, runs.namespace));
-  return applied;
+  // The rollout keeps the command, so that an abort holds from the edit on.
+  const deployment = spec.target.kind === 'Deployment' ? await findObject(client, deployments, key) : undefined;
+  if (deployment === undefined || !isPausedForm(deployment)) return applied;
+  return { message: `The command is stored, but no pod changes yet. ${PAUSED_FORM_ADVICE}` };
 }
 
 /** Why a Command fails if its target does not exist, has no workflow, or is of a kind that Holdfast does not manage. */
