@@ -20,12 +20,12 @@ function anAppliedCommand(name: string, isOwned: boolean): Command {
 test('the sweep reads only the targets with a Command that it will have to delete', async () => {
   vi.setSystemTime(CREATED_MS);
   let store = new ObjectStore<Command>();
-  const createStore = (options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const watch = (_: unknown, options: StoreOptions<Command>) => (store = new ObjectStore(options));
   const remove = vi.fn(async (_: unknown, { name }: { name: string }) =>
     store.apply('DELETED', anAppliedCommand(name, false)),
   );
   const ports = { client: { delete: remove }, nowMs: () => Date.now() };
-  const feature = setUpCommands({ ports, caches: { createStore } } as unknown as FeatureContext);
+  const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
   for (const name of ['kept-1', 'kept-2']) store.apply('ADDED', anAppliedCommand(name, true));
   store.apply('ADDED', anAppliedCommand('unowned', false));
   for (const task of feature.tasks ?? [])
@@ -44,7 +44,7 @@ test('the sweep reads only the targets with a Command that it will have to delet
 test("a failing Command holds back the later ones, and only a new Command ends the target's backoff", async () => {
   vi.setSystemTime(CREATED_MS);
   let store = new ObjectStore<Command>();
-  const createStore = (options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const watch = (_: unknown, options: StoreOptions<Command>) => (store = new ObjectStore(options));
   const put = (name: string, seconds: number) =>
     store.apply('ADDED', { ...aCommand(), metadata: { name, uid: name, creationTimestamp: at(seconds) } });
   const attempts: [string, number][] = [];
@@ -55,7 +55,7 @@ test("a failing Command holds back the later ones, and only a new Command ends t
     throw new Error('unavailable');
   };
   const ports = { client: { get }, log: { warn: vi.fn() }, nowMs: () => Date.now() };
-  const feature = setUpCommands({ ports, caches: { createStore } } as unknown as FeatureContext);
+  const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
   for (const task of feature.tasks ?? [])
     if (task.runsOn === 'leader') onTestFinished(task.start({ followsStepDown: true }));
   put('first', 0);
@@ -71,14 +71,14 @@ test.each([
 ] as const)('behind 20 later Commands, one of a %s is kept while its %s exists', async (kind, revisionKind) => {
   vi.setSystemTime(CREATED_MS + 60_000);
   let store = new ObjectStore<Command>();
-  const createStore = (options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const watch = (_: unknown, options: StoreOptions<Command>) => (store = new ObjectStore(options));
   const get = async (type: { kind: string }, { name }: { name: string }) => {
     if (type.kind !== revisionKind || name === 'gone') throw apiError('notFound', name);
     return { metadata: { name } };
   };
   const remove = vi.fn(async (_type: unknown, _ref: { name: string }) => {});
   const ports = { client: { get, delete: remove }, nowMs: () => Date.now() };
-  const feature = setUpCommands({ ports, caches: { createStore } } as unknown as FeatureContext);
+  const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
   for (const [second, revision] of ['gone', 'kept', ...Array(20).fill('new')].entries()) {
     const { spec, metadata, status, ...command } = anAppliedCommand('lobby', true);
     store.apply('ADDED', {
