@@ -30,14 +30,6 @@ async function abortCanary(fixture: ChaosFixture) {
   return workload;
 }
 
-/** A rollout that is rebuilt in the middle of a step waits there. One that had yet to reach the status starts anew. */
-async function resumeRebuilt(workload: ChaosWorkload, step: number) {
-  const { status } = await workload.waitFor('is paused', (each) => Boolean(each.status?.pauseConditions?.length));
-  if (step === 0 && status?.pauseConditions?.[0]?.reason === 'PausedByCanaryPauseStep') return;
-  expect(status?.currentStepIndex, `the step of ${workload.namespace}`).toBe(step);
-  await workload.resume(step);
-}
-
 /** Returns the ID of the hook's workflow. */
 async function waitForHook(workload: ChaosWorkload, phase: 'Running' | 'Successful') {
   const probe = async () => (await workload.hookRuns()).find(({ status }) => status?.phase === phase);
@@ -130,12 +122,14 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
   await Promise.all([
     runCanary(settled),
     ...open.map(async ({ workload, pods }) => {
-      const isUnderWay = workload !== paused.workload && workload !== continued.workload;
-      const isPastPause = workload === stepHook.workload;
-      if (!isReplayed(release) && isUnderWay) await resumeRebuilt(workload, isPastPause ? HOOK_STEP : 0);
-      if (!isPastPause) await resumeWhenPaused(workload);
+      if (workload !== stepHook.workload) await resumeWhenPaused(workload);
       if (isReplayed(release)) return await assertUpdatedInPlace(workload, pods);
-      expect(await workload.result()).toMatchObject({ outcome: 'Completed' });
+      // A rebuilt run begins at the step in the status, so its log lacks the earlier ones.
+      const { outcome, steps } = await workload.result();
+      expect({ outcome, last: steps.slice(-2) }).toMatchObject({
+        outcome: 'Completed',
+        last: [{ what: 'hook test', outcome: 'done' }, { what: 'all pods' }],
+      });
       await assertRestartedOnce(workload);
     }),
   ]);

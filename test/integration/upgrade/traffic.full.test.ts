@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { installGatewayApi } from '../../../tools/devstack/gateway/crds.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
-import { releasesSince } from '../../replay/releases.ts';
+import { isReplayed, releasesSince } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { App, AT_REST, aRoute, PAUSED, withoutSelectors } from '../traffic/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
@@ -89,13 +89,18 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
 
     await Promise.all(apps.map(waitForSync));
     expect(await paused.read()).toMatchObject(AT_WEIGHT);
-    expect(await Promise.all(apps.map(readTraffic))).toEqual(before);
+    // A rebuilt rollout begins its pause again.
+    const compared = (all: typeof before) =>
+      all.map((each) => (isReplayed(release) ? each : { ...each, pausedAtMs: 0 }));
+    expect(compared(await Promise.all(apps.map(readTraffic)))).toEqual(compared(before));
     await interrupted.shows({ stable: 'web:1', canary: 'web:1', weights: '100/0' });
     // The new controller also restores a weight that the release has set.
     await paused.apply(aRoute());
     await paused.deployment.hasEvent('WeightsReset');
     await paused.shows(AT_WEIGHT);
 
+    // The interrupted rollout was in the middle of a step.
+    if (!isReplayed(release)) await interrupted.command('resume');
     await repair(interrupted);
     for (const app of [paused, interrupted]) {
       await app.command('resume');
