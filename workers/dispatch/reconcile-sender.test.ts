@@ -5,8 +5,8 @@ import { createGameControllers, FakeTemporal } from '../../test/support/fixtures
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aStoreStub } from '../../test/support/fixtures/store-stub.ts';
 import { hookRunId } from '../../workflows/ids.ts';
-import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import { FORMAT_MEMO } from '../../workflows/old-formats.ts';
+import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { sendRequest } from './reconcile-sender.ts';
 import type { ReconcileRequest } from './work-queue.ts';
