@@ -23,8 +23,8 @@ async function startCluster(): Promise<Commands & { stack: Devstack }> {
   return { ...cluster, stack };
 }
 
-async function installRelease({ helm }: Commands, values: object): Promise<void> {
-  const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
+async function installRelease({ helm }: Commands, values: object, version = '0.8.0'): Promise<void> {
+  const chart = join(await checkOut(releaseOf(version)), 'deploy/chart');
   await helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE, ...values });
 }
 
@@ -49,6 +49,21 @@ test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
     expect(await readTemporal(cluster)).toEqual(before);
   },
 );
+
+test('the Temporal of 0.5.0 keeps its volume, its database and its certificates', async () => {
+  const cluster = await startCluster();
+  await installRelease(cluster, {}, '0.5.0');
+  const readStored = async () => {
+    const { uid, spec, certificates } = await readTemporal(cluster);
+    const { args, volumeMounts } = spec.template.spec.containers[0];
+    const database = args.find((arg: string) => arg.startsWith('--db-filename='));
+    return { uid, claims: spec.volumeClaimTemplates, volumeMounts, database, certificates };
+  };
+  const before = await readStored();
+  await upgrade(cluster, {}, '--reset-then-reuse-values');
+  expect(await readStored()).toEqual(before);
+  expect(before.database).toBe('--db-filename=/data/temporal.db');
+});
 
 test('values can be reused with a new one, and Temporal does not restart', async () => {
   const cluster = await startCluster();

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { isClaimed, isFree, stateOf } from '../../../core/claims/claim.ts';
+import { listClaims } from '../../../core/claims/matches.ts';
 import { readAddress } from '../../../core/pods/host-ports.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
@@ -100,5 +101,31 @@ test.each(releasesSince('0.4.0'))('a fleet of $version keeps its claims and host
     // A released client sets no annotation for autoscalers, so the leader does.
     const { pod } = await claimUnderRelease('fourth');
     await expect.poll(async () => safeToEvictOf(await installation.get(`pod/${pod}`))).toBe('false');
+  }),
+);
+
+test.each(releasesSince('0.7.0'))('a server that $version has shared keeps each of its matches', async (release) =>
+  withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
+    await installation.apply(aFleet('match', 21_000, { replicas: 1, fleet: { maxPods: 10, claimsPerPod: 3 } }));
+    await waitForFree(installation, 'game:1');
+    const claims = [];
+    for (const id of ['first', 'second'])
+      claims.push(
+        JSON.parse(await installation.releasedHoldfast('claim', TARGET, `--id=${id}`, `--data=${id}`, '--output=json')),
+      );
+    const { pod } = claims[0];
+    const listIds = async () =>
+      listClaims(await installation.get(`pod/${pod}`))
+        .map(({ id }) => id)
+        .sort();
+
+    await installation.upgrade(OPT_IN_FLAGS);
+
+    const matchmaker = await createMatchmaker(installation);
+    for (const { id } of claims)
+      expect(await matchmaker.claim('match', id)).toMatchObject({ pod, data: id, isNew: false });
+    expect(await matchmaker.claim('match', 'third')).toMatchObject({ pod, isNew: true });
+    expect(await matchmaker.run('unclaim', TARGET, '--id=first')).toMatchObject({ code: 0 });
+    expect(await listIds()).toEqual(['second', 'third']);
   }),
 );

@@ -1,6 +1,14 @@
 /** VMs on real nodes that a release's controller and images created go on under this checkout's. */
-import { expect, test } from 'vitest';
+import { hash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
+import { POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
+import { readAnnotation } from '../../../core/compute-node/observation.ts';
+import { CONTROL_PLANE_IP } from '../../../tools/devstack/real-nodes/addresses.ts';
 import { S3_PREREQUISITES, type S3Server } from '../../../tools/devstack/s3.ts';
 import { GuestVm } from '../../../tools/devstack/vm/guest-vm.ts';
 import { VM_IMAGES } from '../../../tools/devstack/vm/images.ts';
@@ -9,8 +17,9 @@ import { expectResize, expectRestore, expectReuse } from '../../e2e/vm/disk-scen
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from '../../e2e/vm/fixture.ts';
 import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from '../../e2e/vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT, readBackup } from '../../e2e/vm/transfers.ts';
-import { type Release, releasesWith } from '../../replay/releases.ts';
+import { type Release, releasesSince, releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
+import { INSTALLER_CD } from '../../support/fixtures/cds.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { useS3 } from '../../support/s3.ts';
 import type { Installation } from './release.ts';
@@ -85,6 +94,27 @@ const vmOnClaim: Scenario = async (installation) => {
     await waitForNewAgent(installation, vm);
     await expectResize(installation, vm, 2);
     await (await expectReuse(installation, vm, 'claim-next')).delete();
+  };
+};
+
+const vmWithCd: Scenario = async (installation) => {
+  let downloads = 0;
+  const mirror = createServer((_, response) => response.end(INSTALLER_CD, () => (downloads += 1)));
+  onTestFinished(() => mirror.close().closeAllConnections());
+  await once(mirror.listen(0, '127.0.0.1'), 'listening');
+  const { port } = mirror.address() as AddressInfo;
+  await installation.stack.realCluster().sockets.exposeToNamespace(port);
+  const cdrom = { url: `http://${CONTROL_PLANE_IP}:${port}/install.iso`, sha256: hash('sha256', INSTALLER_CD) };
+  const vm = await bootVm(installation, 'cd', { cdrom });
+  await expect.poll(() => downloads).toBe(1);
+  const bootId = await vm.bootId();
+  return async () => {
+    await waitForNewAgent(installation, vm);
+    await expect
+      .poll(async () => readAnnotation(await vm.pod(), POWER_STATUS_ANNOTATION))
+      .toMatchObject({ protocol: ANNOUNCEMENTS.vmAgent.protocol, cdrom: { isInserted: true } });
+    expect({ bootId: await vm.waitForBoot(), downloads }).toEqual({ bootId, downloads: 1 });
+    await vm.delete();
   };
 };
 
@@ -169,8 +199,9 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'an upgrade on two real
     await withVmRelease(release, 2, async (installation) => {
       const { stack } = installation;
       const start = (scenarios: Scenario[]) => Promise.all(scenarios.map((each) => each(installation, release)));
+      const withCd = releasesSince('0.7.0').includes(release) ? [vmWithCd] : [];
       // The agents give up a transfer that stalls, so transfers do not compete with the other guests' boots.
-      const groups = [await start(transfers), await start([runningVm, stoppedVm, vmOnClaim])];
+      const groups = [await start(transfers), await start([runningVm, stoppedVm, vmOnClaim, ...withCd])];
 
       await installation.upgrade(vmInstallFlags(VM_IMAGES));
 
