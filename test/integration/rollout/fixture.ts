@@ -13,6 +13,7 @@ import { summarizeRollout } from '../../../core/rollout/change.ts';
 import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
 import { createSignalSender } from '../../../workers/temporal/task-workers.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
+import { FORMAT_MEMO } from '../../../workflows/old-formats.ts';
 import { MOVE_QUEUE, WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { type RolloutReport, rolloutState } from '../../../workflows/rollout/query.ts';
 import type { rollout } from '../../../workflows/rollout/rollout.ts';
@@ -138,6 +139,7 @@ export class RolloutFixture {
     );
     if (!alone) await testRollout.startWorkload();
     await this.client.workflow.start<typeof rollout>('rollout', {
+      memo: FORMAT_MEMO,
       ...{ workflowId: rolloutId(key), taskQueue: WORKFLOW_QUEUE, args: [args], memo: { number: 1 } },
       ...{ workflowIdConflictPolicy: 'FAIL', staticSummary: summarizeRollout(args.start) },
     });
