@@ -139,8 +139,7 @@ export class RolloutFixture {
     );
     if (!alone) await testRollout.startWorkload();
     await this.client.workflow.start<typeof rollout>('rollout', {
-      memo: FORMAT_MEMO,
-      ...{ workflowId: rolloutId(key), taskQueue: WORKFLOW_QUEUE, args: [args], memo: { number: 1 } },
+      ...{ workflowId: rolloutId(key), taskQueue: WORKFLOW_QUEUE, args: [args], memo: { number: 1, ...FORMAT_MEMO } },
       ...{ workflowIdConflictPolicy: 'FAIL', staticSummary: summarizeRollout(args.start) },
     });
     return testRollout;
