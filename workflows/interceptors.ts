@@ -15,15 +15,24 @@ export interface RunSinks extends Sinks {
 /** The other workflows hold no state and take no command that could do harm twice. */
 const NEVER_RESET: readonly string[] = ['workload', 'rollout', 'release', 'computeNode'];
 
-export const interceptors: WorkflowInterceptorsFactory = () => ({ internals: [chooseTaskInterceptor()] });
+export const interceptors: WorkflowInterceptorsFactory = () => {
+  const { workflowType, runId, originalExecutionRunId } = workflowInfo();
+  const isReset = runId !== originalExecutionRunId && NEVER_RESET.includes(workflowType);
+  return { internals: [refuseOldRun(), isReset ? refuseNewTasks() : reportTasks()] };
+};
 
-function chooseTaskInterceptor(): WorkflowInternalsInterceptor {
-  const { workflowType, runId, originalExecutionRunId, memo, priority } = workflowInfo();
-  if (isOldRun(workflowType, memo, priority)) return { activate: () => refuseTask(OLD_RUN_CAUSE) };
-  if (runId === originalExecutionRunId || !NEVER_RESET.includes(workflowType)) return reportTasks();
-  // A run that was reset has lost its latest decisions, and Temporal sends it the earlier commands again.
-  return { activate: (input, next) => (input.activation.isReplaying ? next(input) : refuseTask('was reset')) };
-}
+/** The SDK decodes the memo after it has created the interceptors, so each task reads it. */
+const refuseOldRun = (): WorkflowInternalsInterceptor => ({
+  activate(input, next) {
+    const { workflowType, memo, priority } = workflowInfo();
+    return isOldRun(workflowType, memo, priority) ? refuseTask(OLD_RUN_CAUSE) : next(input);
+  },
+});
+
+/** A run that was reset has lost its latest decisions, and Temporal sends it the earlier commands again. */
+const refuseNewTasks = (): WorkflowInternalsInterceptor => ({
+  activate: (input, next) => (input.activation.isReplaying ? next(input) : refuseTask('was reset')),
+});
 
 /** Fails only the workflow task, so its retry calls the sink again. */
 function refuseTask(cause: string): never {

@@ -80,7 +80,12 @@ test('fails for a history that this code could not have produced', async () => {
   expect(result?.error?.message).toMatch(/[Nn]ondeterminism/);
 });
 
-test('refuses a run that a release before 0.8.0 began', async () => {
-  const [result] = await replay([read('eb3f13c5/workload-settled.json').replace(/"fairnessKey":"[^"]*"/, '')]);
-  expect(result?.error?.message).toContain(OLD_RUN_CAUSE);
+test('refuses a run without a fairness key, unless its memo has the format', async () => {
+  const withoutKey = read('eb3f13c5/workload-settled.json').replace(/"fairnessKey":"[^"]*"/, '');
+  const withFormat = JSON.parse(withoutKey);
+  const { fields } = withFormat.events[0].workflowExecutionStartedEventAttributes.memo;
+  fields.holdfastFormat = fields.holdfastRules;
+  const [old] = await replay([withoutKey]);
+  expect(old?.error?.message).toContain(OLD_RUN_CAUSE);
+  expect(await replay([JSON.stringify(withFormat)])).toMatchObject([{ error: undefined }]);
 });
