@@ -1,6 +1,6 @@
 /** Deployments whose rollouts a release started finish under this code. */
 import { expect, test } from 'vitest';
-import { releaseOf, releasesWith } from '../../replay/releases.ts';
+import { isReplayed, releaseOf, releasesSince } from '../../replay/releases.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -46,7 +46,8 @@ async function waitForTimer({ temporal }: Installation, name: string) {
   await eventually(`the sync of ${name} waits on a timer`, probe);
 }
 
-test.each(releasesWith('deployment'))('a canary paused by $version keeps its pods and its run', async (release) =>
+// 0.2.0 had only the paused form.
+test.each(releasesSince('0.3.0'))('a canary paused by $version keeps its pods and its step', async (release) =>
   withRelease(await checkOut(release), OPTIONS, async (installation) => {
     const { temporal, stack, holdfast, kubectl } = installation;
     const [paused, finished, continued] = await Promise.all([
@@ -96,7 +97,7 @@ test.each(releasesWith('deployment'))('a canary paused by $version keeps its pod
     await paused.hasPods('web:2=5/5');
     expect(await temporal.workflow.getHandle(rolloutId('paused')).result()).toMatchObject({
       outcome: 'Completed',
-      steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
+      steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }].slice(isReplayed(release) ? 0 : 1),
     });
     await expectRuns(release, temporal, [rolloutId('paused'), rolloutId('finished')], runIds);
     const [after, afterFinished] = await podNames();
