@@ -3,13 +3,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { isReady } from '../../../core/pods/predicates.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { releasesSince } from '../../replay/releases.ts';
+import { releaseOf } from '../../replay/releases.ts';
 import { dropsDigest, dropsTag } from '../../support/fixtures/image-policies.ts';
 import { startImageWebhook } from '../../support/image-webhook.ts';
 import { aWorld, IN_PLACE, uidsOf } from '../config-maps/world.ts';
 import { checkOut, KWOK_STACK, withRelease } from './release.ts';
-
-const RELEASES = releasesSince('0.6.0').slice(0, 1);
 
 const labels = { app: 'ports' };
 const WITH_INIT_CONTAINER = {
@@ -31,8 +29,8 @@ const WITH_INIT_CONTAINER = {
   },
 };
 
-test.each(RELEASES)('healthy pods of $version stay, and stuck ones are replaced', async (release) =>
-  withRelease(await checkOut(release), KWOK_STACK, async (cluster) => {
+test('healthy pods of 0.6.0 stay, and stuck ones are replaced', async () =>
+  withRelease(await checkOut(releaseOf('0.6.0')), KWOK_STACK, async (cluster) => {
     const listPods = async (): Promise<Pod[]> => (await cluster.get('pods', '--selector=app=ports')).items;
     await cluster.apply(WITH_INIT_CONTAINER);
     await cluster.waitFor('gamedeployment/ports', 'Ready');
@@ -80,5 +78,4 @@ test.each(RELEASES)('healthy pods of $version stay, and stuck ones are replaced'
     const updated = await listPods();
     expect(uidsOf(updated)).toEqual(uidsOf(pods));
     expect(updated.map(({ spec }) => spec.containers[0]?.image)).toEqual(['game:2', 'game:2']);
-  }),
-);
+  }));
