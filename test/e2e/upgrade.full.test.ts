@@ -64,8 +64,9 @@ async function installRelease({ stack, helm }: ChartFixture): Promise<void> {
 /** Returns a match whose game uses the Agones SDK. */
 async function startSdkMatch(cluster: ChartFixture, data: string): Promise<Game> {
   await cluster.apply(readGuideFleet('gRPC'));
+  const metadata = JSON.stringify({ annotations: { data } });
   const claim = () =>
-    cluster.holdfast('claim', `gd/${fleetOf('gRPC')}`, `--id=${data}`, `--data=${data}`, '-o', 'json');
+    cluster.holdfast('claim', `gd/${fleetOf('gRPC')}`, `--id=${data}`, `--data=${metadata}`, '-o', 'json');
   const { pod, addresses, ports }: Claim = JSON.parse(await eventually('the fleet gives a server', claim));
   const { address: host } = addresses.find(({ type }) => type === 'InternalIP')!;
   const game = await join(cluster.stack, { pod, host, port: ports.players! } as Server);
