@@ -184,9 +184,11 @@ describe('while Temporal is unavailable', () => {
   test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {
     const first = await start();
     const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', {}, annotations));
+    // Without a Service, only a grace period closes the gate.
+    const closesGate = { inPlaceUpdateStrategy: { gracePeriodSeconds: 1 } };
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', closesGate, annotations));
     await eventually('three pods are ready', () => readyPods('outage'), { until: (ready) => ready === 3 });
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', {}, annotations));
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', closesGate, annotations));
     const imagesOf = (path: string) =>
       installation.kubectl(['get', 'pods', '-l', 'app=outage', '-o', `jsonpath={${path}}`]);
     const spec = '.items[*].spec.containers[0].image';
