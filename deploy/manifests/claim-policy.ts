@@ -126,7 +126,7 @@ const READY_RECORD = `${annotation(READY_ANNOTATION)('oldObject')}.orValue("")`;
 const IS_READY =
   '(oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True") || ' +
   `(${READY_RECORD}.startsWith("True ") && ` +
-  '(oldObject.?status.?initContainerStatuses.orValue([]) + oldObject.?status.?containerStatuses.orValue([]))' +
+  '(dyn(oldObject.?status.?initContainerStatuses.orValue([])) + dyn(oldObject.?status.?containerStatuses.orValue([])))' +
   `.all(each, each.?ready.orValue(false) || each.name in ${READY_RECORD}.split(" "))))`;
 const SHARE = 'object.metadata.?annotations[?key].orValue("")';
 const TIME = `${claimedAt('object')}.orValue("")`;

@@ -100,7 +100,7 @@ spec:
     - expression: "!variables.isNewClaim || variables.isForPlayers || variables.isByGame || !has(oldObject.metadata.deletionTimestamp)"
       message: "The pod cannot be claimed: it is terminating."
       reason: Invalid
-    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || (oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True") || (oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").startsWith("True ") && (oldObject.?status.?initContainerStatuses.orValue([]) + oldObject.?status.?containerStatuses.orValue([])).all(each, each.?ready.orValue(false) || each.name in oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").split(" "))))'
+    - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || (oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True") || (oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").startsWith("True ") && (dyn(oldObject.?status.?initContainerStatuses.orValue([])) + dyn(oldObject.?status.?containerStatuses.orValue([]))).all(each, each.?ready.orValue(false) || each.name in oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").split(" "))))'
       message: "The pod cannot be claimed: it is not Ready."
       reason: Invalid
     - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || object.metadata.?labels[?"holdfast.dev/claim"].orValue("") != ""'
@@ -121,7 +121,7 @@ spec:
     - expression: size(variables.newShares) == 0 || variables.isShared
       message: A label claims.holdfast.dev/ID needs a claimed pod with the label holdfast.dev/claim=holdfast.shared.
       reason: Invalid
-    - expression: size(variables.newShares) == 0 || (!has(oldObject.metadata.deletionTimestamp) && (oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True") || (oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").startsWith("True ") && (oldObject.?status.?initContainerStatuses.orValue([]) + oldObject.?status.?containerStatuses.orValue([])).all(each, each.?ready.orValue(false) || each.name in oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").split(" ")))))
+    - expression: size(variables.newShares) == 0 || (!has(oldObject.metadata.deletionTimestamp) && (oldObject.?status.?conditions.orValue([]).exists(each, each.?type.orValue("") == "Ready" && each.?status.orValue("") == "True") || (oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").startsWith("True ") && (dyn(oldObject.?status.?initContainerStatuses.orValue([])) + dyn(oldObject.?status.?containerStatuses.orValue([]))).all(each, each.?ready.orValue(false) || each.name in oldObject.metadata.?annotations[?"holdfast.dev/ready"].orValue("").split(" ")))))
       message: "The pod cannot be claimed: it is terminating or not Ready."
       reason: Invalid
     - expression: size(variables.newShares) == 0 || (oldObject.metadata.?labels[?"holdfast.dev/open"].orValue("").matches("^[0-9]{1,9}$") && size(variables.shares) <= int(oldObject.metadata.?labels[?"holdfast.dev/open"].orValue("0")))
