@@ -49,7 +49,7 @@ describe('install', () => {
   test('--dry-run prints the manifests and changes nothing', async () => {
     const { stdout, code } = await installation.holdfast(['install', '--dry-run']);
     expect(code).toBe(0);
-    expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(14);
+    expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(15);
     expect(stdout).toMatch(/^kind: ClusterRoleBinding$/m);
     expect(stdout.match(/^kind: ValidatingAdmissionPolicy$/gm)).toHaveLength(14);
     expect(stdout).not.toContain('holdfast-write-paused');

@@ -61,7 +61,11 @@ describe('rendering', () => {
 
   test('vm.enabled equals --vms, and creates no member account', async () => {
     const { 'Namespace/holdfast-system': _, ...wanted } = await renderInstall('--vms', ...IMAGE_FLAGS);
-    const objects = await renderChart(cluster, { vm: ENABLED });
+    const objects = await renderChart(cluster, {
+      vm: ENABLED,
+      agonesSdk: { enabled: true },
+      hooks: { providers: ['job'] },
+    });
     expect(objects).toMatchObject(wanted);
     expect(objects[DAEMON_SET].spec.template.spec.containers[0].args).toEqual(['node', '--accelerator', 'kvm']);
     expect(Object.keys(objects).join()).not.toMatch(/(?<!release-)member/);
