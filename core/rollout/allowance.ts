@@ -57,10 +57,7 @@ export function allowanceOf(state: RolloutState): Allowance {
 
 /** A Deployment replaces its canary pods during a pause too. */
 const isTimingCanary = (state: RolloutState): boolean =>
-  state.rulesVersion >= 11 &&
-  state.pause?.endsAtMs !== undefined &&
-  !isPausedOutsideStep(state) &&
-  hasSpecPartition(state);
+  state.pause?.endsAtMs !== undefined && !isPausedOutsideStep(state) && hasSpecPartition(state);
 
 /** A weight stays in effect for the following steps, and `canaryReplicas` until the next weight. */
 export function effectiveTraffic(steps: Step[], index: number): Allowance['traffic'] {
