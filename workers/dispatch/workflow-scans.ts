@@ -13,6 +13,7 @@ export interface Run {
   type: string;
   runId: string;
   workflowId: string;
+  memo?: Record<string, unknown>;
 }
 
 /** Shorter than the resync, because an object without a workflow is unmanaged until it is found. */
@@ -82,7 +83,8 @@ export const queryOf = (types: readonly string[], filter: string): string =>
 export async function listRuns({ workflow }: Workflows, types: readonly string[], filter: string): Promise<Run[]> {
   const query = queryOf(types, filter);
   const runs: Run[] = [];
-  for await (const { type, runId, workflowId } of workflow.list({ query })) runs.push({ type, runId, workflowId });
+  for await (const { type, runId, workflowId, memo } of workflow.list({ query }))
+    runs.push({ type, runId, workflowId, memo });
   return runs;
 }
 

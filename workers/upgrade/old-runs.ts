@@ -2,11 +2,10 @@
  * Replaces the open runs that releases before 0.8.0 began, through the rebuild (docs/adr/0051). Such a run is also replaced
  * at its next task, but that task could carry a user's command, which would be lost with the run.
  */
-import type { WorkflowExecutionInfo } from '@temporalio/client';
 import { objectIdOfWorkflow } from '../../core/util/workflow-id.ts';
 import { hasFormat, isOldRun, OLD_RUN_CAUSE, REBUILT_TYPES } from '../../workflows/old-formats.ts';
 import type { Scan } from '../dispatch/controller.ts';
-import { queryOf, RUNNING } from '../dispatch/workflow-scans.ts';
+import { listRuns, RUNNING, type Run } from '../dispatch/workflow-scans.ts';
 import { type RebuildPorts, replaceRun } from '../rebuild/replace-run.ts';
 import { ignoreNotFound } from '../temporal/errors.ts';
 
@@ -33,15 +32,13 @@ export function createOldRunScan(ports: RebuildPorts): Scan {
 }
 
 /** Rollouts come first, so that the next run of a workload never finds one that does not answer. */
-async function listRunsWithoutFormat({ temporal }: RebuildPorts): Promise<WorkflowExecutionInfo[]> {
-  const runs: WorkflowExecutionInfo[] = [];
-  for await (const run of temporal.workflow.list({ query: queryOf(REBUILT_TYPES, RUNNING) }))
-    if (!hasFormat(run.memo)) runs.push(run);
+async function listRunsWithoutFormat({ temporal }: RebuildPorts): Promise<Run[]> {
+  const runs = (await listRuns(temporal, REBUILT_TYPES, RUNNING)).filter(({ memo }) => !hasFormat(memo));
   return runs.sort((left, right) => Number(right.type === 'rollout') - Number(left.type === 'rollout'));
 }
 
 /** A list of workflows has no priorities. */
-async function isOld({ temporal }: RebuildPorts, { workflowId, runId }: WorkflowExecutionInfo): Promise<boolean> {
+async function isOld({ temporal }: RebuildPorts, { workflowId, runId }: Run): Promise<boolean> {
   const run = await ignoreNotFound(temporal.workflow.getHandle(workflowId, runId).describe());
   return run !== null && isOldRun(run.type, run.memo, run.priority);
 }
