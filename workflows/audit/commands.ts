@@ -21,8 +21,8 @@ export function withStringAsReason(payload: unknown): unknown {
 }
 
 /**
- * Call it from the workflow's main loop, after the command has taken effect, because it may wait
- * for the API server. See `describeCommand` for `what`.
+ * Call it from the workflow's main loop, after the command has taken effect, because it may wait for the API server.
+ * See `describeCommand` for `what`.
  */
 export async function noteCommand(sent: SentCommand, what?: string): Promise<void> {
   writeNote(describeCommand(sent, await verify(sent), what));
