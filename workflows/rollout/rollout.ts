@@ -34,6 +34,7 @@ import type { RolloutContext } from './context.ts';
 import { registerHandlers, turnCancelIntoAbort } from './handlers.ts';
 import { writeNotes } from './notes.ts';
 import type { RolloutArgs } from './start.ts';
+import { upgradeVersion } from './version.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
@@ -63,6 +64,7 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
   const timers: Timers = { step: new StepTimer(), retry: new StepTimer() };
   const display = new RolloutDisplay();
   for (;;) {
+    upgradeVersion(context);
     if (shouldContinueAsNew(context))
       await continueAsNew<typeof rollout>({ ...args, carried: { ...context.state, messages: 0 } });
     context.state = applyTick(context.state, Date.now());
