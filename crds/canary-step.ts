@@ -40,8 +40,8 @@ const canaryStepShape = z.object({
     .enum(['pause', 'abort'])
     .optional()
     .describe(
-      "Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip`, " +
-        '`resume` or `abort` command. `abort` returns all pods to the stable revision.',
+      "Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` " +
+        'or `abort` command. `abort` returns all pods to the stable revision.',
     ),
 });
 

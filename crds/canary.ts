@@ -17,8 +17,8 @@ const backgroundHookSchema = z.object({
     .enum(['pause', 'abort'])
     .optional()
     .describe(
-      'Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip`, ' +
-        '`resume` or `abort` command. `abort` returns all pods to the stable revision.',
+      'Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` ' +
+        'or `abort` command. `abort` returns all pods to the stable revision.',
     ),
 });
 

@@ -33,25 +33,11 @@ const specShape = z.object({
   revision: objectName
     .optional()
     .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
-  version: objectName
-    .optional()
-    .describe(
-      'Rejects the command unless the Release has this version. With it and `step`, `resume` never skips a failure.',
-    ),
-  stage: objectName
-    .optional()
-    .describe(
-      'Rejects the command unless the Release is at the stage of this name. With it, `resume` never skips a failure.',
-    ),
+  version: objectName.optional().describe('Rejects the command unless the Release has this version.'),
+  stage: objectName.optional().describe('Rejects the command unless the Release is at the stage of this name.'),
   waitingFor: objectName
     .optional()
     .describe("Rejects the command unless this is the reason of the Release's condition `Ready`."),
-  unlessFailed: z
-    .boolean()
-    .optional()
-    .describe(
-      'Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.',
-    ),
   withdraw: z
     .boolean()
     .optional()
@@ -126,7 +112,7 @@ const specSchema = withRules(specShape, [
     fieldPath: '.verb',
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
-  ...(['step', 'revision', 'unlessFailed', 'pod'] as const).map(onlyForWorkloads),
+  ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
   ...(['version', 'stage', 'waitingFor'] as const).map(onlyForReleases),
   {
     cel: '!has(self.version) || !has(self.revision) || self.version == self.revision',

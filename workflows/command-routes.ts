@@ -40,7 +40,6 @@ const toCommandInput = ({ metadata, spec }: Command): CommandInput => ({
   commandUid: metadata.uid,
   reason: spec.reason,
   step: spec.step,
-  unlessFailed: spec.unlessFailed || undefined,
 });
 
 const toApplied = (message: string | undefined): Applied | undefined =>
@@ -53,12 +52,11 @@ const retryPrewarm: RetryPulls = async (channel, key) => (await channel.send<num
 const workloadRoute = (kind: RolloutKind, retryPulls: RetryPulls): CommandRoute => ({
   workflowId: workloadId,
   rolloutId,
+  // The controller checks `spec.revision`.
   toInput: (command) => ({
     ...toCommandInput(command),
     pod: command.spec.pod,
     withdraw: command.spec.withdraw || undefined,
-    // The controller checks `spec.revision`. With that field alone, `resume` passes a failed hook.
-    revision: command.spec.unlessFailed ? command.spec.revision : undefined,
   }),
   async deliver(channel, key, verb, input) {
     const recipients: Recipients = {

@@ -77,11 +77,10 @@ function forSameCluster(withTemporal: WithTemporal, client: KubernetesClient, re
 
 /** The annotation needs neither Commands nor a route to Temporal. */
 function suggestAnnotation({ verb, target: { kind, name }, namespace, revision, step }: CommandRequest): string[] {
-  const passesStep = (verb === 'resume' || verb === 'skip') && isWorkloadKind(kind);
-  if (!passesStep || revision === undefined || step === undefined) return [];
+  if (verb !== 'resume' || !isWorkloadKind(kind) || revision === undefined || step === undefined) return [];
   const annotation = `${RESUME_ANNOTATION}=${resumeToken(revision, step)}`;
   return [
-    'An annotation also passes a pause step or a failed hook:',
+    'An annotation also ends a pause:',
     `  kubectl annotate ${kind.toLowerCase()}/${name} -n ${namespace} --overwrite ${annotation}`,
   ];
 }

@@ -7,7 +7,7 @@ import { holdfastCommand } from '../../core/rollout/command-text.ts';
 import { ROLLOUT_TARGETS, type RolloutKind } from '../../core/rollout/target.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { completeBinding, readTarget, resumesPastFailure } from '../client/commands/binding.ts';
+import { readTarget } from '../client/commands/binding.ts';
 import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
@@ -32,7 +32,7 @@ interface CommandFlags extends NamespaceFlags, PathFlags, BindingFlags {
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses a rollout at its current step.',
-  resume: 'Resumes a paused rollout. With --revision, --version or --stage, it never skips a failure.',
+  resume: 'Resumes a paused rollout. It never passes a failure: use retry or skip for that.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
   retry:
     'Retries a failed step or background hook, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
@@ -105,15 +105,13 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   if (pod !== undefined) requirePodHooks(kind);
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
-  const needsObject = commandName === 'resume' && (await hasKubeconfig(flags));
-  const object = needsObject ? await useCluster((client) => readTarget(client, { ...target, namespace })) : undefined;
   // Read before sending, because the abort may restart them. A command needs no permission to read pods.
   const abortsGames = commandName === 'abort' && pod === undefined && kind.startsWith('Game');
   const unseen =
     abortsGames && (await hasKubeconfig(flags))
       ? await useCluster((client) => readUnseenAtAbort(client, { ...target, namespace })).catch(() => [])
       : [];
-  const input = { ...completeBinding(commandName, binding, object), reason: flags.reason || undefined, pod };
+  const input = { ...binding, reason: flags.reason || undefined, pod };
   const update = { by: flags.by ?? getLocalUserName(), ...input };
   const response = await sendCommand(
     flags,
@@ -130,8 +128,6 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   });
   process.stdout.write(`${response}\n`);
   unseen.forEach(warn);
-  if (resumesPastFailure(commandName, binding, object))
-    warn('passing a failure with resume is deprecated: use `holdfast skip`');
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
   if (isMissing) warn(`there is no pod ${pod} in namespace ${namespace}`);

@@ -60,7 +60,8 @@ function judgeStatus(deployment: Deployment, sets: ReplicaSet[]): RolloutOutcome
 }
 
 function isResuming(deployment: Deployment, { to, last }: RolloutRecord): boolean {
-  if (last?.view.pause === undefined || isPausedByUser(deployment)) return false;
+  if (last?.view.pause === undefined || last.view.pause.reason === 'PausedByStepBasedHook') return false;
+  if (isPausedByUser(deployment)) return false;
   return isResumePending(deployment.metadata, resumeToken(to, last.view.stepIndex), last.view.consumedResume);
 }
 

@@ -12,20 +12,18 @@ function offer(applies: Record<RolloutCommand, boolean>, position: Position | un
   return verbs.length === 0 ? undefined : { verbs, ...position };
 }
 
-/** A step hook or the background hook has failed. */
-export const isPausedByFailedHook = (conditions: Condition[] | undefined): boolean =>
-  findCondition(conditions, 'Paused', 'True')?.reason === 'PausedByStepBasedHook';
-
 /** `open` is undefined unless a rollout is open. */
 export function offerRolloutCommands(conditions: Condition[], open: Position | undefined): StatusCommands | undefined {
   const reasonOf = (wanted: string): string | undefined => findCondition(conditions, wanted, 'True')?.reason;
   const stall = reasonOf('Stalled');
   const pause = reasonOf('Paused');
   const isActive = open !== undefined && !isAborted({ conditions });
+  const hasFailedPodHook = factsOf(stall).isPodHookFailure === true;
+  const isResumable = pause === 'PausedByCanaryPauseStep' ? !hasFailedPodHook : pause !== 'PausedByStepBasedHook';
   const applies = {
     pause: isActive && pause !== 'PausedByUser',
-    resume: isActive && pause !== undefined && pause !== 'PausedByRelease' && !isPausedByFailedHook(conditions),
-    skip: isActive || factsOf(stall).isPodHookFailure === true,
+    resume: isActive && pause !== undefined && pause !== 'PausedByRelease' && isResumable,
+    skip: isActive || hasFailedPodHook,
     retry: stall !== undefined,
     abort: isActive,
     promote: isActive && pause !== 'PausedByRelease',

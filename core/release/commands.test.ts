@@ -22,12 +22,12 @@ test.each<[string, () => ReleaseScenario, string]>([
   [
     'after a failed hook',
     () => inHook().finishHook('Failed'),
-    'a HookFailed|a PausedByStage|a PausedByStage|a RunningHook|a ReleaseAborted|b UpdatingMembers',
+    'a HookFailed|-|a PausedByStage|a RunningHook|a ReleaseAborted|b UpdatingMembers',
   ],
   [
     'after a failed member',
     () => updating().set('a-1', { state: 'Failed' }).settle(),
-    'a MembersFailed|a UpdatingMembers|a UpdatingMembers|a UpdatingMembers|a ReleaseAborted|a MembersFailed',
+    'a MembersFailed|-|a UpdatingMembers|a UpdatingMembers|a ReleaseAborted|a MembersFailed',
   ],
   [
     'in the pause',
@@ -101,9 +101,18 @@ test('a resume that names its version and stage is refused elsewhere, and never 
   expect(release.send('resume', { version: '2', stage: 'b' })).toContain('at stage a, not at stage b');
   release.commit('3').finish().finishHook('Failed');
   expect(release.send('resume', { version: '2', stage: 'a' })).toContain('of version 3, not 2');
-  expect(release.send('resume', { version: '3', stage: 'a' })).toContain('resume does not pass a failure');
-  expect(release.send('resume', { step: 0 })).toContain('Skipped the hook');
-  expect(release.events).toContain('DeprecatedResume');
+  for (const input of [{}, { step: 0 }, { version: '3', stage: 'a' }])
+    expect(release.send('resume', input)).toMatch(/^rejected: A resume does not pass a failure: use retry or skip/);
+  expect(release.send('skip')).toContain('Skipped the hook');
+});
+
+test('resume ends a freeze, and leaves the failed member behind it', () => {
+  const release = inPause();
+  release.send('pause');
+  release.set('a-1', { state: 'Failed', cause: 'ProgressDeadlineExceeded' }).settle();
+  expect(release.send('resume')).toMatch(/^Resumed/);
+  expect(release.send('resume')).toMatch(/^rejected: A resume does not pass a failure/);
+  expect(release.position).toBe('a MembersFailed');
 });
 
 test("resume ends the members' current pause steps, and skip those of the whole stage", () => {
@@ -116,7 +125,6 @@ test("resume ends the members' current pause steps, and skip those of the whole 
     verb: 'resume',
     revision: 'r2',
     step: 1,
-    unlessFailed: true,
   });
   expect(pauseAt(3).position).toBe('a PausedByMember');
   release.send('skip');

@@ -4,7 +4,6 @@ import type { CommandInput, RolloutCommand } from '../rollout/types.ts';
 import { listLeftBehind } from './completion.ts';
 import {
   addLogEntry,
-  announce,
   createDraft,
   type Draft,
   describeWait,
@@ -77,16 +76,13 @@ function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCo
     return `The release is ${stage ? `at stage ${stage.index} (${stage.spec.name})` : 'complete'}, not at stage ${input.step}`;
   if (input.stage !== undefined && input.stage !== stage?.spec.name)
     return `The release is ${stage ? `at stage ${stage.spec.name}` : 'complete'}, not at stage ${input.stage}`;
-  if (input.unlessFailed && PHASE_BY_REASON[wait.reason] === 'Halted')
-    return `The release has halted in the meantime. ${describeWait(wait)}`;
   const endsFreeze = verb === 'resume' && draft.status.freeze !== undefined;
   // A freeze can be hidden by a failure, and is still what `resume` would end.
   const reason = endsFreeze ? 'PausedByUser' : wait.reason;
   if (input.waitingFor !== undefined && input.waitingFor !== reason)
     return `The release is ${reason}, not ${input.waitingFor}. ${describeWait(wait)}`;
-  const isBound = input.stage !== undefined || (input.version !== undefined && input.step !== undefined);
-  if (verb === 'resume' && isBound && !endsFreeze && PHASE_BY_REASON[wait.reason] === 'Halted')
-    return `The release has halted, and resume does not pass a failure. ${describeWait(wait)}`;
+  if (verb === 'resume' && !endsFreeze && PHASE_BY_REASON[wait.reason] === 'Halted')
+    return `A resume does not pass a failure: use retry or skip. ${describeWait(wait)}`;
   if (wait.reason === 'ReleaseAborted' && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
     return `The release is aborted: ${wait.hint}`;
   return undefined;
@@ -122,10 +118,7 @@ function resume(situation: Situation): string | undefined {
     const paused = startResumes(draft, stage);
     return paused.length > 0 ? `Ended the pause steps of ${listMembers(paused, () => undefined)}` : undefined;
   }
-  if (wait.reason === 'PausedByStage') return skip(situation);
-  if (wait.reason !== 'HookFailed' && wait.reason !== 'MembersFailed') return undefined;
-  announce(draft, 'Warning', 'DeprecatedResume', 'resume has passed a failure. That is deprecated: use skip');
-  return skip(situation);
+  return wait.reason === 'PausedByStage' ? skip(situation) : undefined;
 }
 
 function skip({ draft, wait, stage }: Situation): string | undefined {

@@ -66,7 +66,6 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
     member.lastCommand?.metadata.uid,
     ...(withdraw ? ['withdraw'] : []),
   ].join();
-  const guards = verb === 'resume' ? { step: stepOf(order), unlessFailed: true } : {};
   const prefix = member.name.slice(0, 200).replace(/[.-]+$/, '');
   const notAfter = formatRfc3339(Math.min(nowMs + NOT_AFTER_MS, notAfterMs));
   return {
@@ -78,7 +77,7 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
       target: { kind: member.kind, name: member.name },
       verb,
       revision,
-      ...guards,
+      ...(verb === 'resume' && { step: stepOf(order) }),
       ...(withdraw && { withdraw }),
       reason,
       notAfter,

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
-import { findRejection } from './command-rejections.ts';
 import { resumePointOf } from './initial-state.ts';
 import { toSafeguards } from './safeguards.ts';
 import type { RolloutStart } from './state.ts';
@@ -92,9 +91,9 @@ describe('a failure', () => {
     expect(rollout.reach().state.view.message).toContain('background hook errors failed: no such template');
   });
 
-  test.each(['resume', 'skip'] as const)('is passed by %s, which leaves the pause step', (command) => {
+  test('is passed by skip, which leaves the pause step', () => {
     const rollout = fail(start().reach());
-    expect(rollout.send(command)).toContain('Continuing without background hook errors');
+    expect(rollout.send('skip')).toContain('Continuing without background hook errors');
     expect([rollout.position, statusOf(rollout)]).toEqual(['0 pause paused', 'ended']);
   });
 
@@ -103,12 +102,6 @@ describe('a failure', () => {
     rollout.send('pause');
     fail(rollout).send('resume');
     expect(statusOf(rollout)).toBe('failed');
-  });
-
-  test('is passed by lifting the pause that Holdfast wrote for it', () => {
-    const rollout = fail(start().reach().advanceTime(1));
-    expect(statusOf(rollout.revise({ liftedPause: { step: 0, startedAtMs: rollout.nowMs - 1000 } }))).toBe('failed');
-    expect(statusOf(rollout.revise({ liftedPause: { step: 0, startedAtMs: rollout.nowMs } }))).toBe('ended');
   });
 
   test('is retried with another HookRun, and the rest of a timed pause', () => {
@@ -223,10 +216,4 @@ test('the workflow gets no arguments, and no field without a safeguard', () => {
   expect(JSON.stringify(withValue('secret'))).not.toContain('secret');
   expect(withValue('a')).not.toEqual(withValue('b'));
   expect(toSafeguards({ steps: [], progressDeadlineAbort: false })).toStrictEqual({});
-});
-
-test.each(['resume', 'skip', 'promote'] as const)('%s with unlessFailed does not pass a failure', (verb) => {
-  const input = { step: 0, unlessFailed: true } as const;
-  expect(findRejection(start().reach().state, verb, input, 0)).toBeUndefined();
-  expect(findRejection(fail(start().reach()).state, verb, input, 0)).toMatch(/^A hook has failed in the meantime/);
 });

@@ -1,7 +1,7 @@
 /** Decides whether a user command is valid in the rollout's current state. */
 import { isBackgroundHookOpen } from './background-hook.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isAwaitingAdmission, isoSeconds, isPaused, type RolloutState } from './state.ts';
+import { currentStep, isAwaitingAdmission, isoSeconds, isPaused, isVersion11, type RolloutState } from './state.ts';
 import { kindOf, targetOf } from './target.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout, phaseOf } from './view.ts';
@@ -20,10 +20,20 @@ export function findRejection(
   if (message.pod !== undefined) return findPodRejection(state, command);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
-  // A `resume` that ends a `pause` command leaves the failure as it is.
-  const isGuarded = command === 'resume' && message.revision !== undefined ? !state.hold : message.unlessFailed;
-  if (isGuarded && hasFailedHook(state)) return `A hook has failed in the meantime. ${describeRollout(state)}`;
+  if (isVersion11(state) && wasGuarded(state, command, message) && hasFailedHook(state)) return 'A hook has failed';
   return REJECTION_CHECKS[command](state, nowMs, message);
+}
+
+/** Version 11 let `resume` pass a failure, unless its sender ruled that out. */
+const wasGuarded = ({ hold }: RolloutState, command: RolloutCommand, message: CommandInput): boolean =>
+  command === 'resume' && message.revision !== undefined ? !hold : message.unlessFailed === true;
+
+/** Returns why `resume` is rejected, if a failure is the cause. Ending a `pause` command leaves the failure as it is. */
+export function findResumeFailure(state: RolloutState): string | undefined {
+  if (isVersion11(state) || state.hold || !hasFailedHook(state)) return undefined;
+  // The rollout's own message does not mention the hooks of pods, and may suggest `resume`.
+  const cause = hasFailedLifecycleHook(state) ? state.blocked?.message : describeRollout(state);
+  return `A resume does not pass a failure: use retry or skip. ${cause}`;
 }
 
 /** Commands for one pod go to the workload, so the rollout's current step does not matter. */
@@ -48,6 +58,8 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
     return undefined;
   },
   resume: (state, nowMs, { step }) => {
+    const failure = findResumeFailure(state);
+    if (failure !== undefined) return failure;
     const sinceMs = nowMs - (state.resumedAtMs ?? Number.NEGATIVE_INFINITY);
     // A command that names its step cannot end the next pause by accident.
     if (sinceMs === 0 || (step === undefined && sinceMs < CONCURRENT_RESUME_MS))

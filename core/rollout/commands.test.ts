@@ -81,7 +81,7 @@ const TABLE: [string, () => RolloutScenario, Record<RolloutCommand, string>][] =
     {
       pause:
         'rejected: Already paused. Step 4 is paused since 2026-01-01T00:01:02Z because value 3 (HookRun run-4-1 is Failed)',
-      resume: '5 partition',
+      resume: 'rejected: A resume does not pass a failure',
       skip: '5 partition',
       retry: '4 hook',
       abort: 'aborted',
@@ -306,14 +306,5 @@ describe('a command that names a revision', () => {
     expect(paused().send(command, { revision: 'lobby-x' })).toBe(
       'rejected: The rollout is to revision lobby-new, not lobby-x',
     );
-  });
-
-  test('resume ends a pause command, but only skip passes the failed hook behind it', () => {
-    const seen = { revision: 'lobby-new', step: 0 };
-    const rollout = new RolloutScenario([{ hook }]);
-    rollout.send('pause');
-    expect(rollout.finishHook('Failed').send('resume', { ...seen, unlessFailed: true })).toMatch(/^Resumed at step 0/);
-    expect(rollout.advanceTime(2).send('resume', seen)).toMatch(/^rejected: A hook has failed/);
-    expect(rollout.send('skip', seen)).toMatch(/^Skipped the hook/);
   });
 });

@@ -53,16 +53,14 @@ function pause(draft: RolloutState, message: CommandInput, nowMs: number): undef
   openEntry(draft, holdEntry(draft.hold), nowMs, message);
 }
 
-/**
- * Ends one pause: a `pause` command first, then a failed background hook. A pause step that is also active keeps its
- * timer and needs its own `resume`.
- */
+/** Ends one pause, a `pause` command first. A pause step that is also active keeps its timer and needs its own `resume`. */
 export function resume(draft: RolloutState, message: CommandInput, nowMs: number): string {
   draft.resumedAtMs = nowMs;
   if (draft.hold) {
     releaseHold(draft, draft.hold, message, nowMs);
     return `Resumed at step ${draft.stepIndex}`;
   }
+  // Only version 11 gets here with a failure.
   if (draft.background?.failure) return continueWithoutBackgroundHook(draft, 'resumed', message, nowMs);
   const step = draft.stepIndex;
   closeEntry(draft, pauseEntry(draft), 'resumed', nowMs, message);

@@ -76,9 +76,9 @@ describe('a rollout that replaces a terminated workflow run', () => {
       expect(rollout.reach(2).created).toEqual([{ stepIndex: 4, attempt: 3 }]);
     });
 
-    test('resume continues without the hook', () => {
+    test('skip continues without the hook', () => {
       const rollout = recovered();
-      rollout.send('resume');
+      rollout.send('skip');
       expect(rollout.position).toBe('5 partition');
     });
 

@@ -8,8 +8,9 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { advance, enterPart } from './advance.ts';
 import { scheduleAllowSignal } from './allowance.ts';
 import { resetBackgroundHook } from './background-hook.ts';
+import { findResumeFailure } from './command-rejections.ts';
 import { resumeToken } from './command-text.ts';
-import { applyCommand, type CommandResult } from './commands.ts';
+import { applyCommand, type CommandResult, recordIgnoredMessage } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import type { Revise } from './messages.ts';
 import { addNote } from './notes.ts';
@@ -23,11 +24,14 @@ import type { Safeguards, Step } from './types.ts';
 const userPauseEntry = (state: RolloutState): string => `pause by ${targetOf(state).paths.paused}`;
 const MAX_CONSUMED_TOKENS = 20;
 
+type Warn = (text: string) => void;
+
 /**
  * Always sends the allowance again, because a workload that lost its state uses `revise` to request it. Clearing
- * `paused`, or a resume annotation for the current step, acts like the `resume` command.
+ * `paused`, or a resume annotation for the current step, acts like the `resume` command. An edit gets no response, so
+ * `warn` is told if a failure stops it.
  */
-export function applyRevise(state: RolloutState, change: Revise, nowMs: number): RolloutState {
+export function applyRevise(state: RolloutState, change: Revise, nowMs: number, warn?: Warn): RolloutState {
   const draft = copyState(state);
   draft.messages += 1;
   if (draft.closed) return draft;
@@ -38,11 +42,21 @@ export function applyRevise(state: RolloutState, change: Revise, nowMs: number):
   if (change.progressDeadlineSeconds !== undefined) changeLimit(draft, change.progressDeadlineSeconds, nowMs);
   scheduleAllowSignal(draft, nowMs);
   advance(draft, nowMs);
-  // A user who ends their own pause may not know that the background hook has failed in the meantime.
   const isLifted =
     (change.pauseLifted === true && !draft.background?.failure) || isCurrentPause(draft, change.liftedPause);
-  const lifted = isLifted ? resumeBy(draft, 'spec.updateStrategy.paused', nowMs) : draft;
-  return consumeResumeToken(lifted, change.resumeToken, nowMs);
+  const isUnpaused = isLifted || (state.userPausedSinceMs !== undefined && !change.pausedByUser);
+  const refused = isUnpaused ? refuseEdit(draft, `clearing ${targetOf(draft).paths.paused}`, nowMs, warn) : undefined;
+  const lifted = refused ?? (isLifted ? resumeBy(draft, 'spec.updateStrategy.paused', nowMs) : draft);
+  return consumeResumeToken(lifted, change.resumeToken, nowMs, warn);
+}
+
+/** Undefined unless a failure keeps the edit from resuming the rollout. */
+function refuseEdit(state: RolloutState, edit: string, nowMs: number, warn?: Warn): RolloutState | undefined {
+  const failure = findResumeFailure(state);
+  if (failure === undefined) return undefined;
+  const text = `${edit} did not resume the rollout. ${failure}`;
+  warn?.(text);
+  return recordIgnoredMessage(state, text, nowMs);
 }
 
 /** `kubectl annotate` usually follows `kubectl set image`, when the run's details are already written. */
@@ -127,10 +141,10 @@ function resumeByEdit(state: RolloutState, by: string, nowMs: number): CommandRe
 /**
  * The annotation is observed repeatedly, but each value acts once. Removing the annotation forgets the consumed values.
  */
-function consumeResumeToken(state: RolloutState, token: string | undefined, nowMs: number): RolloutState {
+function consumeResumeToken(state: RolloutState, token: string | undefined, nowMs: number, warn?: Warn): RolloutState {
   if (token === undefined) return state.consumedTokens.length === 0 ? state : changeTokens(state, [], nowMs);
   if (state.consumedTokens.includes(token)) return state;
-  const applied = resumeByToken(state, token, nowMs);
+  const applied = resumeByToken(state, token, nowMs, warn);
   if ('state' in applied)
     return changeTokens(applied.state, [...state.consumedTokens, token].slice(-MAX_CONSUMED_TOKENS), nowMs);
   const draft = copyState(state);
@@ -138,10 +152,12 @@ function consumeResumeToken(state: RolloutState, token: string | undefined, nowM
   return draft;
 }
 
-function resumeByToken(state: RolloutState, token: string, nowMs: number): CommandResult {
+function resumeByToken(state: RolloutState, token: string, nowMs: number, warn?: Warn): CommandResult {
   const expected = resumeToken(state.toRevision, state.stepIndex);
   if (token !== expected) return { rejection: `the value for the current step is ${expected}` };
-  return resumeByEdit(state, 'annotation holdfast.dev/resume', nowMs);
+  // A refused value is consumed too. It would otherwise end the pause that follows a `retry`.
+  const refused = refuseEdit(state, 'the annotation holdfast.dev/resume', nowMs, warn);
+  return refused ? { state: refused, response: '' } : resumeByEdit(state, 'annotation holdfast.dev/resume', nowMs);
 }
 
 function changeTokens(state: RolloutState, consumedTokens: string[], nowMs: number): RolloutState {

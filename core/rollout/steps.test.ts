@@ -55,10 +55,10 @@ describe('one step', () => {
     expect(new RolloutScenario([{ hook }]).finishHook('Running').position).toBe('0 hook');
   });
 
-  test('resume ends the pause after a failed hook', () => {
+  test('skip ends the pause after a failed hook', () => {
     const rollout = new RolloutScenario([{ hook }]).finishHook('Failed');
     expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
-    rollout.send('resume');
+    rollout.send('skip');
     expect(rollout.position).toBe('1 partition');
   });
 
@@ -81,7 +81,7 @@ describe('a sequence of steps', () => {
     rollout.advanceTime(60).reach(2).finishHook('Failed', 'assertion was false');
     expect(rollout.position).toBe('4 hook paused');
     expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
-    rollout.send('resume', { by: 'ana' });
+    rollout.send('skip', { by: 'ana' });
     rollout.reach();
     expect(rollout.result?.outcome).toBe('Completed');
     expect(
@@ -93,7 +93,7 @@ describe('a sequence of steps', () => {
         "2 partition 2: done",
         "3 pause 60 s: elapsed",
         "4 hook check: failed",
-        "4 pause after the failed hook: resumed",
+        "4 pause after the failed hook: skipped",
         "5 all pods: done",
       ]
     `);

@@ -75,7 +75,7 @@ export interface CommandInput {
   reason?: string;
   step?: number;
   pod?: string;
-  /** Rejects the command unless the rollout is to this revision. With it, `resume` never passes a failure. */
+  /** Rejects the command unless the rollout is to this revision. */
   revision?: string;
   /** For a Release: rejects the command at any other version. */
   version?: string;
@@ -83,7 +83,7 @@ export interface CommandInput {
   stage?: string;
   /** For a Release: rejects the command unless this is the reason of its `Ready` condition. */
   waitingFor?: string;
-  /** Rejects the command if it could pass a failure that its sender has not seen. */
+  /** Has no effect, except in a replay of rollout version 11. */
   unlessFailed?: true;
   /** For `admit`: takes the admission back. */
   withdraw?: true;

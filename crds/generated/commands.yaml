@@ -78,10 +78,6 @@ spec:
                   message: The field revision does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .revision
-                - rule: "!has(self.unlessFailed) || !(self.target.kind == 'ComputeNode')"
-                  message: The field unlessFailed does not apply to a ComputeNode.
-                  reason: FieldValueInvalid
-                  fieldPath: .unlessFailed
                 - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
@@ -206,12 +202,12 @@ spec:
                   minLength: 1
                   maxLength: 253
                 version:
-                  description: Rejects the command unless the Release has this version. With it and `step`, `resume` never skips a failure.
+                  description: Rejects the command unless the Release has this version.
                   type: string
                   minLength: 1
                   maxLength: 253
                 stage:
-                  description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never skips a failure.
+                  description: Rejects the command unless the Release is at the stage of this name.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -220,9 +216,6 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                unlessFailed:
-                  description: Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.
-                  type: boolean
                 withdraw:
                   description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean

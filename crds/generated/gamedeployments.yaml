@@ -868,7 +868,7 @@ spec:
                                     maximum: 2147483647
                                     format: int32
                               onFailure:
-                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                                 type: string
                                 enum:
                                   - pause
@@ -922,7 +922,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                             onFailure:
-                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                               type: string
                               enum:
                                 - pause

@@ -33,7 +33,7 @@ interface Queue {
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Admits and confirms no further member until resume',
-  resume: 'Ends a pause, or goes on after a failure',
+  resume: 'Ends a freeze or a pause, but never passes a failure',
   skip: 'Passes what the release waits for: a hook, a pause, a window, members or a cluster',
   retry: 'Runs a failed hook, failed members or an aborted stage again',
   abort: "Returns the stage's members to their stable revisions",

@@ -59,7 +59,7 @@ import { upgradeVersion } from './version.ts';
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses the rollout; {by?, reason?, revision?, step?}',
-  resume: 'Ends the current pause; {by?, reason?, revision?, step?}; with revision, it never passes a failed hook',
+  resume: 'Ends the current pause, but never passes a failure; {by?, reason?, revision?, step?}',
   skip: 'Skips the hook or pause of the current step, or failed lifecycle hooks; {by?, reason?, revision?, step?, pod?}',
   retry: 'Runs failed hooks again, or restarts an aborted rollout; {by?, reason?, revision?, step?, pod?}',
   abort: 'Returns all pods to the stable revision; {by?, reason?, revision?, step?}',
@@ -127,7 +127,9 @@ function registerInternalSignals(context: RolloutContext): void {
   setHandler(deadlineExceeded, (message: unknown) =>
     applyIfValid(context, 'deadlineExceeded', message, isDeadlineExceeded, applyDeadlineExceeded),
   );
-  setHandler(revise, (message: unknown) => applyIfValid(context, 'revise', message, isRevise, applyRevise));
+  setHandler(revise, (message: unknown) =>
+    applyIfValid(context, 'revise', message, isRevise, (...args) => applyRevise(...args, reportIgnoredSignal)),
+  );
   setHandler(supersede, (message: unknown) => applyIfValid(context, 'supersede', message, isSupersede, applySupersede));
   setHandler(finished, (message: unknown) => applyIfValid(context, 'finished', message, isFinished, applyFinished));
 }

@@ -1,7 +1,7 @@
 /**
  * Creates the Command for a button. Within one step, the same verb can come to mean something else: `skip` passes a hook,
  * and later a pause. So the button is first compared with those that the target offers now. Kubernetes then authorizes the
- * Command, and the workflow checks its step, its revision and `unlessFailed`.
+ * Command, and the workflow checks its step and its revision.
  */
 import { z } from 'zod';
 import { UserFacingError } from '../../../core/errors.ts';
@@ -57,12 +57,12 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
       `The ${key.kind} has changed since the button was shown, so nothing was sent. Now: ${now}`,
     );
   }
-  const { verb, step, stage, revision, unlessFailed } = action;
+  const { verb, step, stage, revision } = action;
   const bound = key.kind === 'Release' ? { version: revision } : { revision };
   // Withdraws a Command that no controller takes, so that it cannot act long after the click.
   const { message = '' } = await submitCommand(
     client,
-    { namespace, target: { kind, name }, verb, step, stage, ...bound, unlessFailed, reason },
+    { namespace, target: { kind, name }, verb, step, stage, ...bound, reason },
     { withdraws: true },
   );
   // A rollout responds with its state and the command lines that continue it. The page shows that state, with buttons.

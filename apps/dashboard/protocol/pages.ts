@@ -54,8 +54,6 @@ export interface Action {
   step?: number;
   stage?: string;
   revision?: string;
-  /** Set if the command would pass a failure, and none is shown. */
-  unlessFailed?: true;
   emphasis?: 'primary' | 'danger';
   /** What will happen. If set, the page asks first. */
   consequence?: string;

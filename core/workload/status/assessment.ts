@@ -193,12 +193,9 @@ function describeRolloutPause(
   const text = { summary, cause: cause.replace(/[.\s]+$/, '') };
   if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return { ...text, hint: `resume with ${resumeHint}` };
   if (reason === 'PausedByStepBasedHook') {
-    const retry = formatCommandHint(workload, 'retry', {
-      revision: updateRevision,
-      step: stepIndex,
-      temporalNamespace,
-    });
-    return { ...text, hint: `run the hook again with ${retry}, or skip it with ${resumeHint}` };
+    const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
+    const [retry, skip] = ['retry', 'skip'].map((command) => formatCommandHint(workload, command, position));
+    return { ...text, hint: `run the hook again with ${retry}, or skip it with ${skip}` };
   }
   const subject = `Step ${stepIndex} is paused`;
   const end = endsAtMs === undefined ? 'and waits for a user' : `until ${formatRfc3339(endsAtMs)}`;

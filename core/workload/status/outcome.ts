@@ -24,7 +24,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const text = findWait(status.waiting, condition.type)?.summary ?? toSummary(message);
   const details = { reason, message: text, pods, isFromSpec };
   const token = resumeToken(status.updateRevision ?? '', status.currentStepIndex ?? 0);
-  const isPausedByRollout = status.pauseConditions?.[0]?.reason === reason && !isFromSpec;
+  const isPausedByRollout = status.pauseConditions?.[0]?.reason === reason && !isFromSpec && stalled === undefined;
   if (isPausedByRollout && isResumePending(metadata, token, status.consumedResume)) return NOT_OBSERVED;
   if (stalled !== undefined) return { ...details, state: 'failed' };
   if (condition.status === 'True' && updated === status.replicas) return { ...details, state: 'completed' };

@@ -34,17 +34,16 @@ const formatCommandLines = (workload: WorkloadRef, command: string, options: Sig
 export const formatCommandHint = (workload: WorkloadRef, command: string, options: SignalOptions): string =>
   joinWithOr(formatCommandLines(workload, command, options));
 
-type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'pause' | 'temporalNamespace'>;
+type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
 
 /** Lists every way to end the current pause. Includes `paused: false` only if the spec has `paused: true`. */
 export function formatResumeOptions(
   workload: GameWorkload,
   revision: string,
-  { stepIndex: step, pause, temporalNamespace }: RolloutPosition,
+  { stepIndex: step, temporalNamespace }: RolloutPosition,
 ): string {
-  const command = pause?.reason === 'PausedByStepBasedHook' ? 'skip' : 'resume';
   const options = [
-    ...formatCommandLines(workload, command, { revision, step, temporalNamespace }),
+    ...formatCommandLines(workload, 'resume', { revision, step, temporalNamespace }),
     `the annotation ${RESUME_ANNOTATION}: ${resumeToken(revision, step)}`,
   ];
   if (workload.spec.updateStrategy?.paused === true) options.push('spec.updateStrategy.paused: false');

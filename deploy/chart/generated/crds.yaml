@@ -870,7 +870,7 @@ spec:
                                     maximum: 2147483647
                                     format: int32
                               onFailure:
-                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                                 type: string
                                 enum:
                                   - pause
@@ -924,7 +924,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                             onFailure:
-                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                               type: string
                               enum:
                                 - pause
@@ -2472,7 +2472,7 @@ spec:
                                     maximum: 2147483647
                                     format: int32
                               onFailure:
-                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                                 type: string
                                 enum:
                                   - pause
@@ -2526,7 +2526,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                             onFailure:
-                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip`, `resume` or `abort` command. `abort` returns all pods to the stable revision.
+                              description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                               type: string
                               enum:
                                 - pause
@@ -10920,10 +10920,6 @@ spec:
                   message: The field revision does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .revision
-                - rule: "!has(self.unlessFailed) || !(self.target.kind == 'ComputeNode')"
-                  message: The field unlessFailed does not apply to a ComputeNode.
-                  reason: FieldValueInvalid
-                  fieldPath: .unlessFailed
                 - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
@@ -11048,12 +11044,12 @@ spec:
                   minLength: 1
                   maxLength: 253
                 version:
-                  description: Rejects the command unless the Release has this version. With it and `step`, `resume` never skips a failure.
+                  description: Rejects the command unless the Release has this version.
                   type: string
                   minLength: 1
                   maxLength: 253
                 stage:
-                  description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never skips a failure.
+                  description: Rejects the command unless the Release is at the stage of this name.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -11062,9 +11058,6 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                unlessFailed:
-                  description: Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.
-                  type: boolean
                 withdraw:
                   description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean

@@ -37,7 +37,6 @@ export const GAME_WORKLOAD_ACTIONS: ActionSet = {
   pin: lua`
   command.spec.step = (status.commands or {}).step
   command.spec.revision = (status.commands or {}).revision
-  command.spec.unlessFailed = command.spec.verb == "resume" or nil
   `,
 };
 
@@ -46,13 +45,12 @@ export const RELEASE_ACTIONS: ActionSet = {
   pin: lua`
   command.spec.version = status.version
   command.spec.stage = status.currentStage
-  command.spec.unlessFailed = command.spec.verb == "resume" and not status.freeze or nil
   `,
 };
 
 /**
  * A Deployment has no `status.commands`, and Lua cannot parse its record. So this repeats the rules of
- * core/outcome/commands.ts, and `resume` is only kept from passing a failure.
+ * core/outcome/commands.ts.
  */
 export const DEPLOYMENT_ACTIONS: ActionSet = {
   // The record of a completed rollout stays while its traffic is handed over.
@@ -72,7 +70,6 @@ export const DEPLOYMENT_ACTIONS: ActionSet = {
     abort: 'isActive',
     promote: 'isActive and pause ~= "PausedByRelease"',
   },
-  pin: 'command.spec.unlessFailed = command.spec.verb == "resume" or nil',
 };
 
 export const COMPUTE_NODE_ACTIONS: ActionSet = {

@@ -229,7 +229,7 @@ describe('actions', () => {
   it('bind resume to the current step, and keep any user name as text', async () => {
     const user = 'a"b\\1\n  ]] -- ü😀';
     const [created] = await runAction(paused, 'holdfast-resume', user);
-    expect(created?.resource.spec).toMatchObject({ step: 0, revision: 'lobby-2', unlessFailed: true, user });
+    expect(created?.resource.spec).toMatchObject({ step: 0, revision: 'lobby-2', user });
   });
 
   it.each(ROLLOUT_COMMANDS)('bind %s of a Release to its version and stage', async (verb) => {

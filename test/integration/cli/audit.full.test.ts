@@ -82,9 +82,9 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     await waitForPaused('arena', 'broken', 'lobby', 'rooms');
     await runBlock(`--input '"approved by QA"'`);
     await waitForPaused('broken', 'lobby', 'rooms');
-    await runBlock('unlessFailed');
+    await runBlock('"by":"ana"');
     await eventually('the signal is rejected', () => cluster.kubectl('get', 'events'), {
-      until: (text) => /SignalIgnored.*broken.*A hook has failed/.test(text),
+      until: (text) => /SignalIgnored.*broken.*use retry or skip/.test(text),
     });
     await waitForPaused('broken');
     for (const name of ['arena', 'lobby', 'rooms']) await cluster.waitFor(`gamedeployment/${name}`, 'Ready');

@@ -85,7 +85,7 @@ export const commands: WorkloadScenarios = {
     expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
-  'a failed step hook pauses the rollout, and retry reruns it': async (fixture) => {
+  'a failed step hook pauses the rollout, no resume passes it, and retry reruns it': async (fixture) => {
     const ns = await fixture.namespace('command-hook');
     const path = `/${ns.name}`;
     const setResponse = (age: number) => fixture.target.respond(path, () => ({ value: age }));
@@ -98,6 +98,14 @@ export const commands: WorkloadScenarios = {
     const message = await ns.untilReason('lobby', 'Paused', 'PausedByStepBasedHook');
     expect(message).toMatch(/Step 1 is paused since .*; run the hook again with `holdfast retry .*--name retry/);
     await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    const token = `${(await ns.workload('lobby')).status?.updateRevision}/1`;
+    await ns.patch('lobby', { metadata: { annotations: { 'holdfast.dev/resume': token } } });
+    await ns.eventually('events say why neither has resumed it', async () => {
+      const events = JSON.stringify(await ns.events('SignalIgnored'));
+      return /signal resume[^"]*retry or skip/.test(events) && /annotation[^"]*retry or skip/.test(events);
+    });
+    await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
     setResponse(10);
     await ns.signal(ns.rolloutId('lobby'), 'retry', { step: 1, by: 'ana' });
     await ns.until('the next hook runs', 'lobby', ({ status }) => (status?.currentStepIndex ?? 0) >= 2);

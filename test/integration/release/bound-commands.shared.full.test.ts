@@ -34,7 +34,7 @@ test('the approval of one version does not pass the failed hook of the next', as
 
   await release('3', 'HookFailed');
   expect(await run(approval)).toMatch(/^1: .* of version 3, not 2/);
-  expect(await run('resume release/r --version 3 --stage test')).toMatch(/^1: .* has halted/);
+  expect(await run('resume release/r --version 3 --stage test')).toMatch(/^1: .* use retry or skip/);
   const update = cluster.temporal.workflow
     .getHandle(`release/${cluster.namespace}/r`)
     .executeUpdate('skip', { args: [{ version: '3', stage: 'live' }] });
@@ -42,7 +42,8 @@ test('the approval of one version does not pass the failed hook of the next', as
   expect(await run('status release/r --version 2')).toMatch(/^4: .*Superseded/);
   expect(await readImages(cluster)).toMatchObject({ live: 'game:1' });
 
-  expect(await run('resume release/r --step 0')).toMatch(/^0: holdfast: .* deprecated/);
+  expect(await run('resume release/r')).toMatch(/^1: .* use retry or skip/);
+  expect(await run('skip release/r --step 0')).toMatch(/^0: Skipped the hook/);
   expect(await run('resume release/r --version 3 --stage test')).toMatch(/^0: Ended the pause/);
   expect(await run('status release/r --version 3 --stage test')).toMatch(/^0: .*has passed stage test/s);
 });
@@ -102,7 +103,7 @@ test.each(variants(['GameDeployment', 'Deployment'] as const))(
     expect(await run(`status ${target} ${before}`)).toMatch(/^4: .*Superseded/s);
     expect(await run(fresh)).toMatch(/^0: Resumed step 0/);
     expect(suggested(await run(`status ${target} ${revision}`), 'skip')).toContain(`${revision} --step 1`);
-    expect(await run(`resume ${target} ${revision} --step 1`)).toMatch(/^1: holdfast: A hook has failed/);
-    expect(await run(`resume ${target} --step 1`)).toMatch(/^0: holdfast: .* deprecated/);
+    expect(await run(`resume ${target}`)).toMatch(/^1: holdfast: A resume does not pass a failure/);
+    expect(await run(`skip ${target} ${revision} --step 1`)).toMatch(/^0: Skipped the hook/);
   },
 );

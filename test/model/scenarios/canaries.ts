@@ -53,10 +53,10 @@ export const CANARIES: Scenario[] = [
   }),
   deployment({
     name: 'gd-canary',
-    title: 'The BCS canary example continues after a user resumes past its failed hook',
+    title: 'The BCS canary example continues after a user skips its failed hook',
     spec: { replicas: 4, updateStrategy: steps(BCS_EXAMPLE) },
     stepHook: () => 'Failed',
-    script: [template('r2'), pausedAt(1), sendCommand('resume'), failedHook, sendCommand('resume'), completed],
+    script: [template('r2'), pausedAt(1), sendCommand('resume'), failedHook, sendCommand('skip'), completed],
   }),
   deployment({
     name: 'gd-canary-hook-retried',

@@ -40,13 +40,11 @@ export function listReleaseActions(release: Release): Action[] {
   if (verbs.includes('pause')) actions.push(FREEZE);
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
   actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
-  const isHalted = status.phase === 'Halted';
   return warnDespiteTrouble(actions, status.conditions).map((action) => ({
     ...action,
     revision: spec.version,
     // A freeze is wanted all the more if the next stage has just begun.
     ...(action.verb !== 'pause' && { step, stage }),
-    unlessFailed: isHalted ? undefined : action.unlessFailed,
   }));
 }
 
@@ -55,7 +53,7 @@ function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = []
     if (verb === 'skip') {
       const purpose = actions.find((each) => each.verb === verb)?.purpose ?? SKIP_PURPOSES[reason];
       const consequence = `${summary}. The release will ${purpose ?? 'go on without that, for this version'}.`;
-      return { verb, label: 'Skip', consequence, unlessFailed: true };
+      return { verb, label: 'Skip', consequence };
     }
     if (verb === 'retry') {
       const consequence = RETRY_CONSEQUENCES[reason];
@@ -64,7 +62,7 @@ function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = []
     }
     if (verb !== 'resume') return [];
     if (reason === 'PausedByUser') return { verb, label: 'Unfreeze', emphasis: 'primary' };
-    return { verb, label: 'Resume', emphasis: 'primary', unlessFailed: true };
+    return { verb, label: 'Resume', emphasis: 'primary' };
   });
 }
 
@@ -72,7 +70,6 @@ function listEndings({ spec, status = {} }: Release): Action[] {
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    unlessFailed: true,
     consequence: `${status.phase === 'Halted' ? 'The release has halted because of a failure. ' : ''}Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
   const abort: Action = {

@@ -17,7 +17,7 @@ const PAUSE: Action = {
   label: 'Pause',
   consequence: 'No more pods are updated until someone resumes the rollout.',
 };
-const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary', unlessFailed: true };
+const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary' };
 
 export function listActions(rollout: Rollout): Action[] {
   if (hasInvalidTemplate(rollout)) return [];
@@ -37,14 +37,11 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
   const hasFailed = hasFailedStepHook(open) || factsOf(rollout.outcome.reason).isPodHookFailure === true;
   const actions = [
     ...(hasFailedStepHook(open) ? [] : listRepairs(rollout)),
-    ...listStepActions(rollout, open),
+    ...listStepActions(rollout, open, hasFailed),
     ...listEndings(rollout, open, hasFailed),
   ];
-  return actions.map((action) => ({
-    // A pause is also wanted if the next step has begun.
-    ...{ revision, step: action.verb === 'pause' ? undefined : step, ...action },
-    unlessFailed: hasFailed ? undefined : action.unlessFailed,
-  }));
+  // A pause is also wanted if the next step has begun.
+  return actions.map((action) => ({ revision, step: action.verb === 'pause' ? undefined : step, ...action }));
 }
 
 const hasFailedStepHook = ({ pause }: OpenRollout): boolean => pause?.reason === 'PausedByStepBasedHook';
@@ -63,13 +60,8 @@ function listRepairs(rollout: Rollout): Action[] {
   return [retry, { verb: 'skip', label: 'Skip pod hooks', consequence }];
 }
 
-function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout): Action[] {
-  const skip = (label: string, consequence: string): Action => ({
-    verb: 'skip',
-    label,
-    consequence,
-    unlessFailed: true,
-  });
+function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout, hasFailed: boolean): Action[] {
+  const skip = (label: string, consequence: string): Action => ({ verb: 'skip', label, consequence });
   switch (pause?.reason) {
     case undefined:
     case 'PausedByPrewarm':
@@ -83,8 +75,9 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout)
     case 'PausedByRelease':
       return [skip('Skip the Release', "The rollout continues without the Release's order, windows and checks.")];
     case 'PausedByCanaryPauseStep':
+      if (hasFailed) return [skip('Skip pause', 'The rollout continues although the hook of a pod has failed.')];
       if (pause.until === undefined) return [RESUME];
-      return [{ verb: 'resume', label: 'Resume now', unlessFailed: true }, PAUSE];
+      return [{ verb: 'resume', label: 'Resume now' }, PAUSE];
     case 'PausedByUser':
       // No command overrides `paused` in the spec.
       return workload.spec.updateStrategy?.paused === true ? [] : [RESUME];
@@ -104,7 +97,6 @@ function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed:
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    unlessFailed: true,
     consequence: describe(
       `${hasFailed ? 'A hook has failed. ' : ''}All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
     ),

@@ -123,7 +123,7 @@ const labelsOf = (rollout: Rollout) => listActions(rollout).map(({ label }) => l
 
 test.each([
   ['updating', makeView(), ['Retry pod hooks', 'Skip pod hooks', 'Pause']],
-  ['at a pause', paused('PausedByCanaryPauseStep'), ['Retry pod hooks', 'Resume']],
+  ['at a pause', paused('PausedByCanaryPauseStep'), ['Retry pod hooks', 'Skip pause']],
   ['in a step hook', makeView({ hookRun: 'run' }), ['Retry pod hooks', 'Pause', 'Skip hook']],
 ])('while %s, a failed pod hook is skipped only if skip would mean that hook', (_, view, labels) => {
   expect(labelsOf(rolloutOf(view, { ...ROLLOUT_DUE, ...gateFailed }))).toEqual([...labels, 'Promote', 'Abort']);

@@ -9,7 +9,6 @@ spec:
   reason: no players connected
   step: 1
   revision: lobby-7d9f
-  unlessFailed: false
   pod: lobby-x7k2p
   notAfter: "2026-01-01T10:01:00Z"
 status:
