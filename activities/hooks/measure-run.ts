@@ -328,7 +328,15 @@ export function measuredRun(run: HookRun): MeasuredRun {
   const unverifiedArguments = annotations?.[UNVERIFIED_ARGUMENTS_ANNOTATION]?.split(',');
   const type = getLifecycleHookType(run);
   const stop = (type === 'predelete' || type === 'preinplace') && { waitingSinceMs: waitingSinceMsOf(run) };
-  return { namespace, name, uid, podUid: labels?.[POD_UID_LABEL], unverifiedArguments, ...stop };
+  return {
+    namespace,
+    name,
+    uid,
+    podUid: labels?.[POD_UID_LABEL],
+    unverifiedArguments,
+    metadata: run.metadata,
+    ...stop,
+  };
 }
 
 function hasJobs({ spec }: HookRun): boolean {

@@ -2,10 +2,12 @@
 
 import { type Assessment, evaluateConditions } from '../../core/hooks/condition.ts';
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
+import { resolveMetricRules } from '../../core/hooks/metric-defaults.ts';
 import type { FinishedMeasurement, RunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { TemplateError } from '../../core/hooks/template.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { readLiveArguments } from './live-arguments.ts';
 import { callProvider } from './providers/registry.ts';
 import { type ProviderContext, ProviderError, type ProviderPorts, type ProviderResult } from './providers/types.ts';
 import { ForeignArgumentError, verifyArguments } from './providers/verify-arguments.ts';
@@ -20,6 +22,8 @@ export type MeasurementInput = Pick<ProviderContext, 'run' | 'args' | 'number' |
 /** Limits the stored value. Conditions see the full value. */
 const MAX_VALUE_LENGTH = 1024;
 const MAX_MESSAGE_LENGTH = 512;
+/** A postponed measurement is not counted, and is tried again after its interval or after this time. */
+const MAX_POSTPONEMENT_MS = 10_000;
 
 /**
  * Measures a metric. An internal error becomes an Error measurement, which counts against this metric only.
@@ -79,10 +83,16 @@ async function measure(
   };
 }
 
-async function tryProvider({ provider }: Metric, context: ProviderContext): Promise<ProviderResult> {
+async function tryProvider(metric: Metric, context: ProviderContext): Promise<ProviderResult> {
+  const { provider } = metric;
+  const againInMs = Math.min(resolveMetricRules(metric).intervalMs, MAX_POSTPONEMENT_MS);
   try {
     await verifyArguments(provider, context);
-    return await callProvider(provider, context);
+    const live = await readLiveArguments(provider, context);
+    if ('waitsFor' in live) return { pending: `is waiting for ${live.waitsFor}`, againInMs };
+    const result = await callProvider(provider, { ...context, args: live.args });
+    const isTooEarly = live.isPartial && 'phase' in result && result.phase === 'Inconclusive';
+    return isTooEarly ? { pending: 'is waiting for data from the pods of the new version', againInMs } : result;
   } catch (error) {
     if (error instanceof ProviderError) return { phase: 'Error', message: error.describe() };
     if (error instanceof TemplateError) return { phase: 'Error', message: error.message };

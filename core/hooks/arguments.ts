@@ -1,6 +1,7 @@
 /** Resolves the arguments of a HookRun from its template, its hook step, and the pod or the rollout. */
 
 import type { HookArgument } from '../../crds/hook-template.ts';
+import { isLiveSetting, LIVE_ARGUMENT_SAMPLES } from './live-arguments.ts';
 
 /** An argument with a value. */
 export interface GivenArgument {
@@ -35,14 +36,14 @@ export function resolveArguments(
   const values = new Map<string, string | undefined>(declared.map(({ name, value }) => [name, value]));
   const dropped: string[] = [];
   for (const { name, value } of [...given, ...builtIns]) {
-    if (values.has(name) || isBuiltInArgument(name)) values.set(name, value);
+    if (values.has(name) || isBuiltInArgument(name) || isLiveSetting(name)) values.set(name, value);
     else if (!dropped.includes(name)) dropped.push(name);
   }
   const args: GivenArgument[] = [];
   const unresolved: string[] = [];
   for (const [name, value] of values) {
-    if (value === undefined) unresolved.push(name);
-    else args.push({ name, value });
+    if (value !== undefined) args.push({ name, value });
+    else if (!LIVE_ARGUMENT_SAMPLES.has(name)) unresolved.push(name);
   }
   return unresolved.length > 0 ? { resolved: false, unresolved, dropped } : { resolved: true, args, dropped };
 }

@@ -12,6 +12,7 @@ import { parseDurationMs } from './duration.ts';
 import { parseExpression } from './expression/parser.ts';
 import { type ArgumentContext, type HookProblem, type ReportHookProblem, reportParseError } from './field-errors.ts';
 import { describeInternalError } from './internal-error.ts';
+import { LIVE_ARGUMENT_SAMPLES } from './live-arguments.ts';
 import { checkPolicy, type ProviderPolicy } from './provider-policy.ts';
 import { checkProvider } from './provider-validation.ts';
 import { argumentNames, templateRenderer } from './template.ts';
@@ -21,7 +22,7 @@ const MAX_DURATION_MS = 8760 * 3_600_000;
 
 /** Arguments may lack values, but every tag must reference a declared or built-in argument. */
 export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
-  const declared = new Set((spec.args ?? []).map(({ name }) => name));
+  const declared = new Set([...LIVE_ARGUMENT_SAMPLES.keys(), ...(spec.args ?? []).map(({ name }) => name)]);
   return collectProblems((report) => {
     const fill = (path: string, text: string) => {
       const names = argumentNames(text);
@@ -35,7 +36,7 @@ export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
 
 /** Unlike in a template, every argument must have a value, and the policy must permit every provider. */
 export function validateHookRun(spec: HookRunSpec, policy: ProviderPolicy = {}, namespace = ''): HookProblem[] {
-  const args = argumentMap(spec.args);
+  const args = new Map([...LIVE_ARGUMENT_SAMPLES, ...argumentMap(spec.args)]);
   return collectProblems((report) => {
     for (const [index, { name, value }] of (spec.args ?? []).entries()) {
       if (value === undefined) report(`spec.args[${index}].value`, `The argument ${name} has no value.`);

@@ -98,6 +98,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     const { spec } = await web.hasRun(1, 'Running');
     const [stable, canary] = [await web.labelOf('web:1'), await web.labelOf('web:2')];
     expect(Object.fromEntries(spec.args!.map(({ name, value }) => [name, value]))).toEqual({
+      MinWindow: '1s',
       WorkloadName: web.name,
       WorkloadNamespace: 'default',
       StableRevision: stable,

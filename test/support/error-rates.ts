@@ -27,19 +27,23 @@ export async function serveErrorRates({ targetsPath }: Devstack) {
 }
 
 const SELECTOR = 'workload="{{ args.WorkloadNamespace }}/{{ args.WorkloadName }}",revision="{{ args.CanaryRevision }}"';
+/** A revision without a rate counts as healthy only while Prometheus reaches the server. */
+const QUERY = `max(error_rate{${SELECTOR}}) or 0 * max(up{job="targets"} == 1)`;
 
 export const errorRateTemplate = ({ env }: Devstack) => ({
   apiVersion: 'tkex.tencent.com/v1alpha1',
   kind: 'HookTemplate',
   metadata: { name: 'error-rate' },
   spec: {
+    args: [{ name: 'MinWindow', value: '1s' }],
     metrics: [
       {
         name: 'errors',
         interval: '1s',
         failureLimit: 1,
+        inconclusiveLimit: 60,
         successCondition: 'result[0] < 0.05',
-        provider: { prometheus: { address: env.PROMETHEUS_URL, query: `max(error_rate{${SELECTOR}}) or vector(0)` } },
+        provider: { prometheus: { address: env.PROMETHEUS_URL, query: QUERY } },
       },
     ],
   },

@@ -1,7 +1,7 @@
 /** Types shared by the metric providers. */
 import type { Value } from '../../../core/hooks/expression/syntax.ts';
 import type { ProviderPolicy } from '../../../core/hooks/provider-policy.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
 import type { Dialect } from '../../../crds/metric.ts';
 import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -53,6 +53,8 @@ export interface MeasuredRun {
   waitingSinceMs?: number;
   /** The addresses and namespaces that the editor of a workload has set. */
   unverifiedArguments?: readonly string[];
+  /** Leads to the canary's pods, if the run belongs to a rollout. */
+  metadata?: ObjectMeta;
 }
 
 /** Reads Secrets in the run's namespace and redacts their values from the measurement's output. */

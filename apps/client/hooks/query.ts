@@ -2,6 +2,7 @@
  * Says what a metric queries. Pages get pasted into chats, so this leaves out each place where people write
  * credentials: a URL's user and query string, headers, bodies and the arguments of a command.
  */
+import { LIVE_ARGUMENT_SAMPLES } from '../../../core/hooks/live-arguments.ts';
 import { promql } from '../../../core/hooks/places/promql.ts';
 import { httpUrl } from '../../../core/hooks/places/url.ts';
 import { type Renderer, TemplateError, templateRenderer } from '../../../core/hooks/template.ts';
@@ -17,7 +18,13 @@ const MAX_LENGTH = 1_000;
 export function describeQuery({ spec }: Pick<HookRun, 'spec'>, { provider }: Pick<Metric, 'provider'>): string {
   const args = new Map((spec.args ?? []).flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]])));
   try {
-    const text = describeProvider(provider, templateRenderer(args), args);
+    const render = templateRenderer(args);
+    // These have another value at each measurement.
+    const showLive = (tag: string, name: string): string =>
+      LIVE_ARGUMENT_SAMPLES.has(name) && !args.has(name) ? `$${name}` : tag;
+    const renderOwn: Renderer = (field, syntax) =>
+      render(field.replace(/\{\{\s*args\.(\w+)\s*\}\}/g, showLive), syntax);
+    const text = describeProvider(provider, renderOwn, args);
     return truncateText(printable(text).replace(/\s+/g, ' '), MAX_LENGTH);
   } catch (error) {
     if (error instanceof TemplateError) return 'nothing, because an {{ args.NAME }} tag cannot be filled in';
