@@ -67,8 +67,6 @@ export const WRITE_PAUSED_ANNOTATION = 'holdfast.dev/write-paused';
 export const PAUSED_AT_ANNOTATION = 'holdfast.dev/paused-at';
 /** On a ControllerRevision: the summary of its finished rollout. */
 export const ROLLOUT_SUMMARY_ANNOTATION = 'holdfast.dev/rollout';
-/** On a ControllerRevision that had several rollouts: the stable revision that it first replaced. */
-export const FIRST_REPLACED_ANNOTATION = 'holdfast.dev/first-replaced';
 /** On a ControllerRevision: its workload's kind. Prevents adoption by a same-named workload of the other kind. */
 export const REVISION_KIND_ANNOTATION = 'holdfast.dev/kind';
 

@@ -54,8 +54,8 @@ const canaryShape = z.object({
     })
     .optional()
     .describe(
-      'Skips the steps for a return to a revision that completed recently and is still in the history. By ' +
-        'default only a return to the stable revision skips them.',
+      'Widens what counts as a rollback, which runs no steps and is never aborted automatically. By default that ' +
+        'is a return to the stable revision, or to the one before it.',
     ),
   skipStepsOnRestart: z
     .boolean()

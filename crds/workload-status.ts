@@ -190,6 +190,13 @@ export const workloadStatusFields = {
     .max(253)
     .optional()
     .describe('Name of the stable ControllerRevision: the last one whose rollout completed.'),
+  previousRevisions: z
+    .array(z.string().max(253))
+    .optional()
+    .describe(
+      'The revisions that were stable before `currentRevision`, the latest first, without those that were rolled ' +
+        'back. A return to the first is a rollback, and runs no steps.',
+    ),
   updateRevision: z
     .string()
     .max(253)

@@ -3,9 +3,9 @@
  * retention.
  */
 
-import { replacedRevisionOf, summaryText } from '../../core/rollout/summary.ts';
+import { summaryText } from '../../core/rollout/summary.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { FIRST_REPLACED_ANNOTATION, ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
+import { ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
@@ -23,12 +23,7 @@ export async function closeRollout(
   try {
     const revision = await client.get(controllerRevisions, ref, { signal });
     if (!isControlledBy(revision, { namespace: key.namespace, uid })) return;
-    // The summary that is overwritten may be the only evidence, for `rollbackWindow`, that a first revision was stable.
-    const replaced = revision.metadata.annotations?.[FIRST_REPLACED_ANNOTATION] ?? replacedRevisionOf(revision);
-    const annotations = {
-      [ROLLOUT_SUMMARY_ANNOTATION]: summaryText(result),
-      ...(replaced && { [FIRST_REPLACED_ANNOTATION]: replaced }),
-    };
+    const annotations = { [ROLLOUT_SUMMARY_ANNOTATION]: summaryText(result) };
     // An earlier attempt may have written the summary and lost the response.
     if (revision.metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] === summaryText(result)) return;
     const patch = mergePatch({ uid: revision.metadata.uid }, { metadata: { annotations } });

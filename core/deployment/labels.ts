@@ -2,8 +2,17 @@
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { hasCanaryAnnotation } from './forms.ts';
 import { HELD_LABEL, type Held, heldLabels, isHeldAsStable, NOT_HELD, STABLE_VALUES } from './held.ts';
-import { isActive, OUTCOME_LABEL, type Outcome, outcomeOf, sizeOf } from './replica-sets.ts';
+import {
+  HASH_LABEL,
+  isActive,
+  OUTCOME_LABEL,
+  type Outcome,
+  outcomeOf,
+  PREVIOUS_LABEL,
+  sizeOf,
+} from './replica-sets.ts';
 import { isAborted, isCompleted, readRecord } from './rollout-record.ts';
+import { readDeploymentHistory } from './skip-steps.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { DeploymentAction, KeyChanges, ReplicaSetUpdate } from './types.ts';
 
@@ -28,7 +37,7 @@ export function planLabels(snapshot: Snapshot): DeploymentAction | undefined {
   if (stableName === undefined && record === undefined && snapshot.form === 'annotation') return undefined;
   const updates = sets
     .map((set) => {
-      const outcome = { [OUTCOME_LABEL]: findOutcome(snapshot, set) ?? null };
+      const outcome = { [OUTCOME_LABEL]: findOutcome(snapshot, set) ?? null, ...previousLabelFor(snapshot, set) };
       return { set, labels: { ...heldLabelsFor(snapshot, set, sizeOf(set)), ...outcome } };
     })
     .filter(({ set, labels }) => differs(set.metadata.labels, labels))
@@ -42,6 +51,16 @@ function rankOf({ set, labels }: ReplicaSetUpdate): number {
   return isHeldAsStable(set) ? 2 : 0;
 }
 
+/** Written with the outcome of the rollout that makes the ReplicaSet stable. */
+function previousLabelFor({ deployment, sets, stableName }: Snapshot, { metadata: { name } }: ReplicaSet): KeyChanges {
+  const { from, to } = readRecord(deployment) ?? {};
+  if (name !== stableName || name !== to || from === to || !hasCanaryAnnotation(deployment)) return {};
+  const [previous] = readDeploymentHistory(deployment, sets, name).previous;
+  return {
+    [PREVIOUS_LABEL]: sets.find(({ metadata }) => metadata.name === previous)?.metadata.labels?.[HASH_LABEL] ?? '',
+  };
+}
+
 function findOutcome({ deployment, record, isRecordNew, stableName }: Snapshot, set: ReplicaSet): Outcome | undefined {
   const { name } = set.metadata;
   const current = outcomeOf(set);
@@ -50,7 +69,7 @@ function findOutcome({ deployment, record, isRecordNew, stableName }: Snapshot, 
   // In replace mode, this saves a write in each rollout of a Deployment that has no canary.
   if (name === stableName && !isUnproven) return hasCanaryAnnotation(deployment) ? 'Completed' : undefined;
   if ([stored, record].some((each) => each?.to === name && isAborted(each))) return 'Aborted';
-  // `rollbackWindow` needs to know that the revision has completed before.
+  // A rollback needs to know that the revision has completed before.
   if (name === record?.to) return current === 'Completed' ? current : undefined;
   if (isRecordNew && name === stored?.to) return record?.rolledBack ? 'RolledBack' : 'Superseded';
   return current;

@@ -122,9 +122,9 @@ describe('a new rollout', () => {
   }
 
   test.each([
-    [1, 4, 'rollbackWindow'],
+    [1, 4, 'rollback'],
     [1, 2, undefined],
-    [2, 2, 'rollbackWindow'],
+    [2, 2, 'rollback'],
     [2, 1, undefined],
     [9, 3, undefined],
     [9, 6, undefined],

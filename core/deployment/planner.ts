@@ -22,7 +22,7 @@ import { differs, planLabels } from './labels.ts';
 import { isComplete } from './native-status.ts';
 import { findAnnotationChanges } from './new-replica-set.ts';
 import { isPausedForm } from './old-formats.ts';
-import { isActive, OUTCOME_LABEL, sizeOf } from './replica-sets.ts';
+import { isActive, OUTCOME_LABEL, PREVIOUS_LABEL, sizeOf } from './replica-sets.ts';
 import { isCompleted, readRecord, withRecord } from './rollout-record.ts';
 import { type RolloutSignal, specKeyOf } from './rollout-spec.ts';
 import { OWN_CONDITIONS } from './rollout-status.ts';
@@ -34,7 +34,7 @@ import { isBackAtRest } from './traffic/sizes.ts';
 import { planTrafficWrite } from './traffic/writes.ts';
 import type { DeploymentAction, DeploymentInput, DeploymentPlan, KeyChanges, TrafficAction } from './types.ts';
 
-const LABELS: KeyChanges = { ...NOT_HELD, [OUTCOME_LABEL]: null };
+const LABELS: KeyChanges = { ...NOT_HELD, [OUTCOME_LABEL]: null, [PREVIOUS_LABEL]: null };
 /** Otherwise `kubectl rollout undo` would opt the Deployment in again. */
 const ANNOTATIONS: KeyChanges = { [CANARY_ANNOTATION]: null };
 

@@ -19,6 +19,9 @@ export type Outcome = (typeof OUTCOMES)[number];
 export const outcomeOf = ({ metadata }: ReplicaSet): Outcome | undefined =>
   OUTCOMES.find((outcome) => outcome === metadata.labels?.[OUTCOME_LABEL]);
 
+/** The hash of the ReplicaSet that a rollback from this one returns to. Empty if there is none. */
+export const PREVIOUS_LABEL = 'holdfast.dev/previous';
+
 const MAX_INT64 = 2n ** 63n - 1n;
 
 /** The size that a ReplicaSet should have. */
@@ -44,6 +47,10 @@ export function parseRevision(text: string): bigint | undefined {
 /** 0 if the annotation is missing or malformed. */
 export const revisionOf = ({ metadata }: KubernetesObject): bigint =>
   parseRevision(metadata.annotations?.[REVISION_ANNOTATION] ?? '') ?? 0n;
+
+/** A ReplicaSet that is used again gets the highest number, and keeps its earlier ones in an annotation. */
+export const numbersOf = (set: ReplicaSet): number[] =>
+  [...(set.metadata.annotations?.[REVISION_HISTORY_ANNOTATION]?.split(',') ?? []), revisionOf(set)].map(Number);
 
 /** Reads `DESIRED_ANNOTATION` or `MAX_ANNOTATION`. Undefined if it is missing or malformed. */
 export function countAnnotationOf({ metadata }: ReplicaSet, key: string): number | undefined {

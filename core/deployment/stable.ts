@@ -3,6 +3,7 @@
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
 import { isUndoing } from '../rollout/release-gate.ts';
+import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
 import { findHeldStable, isHeldAs } from './held.ts';
 import { availableOf, isActive, lowestRevisionFirst, revisionOf, sizeOf, sumOf } from './replica-sets.ts';
 import type { RolloutRecord } from './rollout-record.ts';
@@ -31,7 +32,7 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   const idle = all.isMember ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
   const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets) ?? idle;
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
-  const record = { from, to, rolledBack: (previous?.from ?? held?.metadata.name) === to, spec: '' };
+  const record = { from, to, rolledBack: from === to && (previous?.from ?? held?.metadata.name) === to, spec: '' };
   const wasAborted = usesLabels && previous === undefined && from !== to && isHeldAs(newSet, 'aborted');
   if (wasAborted) return { ...record, startsAborted: true };
   return all.isMember ? withGateFacts(record, previous, oldSets.filter(isActive)) : record;
@@ -60,6 +61,7 @@ const findOldestActive = (sets: ReplicaSet[]): ReplicaSet | undefined =>
 function findStable({ sets, newSet }: ReplicaSets, previous: RolloutRecord | undefined): ReplicaSet | undefined {
   const [from, to] = [previous?.from, previous?.to].map((name) => sets.find(({ metadata }) => metadata.name === name));
   const view = previous?.last?.view;
+  if (isRollbackUnderWay(view) && to !== undefined) return to;
   const hasPassed =
     view !== undefined &&
     view.phase !== 'Aborted' &&

@@ -34,6 +34,7 @@ export function createRolloutState(start: RolloutStart, nowMs: number): RolloutS
 }
 
 export const SKIP_REASONS: Record<SkipReason, string> = {
+  rollback: 'this is a rollback to a revision that has completed',
   rollbackWindow: 'the revision completed recently',
   skipStepsOnRestart: 'the template differs only in the restart annotation',
 };

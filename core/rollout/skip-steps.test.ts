@@ -5,7 +5,7 @@ import type { Step } from './types.ts';
 
 const STEPS: Step[] = [{ partition: 4 }, { pause: {} }];
 const ALL_PODS = { revision: 'lobby-new', partition: 0, paused: false };
-const skipping = () => new RolloutScenario(STEPS, { skipReason: 'rollbackWindow' });
+const skipping = () => new RolloutScenario(STEPS, { skipReason: 'rollback' });
 
 test('a rollout that skips its steps updates all pods, and logs why', () => {
   const rollout = skipping();
@@ -13,7 +13,7 @@ test('a rollout that skips its steps updates all pods, and logs why', () => {
   expect(rollout.reach().result?.steps[0]).toMatchObject({
     what: 'all steps',
     outcome: 'skipped',
-    by: 'rollbackWindow',
+    by: 'rollback',
   });
 });
 

@@ -1,27 +1,56 @@
-/** Decides whether `rollbackWindow` or `skipStepsOnRestart` lets a new rollout skip its steps. */
+/** Decides whether a new rollout is a rollback or a restart, and so skips its steps. */
 import type { Canary } from '../../crds/canary.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../pods/in-place/diff.ts';
-import type { SkipReason } from './types.ts';
+import type { RolloutView, SkipReason } from './types.ts';
 
-/** What each kind knows about the target of a rollout. */
-export interface SkipEvidence {
-  templates: { stable: PodTemplateSpec; update: PodTemplateSpec };
+export interface StableHistory {
+  stable: string;
+  /** The revisions that were stable before it, the latest first. Those that a rollback has left are not among them. */
+  previous: readonly string[];
+  /** Lacks the revisions that have been deleted. */
+  templates: ReadonlyMap<string, PodTemplateSpec>;
   isEqual(left: PodTemplateSpec, right: PodTemplateSpec): boolean;
-  /** 0 for the last revision that completed before the stable one. Undefined if the target did not complete. */
-  completedRank(): number | undefined;
 }
 
-export function findSkipReason(canary: Canary, evidence: SkipEvidence): SkipReason | undefined {
-  const { rollbackWindow, skipStepsOnRestart } = canary;
-  if (rollbackWindow && (evidence.completedRank() ?? Number.POSITIVE_INFINITY) < rollbackWindow.revisions)
-    return 'rollbackWindow';
-  const { stable, update } = evidence.templates;
-  const isRestart = skipStepsOnRestart && evidence.isEqual(withoutRestart(stable), withoutRestart(update));
+export function findSkipReason(canary: Canary, history: StableHistory, target: string): SkipReason | undefined {
+  if (target === history.stable) return undefined;
+  const index = findPrevious(history, target);
+  const between = history.previous.slice(0, Math.max(0, index));
+  const versions = between.filter((name, at) => !isSameVersion(history, name, between[at - 1] ?? history.stable));
+  if (index >= 0 && versions.length < (canary.rollbackWindow?.revisions ?? 1)) return 'rollback';
+  const isRestart = canary.skipStepsOnRestart && isSameVersion(history, history.stable, target);
   return isRestart ? 'skipStepsOnRestart' : undefined;
 }
 
+/** What `previous` is once `next` has become stable. A return drops every revision that it passes. */
+export function previousAfter(history: StableHistory, next: string): string[] {
+  const { stable, previous } = history;
+  if (next === stable) return [...previous];
+  const index = findPrevious(history, next);
+  return index < 0 ? [stable, ...previous] : previous.slice(index + 1);
+}
+
+/** If another template interrupts such a rollback, its target becomes stable. No later abort then undoes it. */
+export const isRollbackUnderWay = (view: RolloutView | null | undefined): boolean =>
+  view?.skipReason === 'rollback' &&
+  view.phase !== 'Aborted' &&
+  (view.release?.gate !== 'Waiting' || view.release.isWithdrawn === true);
+
+/** A revert in Git keeps the annotation of a restart in between, so its template is that of no earlier revision. */
+function findPrevious(history: StableHistory, target: string): number {
+  const { stable, previous } = history;
+  if (previous.includes(target) || isSameVersion(history, stable, target)) return previous.indexOf(target);
+  return previous.findIndex((name) => isSameVersion(history, name, target));
+}
+
+function isSameVersion({ templates, isEqual }: StableHistory, ...names: [string, string]): boolean {
+  const [left, right] = names.map((name) => templates.get(name));
+  return left !== undefined && right !== undefined && isEqual(withoutRestart(left), withoutRestart(right));
+}
+
 function withoutRestart(template: PodTemplateSpec): PodTemplateSpec {
-  const { [RESTARTED_AT]: _, [RESTARTED_IN_PLACE_AT]: _inPlace, ...annotations } = template.metadata?.annotations ?? {};
-  return { ...template, metadata: { ...template.metadata, annotations } };
+  const { [RESTARTED_AT]: at, [RESTARTED_IN_PLACE_AT]: inPlace, ...annotations } = template.metadata?.annotations ?? {};
+  // Comparisons are cached for each object.
+  return (at ?? inPlace) === undefined ? template : { ...template, metadata: { ...template.metadata, annotations } };
 }

@@ -196,6 +196,13 @@ export const currentStep = (state: RolloutState): Step | undefined => state.step
 export const skipsSteps = (state: Pick<RolloutState, 'rolledBack' | 'skipReason'>): boolean =>
   state.rolledBack || state.skipReason !== undefined;
 
+/** To the stable revision, or to one before it. */
+export const isRollback = ({
+  rolledBack,
+  skipReason,
+}: Partial<Pick<RolloutState, 'rolledBack' | 'skipReason'>>): boolean =>
+  rolledBack === true || skipReason === 'rollback' || skipReason === 'rollbackWindow';
+
 /** By `state.hold`, or by a failed background hook. */
 export const isPausedOutsideStep = (state: RolloutState): boolean =>
   state.hold !== undefined || state.background?.failure !== undefined;

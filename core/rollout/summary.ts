@@ -37,9 +37,3 @@ const firstAndLast = <T>(list: T[], kept: number): T[] => [
 /** Undefined if the annotation is absent or malformed. */
 export const readSummary = ({ metadata }: ControllerRevision): RolloutResult | undefined =>
   parseObject(metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION]) as RolloutResult | undefined;
-
-/** The stable revision that the last rollout to this one replaced, if it did. */
-export function replacedRevisionOf(revision: ControllerRevision): string | undefined {
-  const { outcome, fromRevision, toRevision } = readSummary(revision) ?? {};
-  return outcome === 'Completed' && fromRevision !== toRevision ? fromRevision : undefined;
-}

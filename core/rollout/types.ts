@@ -55,8 +55,8 @@ export interface BackgroundRunView {
   hookRun?: string;
 }
 
-/** Why a rollout to a revision other than the stable one runs no steps. */
-export type SkipReason = 'rollbackWindow' | 'skipStepsOnRestart';
+/** Why a rollout to a revision other than the stable one runs no steps. 0.8.0 called a rollback `rollbackWindow`. */
+export type SkipReason = 'rollback' | 'rollbackWindow' | 'skipStepsOnRestart';
 
 export type RolloutPhase = 'Progressing' | 'Paused' | 'Aborted' | 'Completed' | 'RolledBack' | 'Superseded';
 

@@ -1,77 +1,90 @@
 import { describe, expect, test } from 'vitest';
 import type { Canary } from '../../crds/canary.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { RESTARTED_AT } from '../pods/in-place/diff.ts';
-import { FIRST_REPLACED_ANNOTATION, ROLLOUT_SUMMARY_ANNOTATION } from '../well-known-keys.ts';
-import { findWorkloadSkipReason } from './skip-steps.ts';
+import { ROLLOUT_SUMMARY_ANNOTATION } from '../well-known-keys.ts';
+import { findWorkloadSkipReason, readStableHistory } from './skip-steps.ts';
 
-const templateOf = (image: string, annotations?: Record<string, string>): PodTemplateSpec => ({
-  metadata: { annotations },
-  spec: { containers: [{ name: 'game', image }] },
+/** `v2r` is v2 with the annotation of a restart. */
+const NAMES = ['v1', 'v2', 'v3', 'v4', 'v1r', 'v2r'];
+
+const templateOf = (name: string): PodTemplateSpec => ({
+  metadata: name.endsWith('r') ? { annotations: { [RESTARTED_AT]: 'noon' } } : {},
+  spec: { containers: [{ name: 'game', image: name.slice(0, 2) }] },
 });
 
-/** `history` lists the last rollout to each revision after v1, oldest first, as `<from> <to> <outcome>`. */
-function decide(
-  canary: Canary,
-  history: string[],
-  stableRevision: string,
-  updateRevision: string,
-  update?: PodTemplateSpec,
-) {
-  const controllerRevisions = [
-    { metadata: { name: 'v1', creationTimestamp: '2026-01-01T00:00:00Z' } },
-    { metadata: { name: 'untried', creationTimestamp: '2026-01-01T00:00:01Z' } },
-    ...history.map((text, index) => {
-      const [fromRevision, toRevision, outcome, firstReplaced] = text.split(' ');
-      const summary = JSON.stringify({ fromRevision, toRevision, outcome, endedAt: `2026-01-02T0${index}:00:00Z` });
-      const annotations = { [ROLLOUT_SUMMARY_ANNOTATION]: summary, [FIRST_REPLACED_ANNOTATION]: firstReplaced };
-      return { metadata: { name: toRevision, annotations } };
-    }),
-  ] as ControllerRevision[];
-  const revisions = controllerRevisions.map(({ metadata: { name } }, number) => ({
-    name,
-    number,
-    template: (name === updateRevision && update) || templateOf(name),
-  }));
-  const workload = { spec: { updateStrategy: { canary } } } as GameWorkload;
-  return findWorkloadSkipReason({ workload, revisions, controllerRevisions, stableRevision, updateRevision });
+const inputOf = (status: GameWorkloadStatus, stableRevision: string, canary: Canary = {}) => ({
+  workload: { spec: { updateStrategy: { canary } }, status } as GameWorkload,
+  revisions: NAMES.map((name, number) => ({ name, number, template: templateOf(name) })),
+  stableRevision,
+});
+
+/** The input after each of the revisions has been stable in turn. The status does not have the last one yet. */
+function after(stable: string, canary?: Canary) {
+  const [first = '', ...rest] = stable.split(' ');
+  let input = inputOf({}, first, canary);
+  for (const next of rest) {
+    const previousRevisions = [...readStableHistory(input).previous];
+    input = inputOf({ currentRevision: input.stableRevision, previousRevisions, readyReplicas: 1 }, next, canary);
+  }
+  return input;
 }
 
-describe('rollbackWindow', () => {
-  const HISTORY = ['v1 v2 Completed', 'v2 v3 Aborted', 'v2 v4 Completed', 'v4 v5 Superseded', 'v4 v6 Completed'];
-  const skipped = (revisions: number, history = HISTORY, stable = 'v6') =>
-    ['v1', 'v2', 'v3', 'v4', 'v5', 'v6', 'untried'].filter((to) =>
-      decide({ rollbackWindow: { revisions } }, history, stable, to),
-    );
+const listRollbacks = (input: Parameters<typeof readStableHistory>[0]): string =>
+  NAMES.filter((updateRevision) => findWorkloadSkipReason({ ...input, updateRevision }) === 'rollback').join(' ');
 
-  test.each([
-    [1, ['v4']],
-    [2, ['v2', 'v4']],
-    [9, ['v1', 'v2', 'v4']],
-  ])('of %i holds %j', (revisions, names) => {
-    expect(skipped(revisions)).toEqual(names);
-  });
+test.each<[string, number | undefined, string]>([
+  ['v1', undefined, ''],
+  ['v1 v2', undefined, 'v1 v1r'],
+  ['v1 v2 v3 v4', undefined, 'v3'],
+  ['v1 v2 v3 v4', 2, 'v2 v3 v2r'],
+  ['v1 v2 v1', 9, ''],
+  ['v1 v2 v3 v2', undefined, 'v1 v1r'],
+  ['v1 v2 v3 v1', 9, ''],
+  ['v1 v2 v1 v3', 9, 'v1 v1r'],
+  ['v1 v2 v1 v3 v2', undefined, 'v3'],
+  ['v1 v2 v2r', undefined, 'v1 v2 v1r'],
+  ['v1 v2 v2r v1r', 9, ''],
+])('after %s, with the window %s, the rollbacks are to "%s"', (stable, revisions, names) => {
+  expect(listRollbacks(after(stable, revisions ? { rollbackWindow: { revisions } } : {}))).toBe(names);
+});
 
-  test('holds the first revision after the summary that named it is overwritten', () => {
-    expect(skipped(1, ['v2 v3 RolledBack', 'v2 v2 Completed v1'], 'v2')).toEqual(['v1']);
-  });
+test('a revision that was stable without a ready pod or a rollout is no target', () => {
+  const status = { currentRevision: 'v2', updateRevision: 'v2', previousRevisions: ['v1'], readyReplicas: 0 };
+  expect(readStableHistory(inputOf(status, 'v3')).previous).toEqual(['v1']);
+  expect(readStableHistory(inputOf({ ...status, updateRevision: 'v3' }, 'v3')).previous).toEqual(['v2', 'v1']);
+});
 
-  test('holds a stable revision whose rollback was superseded', () => {
-    expect(skipped(1, ['v2 v2 Superseded v1', 'v2 v4 Completed'], 'v4')).toEqual(['v2']);
-  });
+describe('with the history that 0.8.0 stored', () => {
+  /** Each of `summaries` is the last rollout to a revision, as `<from> <to> <outcome> [first replaced]`. */
+  const toRevisions = (summaries: string[]) =>
+    NAMES.map((name, index) => {
+      const fields = summaries.map((text) => text.split(' ')).find(([, to]) => to === name);
+      const [fromRevision, toRevision, outcome, firstReplaced] = fields ?? [];
+      const annotations = fields && {
+        [ROLLOUT_SUMMARY_ANNOTATION]: JSON.stringify({ fromRevision, toRevision, outcome, steps: [] }),
+        'holdfast.dev/first-replaced': firstReplaced,
+      };
+      return { metadata: { name, creationTimestamp: `2026-01-0${index + 1}T00:00:00Z`, annotations } };
+    }) as ControllerRevision[];
 
-  test('is off by default', () => {
-    expect(decide({}, HISTORY, 'v6', 'v4')).toBeUndefined();
+  test.each<[string[], string, string[]]>([
+    [['v1 v2 Completed', 'v2 v3 Aborted', 'v2 v4 Completed'], 'v4', ['v2', 'v1']],
+    [['v1 v2 Completed', 'v2 v1 Completed'], 'v1', []],
+    [['v3 v2 Completed v1', 'v2 v3 Completed'], 'v2', ['v1']],
+    [['v2 v3 RolledBack', 'v2 v2 Completed v1'], 'v2', ['v1']],
+    [[], 'v2', []],
+  ])('%j says that before %s came %j', (summaries, stable, previous) => {
+    const input = { ...inputOf({ currentRevision: stable }, stable), controllerRevisions: toRevisions(summaries) };
+    expect(readStableHistory(input).previous).toEqual(previous);
   });
 });
 
-test.each<[Canary, string, Record<string, string>, string | undefined]>([
-  [{ skipStepsOnRestart: true }, 'v1', {}, 'skipStepsOnRestart'],
-  [{ skipStepsOnRestart: true }, 'v2', {}, undefined],
-  [{ skipStepsOnRestart: true }, 'v1', { checksum: 'a' }, undefined],
-  [{}, 'v1', {}, undefined],
-])('with %o, a restart of v1 with the image %s and %o gives %s', (canary, image, annotations, reason) => {
-  const update = templateOf(image, { [RESTARTED_AT]: 'now', ...annotations });
-  expect(decide(canary, [], 'v1', 'untried', update)).toBe(reason);
+test.each<[Canary, string, string | undefined]>([
+  [{ skipStepsOnRestart: true }, 'v1r', 'skipStepsOnRestart'],
+  [{ skipStepsOnRestart: true }, 'v2r', undefined],
+  [{}, 'v1r', undefined],
+])('with %o, the rollout from v1 to %s skips its steps because of %s', (canary, updateRevision, reason) => {
+  expect(findWorkloadSkipReason({ ...after('v1', canary), updateRevision })).toBe(reason);
 });

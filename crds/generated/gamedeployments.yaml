@@ -931,7 +931,7 @@ spec:
                           description: Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than `minReadySeconds`. A rollback is never aborted. Defaults to false.
                           type: boolean
                         rollbackWindow:
-                          description: Skips the steps for a return to a revision that completed recently and is still in the history. By default only a return to the stable revision skips them.
+                          description: Widens what counts as a rollback, which runs no steps and is never aborted automatically. By default that is a return to the stable revision, or to the one before it.
                           type: object
                           required:
                             - revisions
@@ -1250,6 +1250,12 @@ spec:
                   description: "Name of the stable ControllerRevision: the last one whose rollout completed."
                   type: string
                   maxLength: 253
+                previousRevisions:
+                  description: The revisions that were stable before `currentRevision`, the latest first, without those that were rolled back. A return to the first is a rollback, and runs no steps.
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 253
                 updateRevision:
                   description: Name of the ControllerRevision for the current `spec.template`.
                   type: string

@@ -9,6 +9,7 @@ import {
   type RolloutPreview,
   type WaitReason,
 } from '../../../core/preview/types.ts';
+import { isRollback } from '../../../core/rollout/state.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import type { ObjectPlan } from '../../client/plan/types.ts';
 import { count, describeAdmission, describeChecks, type Row, type Section, underLabel } from './text.ts';
@@ -132,12 +133,12 @@ function labelOf(steps: PreviewStep[], position: number): string {
   return position === 0 ? 'first' : 'then';
 }
 
-const SKIP_REASONS = { rollbackWindow: 'it is within rollbackWindow', skipStepsOnRestart: 'it is only a restart' };
-
 function describeRollout(rollout: RolloutPreview): string[] {
   const { state, fromRevision: from, toRevision: to, supersedes, skipReason, backgroundHook } = rollout;
   const first = {
-    starts: `from ${from} to ${to}${skipReason ? `, without steps because ${SKIP_REASONS[skipReason]}` : ''}`,
+    starts: isRollback({ skipReason })
+      ? `rolls back from ${from} to ${to}, without steps`
+      : `from ${from} to ${to}${skipReason ? ', without steps because it is only a restart' : ''}`,
     rollsBack: `returns to the stable revision ${to}, without steps`,
     continues: `continues from ${from} to ${to}`,
     staysAborted: `to ${to} stays aborted, so pods keep or return to ${from}`,

@@ -17,6 +17,7 @@ import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
+import { readStableHistory } from '../skip-steps.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
@@ -64,6 +65,9 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     consumedResume: mergeConsumedResumes(input),
     ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
   });
+  const previousRevisions = [...readStableHistory(input.planInput).previous];
+  // An emptied list stays, because a missing one is derived from the rollouts' summaries.
+  if (previousRevisions.length > 0 || previous.previousRevisions) status.previousRevisions = previousRevisions;
   const described = withWaiting(workload, status, (condition) => computeWaitDetails(assessment, condition));
   return withAttention(workload, described, nowMs, input.plan.trouble);
 }

@@ -1,6 +1,8 @@
 /** Judges a simulation by its objects and by what the gateway really serves. It uses nothing of the traffic planner. */
+
 import { availableOf, HASH_LABEL, isActive, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import { isCompleted, type RolloutRecord } from '../../../core/deployment/rollout-record.ts';
+import { isRollbackUnderWay } from '../../../core/rollout/skip-steps.ts';
 import type { RolloutState } from '../../../core/rollout/state.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
@@ -78,6 +80,9 @@ export class Invariants {
       // Holdfast trusts an accepted route at rest. A gateway that was silent for a whole hand-over may not have followed it.
       if (record === undefined) this.#isGatewayLate = Math.max(...this.#gateway.weights) > 0;
       if (record !== undefined && isCompleted(record)) this.#followRevert(record);
+      // A rollback that another template interrupts has made its target stable.
+      if (isRollbackUnderWay(record?.last?.view) && !isCompleted(record) && cluster.record?.to !== record?.to)
+        this.#stable = this.#named(record?.to)!;
       // Without pods, the replace mode has no stable revision to keep.
       if (cluster.mode === 'replace' && active.length === 0 && record?.from === record?.to)
         this.#stable = this.#named(cluster.record?.from) ?? cluster.sets.find(isActive) ?? this.#stable;
