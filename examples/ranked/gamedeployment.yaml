@@ -18,7 +18,7 @@ spec:
       backgroundHook: # measures the new pods until the rollout ends
         templateName: ranked-crashes
         args:
-          - { name: minutes, value: "5" }
+          - { name: MaxWindow, value: 10m }
         fromStep: 0
         onFailure: abort # revert the pods as soon as it fails
         activeDeadlineSeconds: 604800 # a rollout that stays open for a week counts as failed

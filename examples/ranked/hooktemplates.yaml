@@ -59,8 +59,6 @@ kind: HookTemplate
 metadata:
   name: ranked-crashes
 spec:
-  args:
-    - name: minutes
   metrics:
     - name: crashes
       interval: 30s
@@ -68,5 +66,5 @@ spec:
       successCondition: asInt(result) == 0
       provider:
         web:
-          url: http://metrics.example/ranked/crashes?revision={{ args.CanaryRevision }}&minutes={{ args.minutes }}
+          url: http://metrics.example/ranked/crashes?pods={{ args.CanaryPods }}&from={{ args.From }}
           jsonPath: "{$.count}"

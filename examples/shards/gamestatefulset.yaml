@@ -26,7 +26,7 @@ spec:
       backgroundHook: # measures the new pods until the rollout ends
         templateName: shards-crashes
         args:
-          - { name: minutes, value: "5" }
+          - { name: MaxWindow, value: 10m }
         fromStep: 0
         onFailure: pause # the default: stop updating, and wait for a command
         activeDeadlineSeconds: 604800 # a rollout that stays open for a week counts as failed

@@ -61,8 +61,6 @@ kind: HookTemplate
 metadata:
   name: shards-crashes
 spec:
-  args:
-    - name: minutes
   metrics:
     - name: crashes
       interval: 30s
@@ -70,5 +68,5 @@ spec:
       successCondition: asInt(result) == 0
       provider:
         web:
-          url: http://metrics.example/shards/crashes?revision={{ args.CanaryRevision }}&minutes={{ args.minutes }}
+          url: http://metrics.example/shards/crashes?pods={{ args.CanaryPods }}&from={{ args.From }}
           jsonPath: "{$.count}"

@@ -18,7 +18,8 @@ import { type OperatorFixture, useOperator } from '../support/operator.ts';
 export type RealNodes = OperatorFixture;
 
 /** `prepare` replaces `install` and `controller`, for flags that depend on the stack. */
-type RealNodesOptions = OperatorFlags & Pick<OperatorOptions, 'realNodes' | 'strict' | 'kubernetes' | 'prepare'>;
+type RealNodesOptions = OperatorFlags &
+  Pick<OperatorOptions, 'realNodes' | 'strict' | 'kubernetes' | 'components' | 'prepare'>;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
 export function useRealNodes({ install, controller, ...overrides }: RealNodesOptions = {}): RealNodes {

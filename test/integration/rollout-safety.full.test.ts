@@ -10,6 +10,7 @@ import { type ErrorRates, errorRateTemplate, serveErrorRates } from '../support/
 import { eventually } from '../support/eventually.ts';
 import { aDeployment, rolling } from '../support/fixtures/deployments.ts';
 import { useOperator } from '../support/operator.ts';
+import { startReceiver } from '../support/webhook-receiver.ts';
 
 const PAUSE = [{ partition: 2, pause: {} }];
 const BROKEN = 'web:404';
@@ -52,6 +53,7 @@ async function create(kind: RolloutKind, purpose: string, canary: Canary, fields
       ({ metadata }) => metadata.ownerReferences?.[0]?.name === name,
     );
   const workload = {
+    listPods,
     send: (command: string) => operator.holdfast(command, target),
     setImage: (image: string) => operator.setImage(target, image),
     patchTemplate: (template: object) =>
@@ -183,3 +185,23 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await web.hasPods('web:1', 'web:1', 'web:1');
   });
 });
+
+test.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as const)(
+  "%s: a step hook gets the names of the canary's pods",
+  async (kind) => {
+    const receiver = await startReceiver();
+    const templateName = `names-${kind.toLowerCase()}`;
+    const provider = {
+      web: { url: receiver.url, method: 'POST', body: '{{ args.CanaryPods }}', expectedStatuses: [200] },
+    };
+    const spec = { metrics: [{ name: 'names', provider }] };
+    await operator.apply({ ...errorRateTemplate(operator.stack), metadata: { name: templateName }, spec });
+    const hook = { templateName, args: [{ name: 'MinWindow', value: '2s' }] };
+    const web = await create(kind, 'names', { steps: [{ canaryReplicas: 2, hook, pause: {} }] });
+    await web.setImage('web:2');
+    await web.hasRun(1, 'Successful');
+    const updated = (await web.listPods()).filter((pod) => pod.spec.containers[0]?.image === 'web:2');
+    expect(updated).toHaveLength(2);
+    expect(receiver.requests.map(({ body }) => body)).toEqual([updated.map(({ metadata }) => metadata.name).join('|')]);
+  },
+);

@@ -12,7 +12,11 @@ const TAG = /\{\{ *args\.(\S+?) *\}\}/g;
 const BUILT_INS: Record<string, string> = {
   PodIP: '10.244.1.7',
   PodName: 'lobby-x7k2p',
-  CanaryRevision: 'lobby-67864c6f65',
+  WorkloadNamespace: 'games',
+  CanaryPods: 'lobby-x7k2p',
+  Window: '95s',
+  From: '1798761505',
+  Now: '1798761600',
   StageName: 'eu-west',
 };
 

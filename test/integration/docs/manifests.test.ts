@@ -27,6 +27,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   'agones.dev/v1 Fleet': 'the tests do not install Agones',
   'autoscaling.agones.dev/v1 FleetAutoscaler': 'the tests do not install Agones',
   'argoproj.io/v1alpha1 Application': "the tests have only Argo CD's programs, and not its CRDs",
+  'monitoring.coreos.com/v1 PodMonitor': 'the tests do not install the Prometheus Operator',
   'k8s.cni.cncf.io/v1 NetworkAttachmentDefinition': 'the tests have only a substitute for Multus, and not its CRD',
 };
 

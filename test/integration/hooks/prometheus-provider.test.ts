@@ -1,8 +1,16 @@
 /** Tests the `prometheus` provider with typical conditions against a real Prometheus. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { eventually } from '../../support/eventually.ts';
+import { readGuides } from '../docs/guide-manifests.ts';
 import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
+
+const GUIDE_QUERIES = readGuides().flatMap(({ path, manifests }) =>
+  (manifests.flat().filter(({ kind }) => kind === 'HookTemplate') as HookTemplate[])
+    .flatMap(({ spec }) => spec.metrics.flatMap(({ provider }) => provider.prometheus?.query ?? []))
+    .map((query) => ({ path, query })),
+);
 
 let cluster: ProviderCluster;
 
@@ -49,6 +57,12 @@ describe('query results', () => {
       { emptyResult: 'Evaluate' },
     );
     expect(evaluated.phase).toBe('Successful');
+  });
+
+  test.each(GUIDE_QUERIES)('$path: the query has no result without data, even for 5,000 pods', async ({ query }) => {
+    const pods = Array.from({ length: 5_000 }, (_, index) => `lobby-7d9c5b6f48-${index}`).join('|');
+    const options = { arguments: { WorkloadNamespace: 'games', CanaryPods: pods }, successCondition: 'true' };
+    expect(await measure(query, options)).toMatchObject({ phase: 'Inconclusive', value: '[]' });
   });
 
   test('substitutes arguments in the query and address', async () => {
