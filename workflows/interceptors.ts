@@ -1,11 +1,14 @@
 /** Lets the worker find runs that must be rebuilt (docs/adr/0051). No part adds an event to a history. */
+
 import {
   proxySinks,
   type Sinks,
   type WorkflowInterceptorsFactory,
   type WorkflowInternalsInterceptor,
+  type WorkflowOutboundCallsInterceptor,
   workflowInfo,
 } from '@temporalio/workflow';
+import { failedWithResult, RESULT_MEMO } from '../core/util/run-result.ts';
 import { isOldRun, OLD_RUN_CAUSE } from './old-formats.ts';
 
 export interface RunSinks extends Sinks {
@@ -18,7 +21,13 @@ const NEVER_RESET: readonly string[] = ['workload', 'rollout', 'release', 'compu
 export const interceptors: WorkflowInterceptorsFactory = () => {
   const { workflowType, runId, originalExecutionRunId } = workflowInfo();
   const isReset = runId !== originalExecutionRunId && NEVER_RESET.includes(workflowType);
-  return { internals: [refuseOldRun(), isReset ? refuseNewTasks() : reportTasks()] };
+  return { internals: [refuseOldRun(), isReset ? refuseNewTasks() : reportTasks()], outbound: [markResult] };
+};
+
+/** The SDK warns of each run that fails. With this attribute, the controller's logger drops that warning. */
+const markResult: WorkflowOutboundCallsInterceptor = {
+  getLogAttributes: (input, next) =>
+    next(failedWithResult(workflowInfo().memo) ? { ...input, [RESULT_MEMO]: true } : input),
 };
 
 /** The SDK decodes the memo after it has created the interceptors, so each task reads it. */

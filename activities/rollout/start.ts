@@ -18,7 +18,7 @@ export interface RolloutMemo {
 /** The latest run of a workload's rollout workflow ID. */
 export interface RolloutRun {
   runId: string;
-  /** `lost` means terminated, failed or timed out, and so without a result. */
+  /** `lost` means closed without a result. A rollout that did not ship has one. */
   state: 'running' | 'completed' | 'lost';
   /** Absent if Holdfast did not start the run. */
   memo?: RolloutMemo;

@@ -167,7 +167,7 @@ function closeEarly(draft: RolloutState, outcome: RolloutResult['outcome'], reas
   closeAllEntries(draft, 'superseded', nowMs, { reason });
   dropHook(draft);
   endBackgroundHook(draft, 'superseded', nowMs);
-  draft.closed = { outcome, atMs: nowMs };
+  draft.closed = { outcome, atMs: nowMs, reason };
 }
 
 /** An empty revision means that the workload was deleted or recreated. */

@@ -176,7 +176,11 @@ export interface RolloutState {
   clock: ProgressClock;
   /** `because` is set if a failed hook or the progress deadline aborted the rollout. */
   aborted?: { atMs: number; because?: string };
-  closed?: { outcome: Extract<RolloutPhase, 'Completed' | 'RolledBack' | 'Superseded' | 'Aborted'>; atMs: number };
+  closed?: {
+    outcome: Extract<RolloutPhase, 'Completed' | 'RolledBack' | 'Superseded' | 'Aborted'>;
+    atMs: number;
+    reason?: string;
+  };
   log: StepLogEntry[];
   /** Ignored messages for the Temporal UI, newest last. */
   notices: { atMs: number; text: string }[];

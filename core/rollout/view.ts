@@ -107,6 +107,12 @@ function describeClosed({ closed, toRevision }: RolloutState): string {
   return `The rollout to ${toRevision} has ended: ${closed?.outcome}`;
 }
 
+/** The message of the run's failure. */
+export function describeUnshipped({ toRevision, closed, aborted }: RolloutState): string {
+  const abort = aborted?.because === undefined ? '' : `. It was aborted because ${withoutPeriod(aborted.because)}`;
+  return `${closed?.outcome}: ${toRevision} did not ship, and ${closed?.reason}${abort}`;
+}
+
 function describeAborted(state: RolloutState): string {
   const back = state.reached
     ? `all pods are back at ${state.fromRevision}`

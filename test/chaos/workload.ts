@@ -4,6 +4,7 @@
  */
 
 import type { RolloutResult } from '../../core/rollout/types.ts';
+import { readResult } from '../../core/util/run-result.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { API_VERSION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -201,7 +202,7 @@ interface ResultHandle {
 async function getResultIfClosed(handle: ResultHandle): Promise<unknown> {
   const { status } = await handle.describe();
   if (status.name === 'RUNNING') throw new Error('the workflow is still running');
-  return await handle.result();
+  return await readResult(handle);
 }
 
 const containerOf = (pod: Pod) => pod.status?.containerStatuses?.[0];

@@ -109,6 +109,14 @@ describe('the scan for terminated workflows', () => {
     expect(await setUp([runs], [hookRuns]).find()).toEqual(['hookrun/default/drain']);
   });
 
+  test('leaves out a rollout that did not ship and a hook that did not pass', async () => {
+    const runs = runsOf(`${LOBBY}/rollout`, 'hookrun/default/drain').map((run) => ({
+      ...run,
+      memo: { hasResult: true },
+    }));
+    expect(await setUp([runs], [workloads, hookRuns]).find()).toEqual([]);
+  });
+
   test('reports each run once, including a later run with the same workflow ID', async () => {
     const first = { type: 'workload', runId: 'a', workflowId: LOBBY };
     const { find } = setUp([[first], [first], [first, { ...first, runId: 'b' }]]);

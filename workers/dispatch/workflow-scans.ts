@@ -2,7 +2,9 @@
  * The two scans that find what the stores cannot reveal, by listing workflows. Each sends one query for all controllers,
  * so a further kind adds no calls to Temporal.
  */
+
 import type { Client } from '@temporalio/client';
+import { failedWithResult } from '../../core/util/run-result.ts';
 import type { Controller, Scan } from './controller.ts';
 
 interface Workflows {
@@ -51,9 +53,9 @@ export function createUnmatchedScan(temporal: Workflows, controllers: readonly C
 }
 
 /**
- * Finds runs that were terminated, were canceled, failed or timed out, each once. Their objects would otherwise be
- * unmanaged until the next resync. Only recently closed runs are queried, so the cost does not depend on the number of
- * objects. If a new run has already started, the extra request is harmless.
+ * Finds runs that were terminated, were canceled, timed out or failed without a result, each once. Their objects would
+ * otherwise be unmanaged until the next resync. Only recently closed runs are queried, so the cost does not depend on the
+ * number of objects. If a new run has already started, the extra request is harmless.
  */
 export function createTerminatedScan(
   temporal: Workflows,
@@ -67,7 +69,7 @@ export function createTerminatedScan(
     async find() {
       const since = new Date(nowMs() - LOOK_BACK_MS).toISOString();
       const runs = await listRuns(temporal, controllers.flatMap(typesOf), `${ENDED} AND CloseTime > '${since}'`);
-      const unreported = runs.filter(({ runId }) => !reported.has(runId));
+      const unreported = runs.filter(({ runId, memo }) => !reported.has(runId) && !failedWithResult(memo));
       reported = new Set(runs.map(({ runId }) => runId));
       return controllers.flatMap((controller) => [...toKeys(unreported, controller, typesOf(controller))]);
     },

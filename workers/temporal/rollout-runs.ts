@@ -1,10 +1,12 @@
 /** Implements `RolloutRuns` with the Temporal client, for the `startRollout` activity. */
-import type { Client, WorkflowHandle } from '@temporalio/client';
+
+import type { Client, WorkflowExecutionDescription, WorkflowHandle } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
 import type { ChangeReader } from '../../activities/rollout/read-change.ts';
 import type { RolloutMemo, RolloutRun, RolloutRuns } from '../../activities/rollout/start.ts';
 import { type Change, describeStart, summarizeRollout } from '../../core/rollout/change.ts';
 import { createRolloutState, firstAllowanceOf } from '../../core/rollout/initial-state.ts';
+import { hasResult } from '../../core/util/run-result.ts';
 import { priorityOf } from '../../workflows/fairness.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { commandSignal, supersede } from '../../workflows/messages.ts';
@@ -25,8 +27,7 @@ export function createRolloutRuns(
     async newest(key) {
       const description = await ignoreNotFound(workflow.getHandle(rolloutId(key)).describe());
       if (description === null) return null;
-      const { runId, status, memo } = description;
-      return { runId, state: toRunState(status.name), memo: parseMemo(memo) };
+      return { runId: description.runId, state: toRunState(description), memo: parseMemo(description.memo) };
     },
     async supersede(key, runId, message) {
       await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).signal(supersede, message));
@@ -85,9 +86,9 @@ function buildStartOptions(args: RolloutArgs, change: Change | undefined) {
   };
 }
 
-function toRunState(status: string): RolloutRun['state'] {
-  if (status === 'RUNNING') return 'running';
-  return status === 'COMPLETED' ? 'completed' : 'lost';
+function toRunState(run: WorkflowExecutionDescription): RolloutRun['state'] {
+  if (run.status.name === 'RUNNING') return 'running';
+  return hasResult(run) ? 'completed' : 'lost';
 }
 
 function parseMemo(memo: Record<string, unknown> | undefined): RolloutMemo | undefined {

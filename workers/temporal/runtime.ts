@@ -1,6 +1,8 @@
 /** Installs the Temporal SDK's runtime, so that all of its logs go through the controller's logger. */
+
 import { LogTimestamp, Runtime, type Logger as TemporalLogger } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { failedWithResult } from '../../core/util/run-result.ts';
 import { temporalLogger } from '../log.ts';
 
 /** The size of the SDK's log buffer. */
@@ -24,7 +26,7 @@ export function forwardingLogger(log: Logger): TemporalLogger {
   const logger = temporalLogger(log);
   const written = new Set<string>();
   const writeOnce: TemporalLogger['log'] = (level, message, meta) => {
-    if (!log.isLevelEnabled(level.toLowerCase())) return;
+    if (!log.isLevelEnabled(level.toLowerCase()) || failedWithResult(meta)) return;
     const key = `${meta?.[LogTimestamp]} ${message}`;
     if (written.has(key)) return;
     written.add(key);

@@ -3,6 +3,7 @@
  * the status and resumes from it after a crash. The workflow restarts that activity when the object changes, and
  * signals the rollout if the HookRun belongs to a canary step.
  */
+
 import {
   CancellationScope,
   continueAsNew,
@@ -29,6 +30,7 @@ import { markNotes, writeNote } from '../audit/notes.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
+import { failWithResult } from '../unsuccessful.ts';
 import { listDeletionNotes, listResultNotes } from './notes.ts';
 import type { HookRunInput } from './start.ts';
 
@@ -68,16 +70,22 @@ export async function hookRun({ isLongWait, ...input }: HookRunInput): Promise<H
       if (runner.result === undefined) await signalGone(input, 'it was deleted before it finished');
       runner.noteEnd(outcome);
       setCurrentDetails(describeGone(input));
-      if (!runner.hasChanged) return runner.result ?? outcome;
+      if (!runner.hasChanged) return close(input, runner.result ?? outcome);
     } else {
       await signalResult(input, outcome);
       setCurrentDetails(describeResult(input, outcome));
       runner.noteEnd(outcome);
       runner.result = outcome;
       if (!runner.hasChanged && outcome.deleteAt !== undefined) await expire(input, runner);
-      if (!runner.hasChanged) return outcome;
+      if (!runner.hasChanged) return close(input, outcome);
     }
   }
+}
+
+/** A hook that was terminated or deleted has judged nothing. Most background hooks end that way. */
+function close({ name, failsWithHook }: HookRunInput, end: HookRunGone | FinishedHookRun): typeof end {
+  if (!failsWithHook || end.phase === 'Gone' || !['Failed', 'Error', 'Inconclusive'].includes(end.phase)) return end;
+  return failWithResult(`HookRun ${name} is ${end.phase}: ${end.message}`, end);
 }
 
 async function expire(input: HookRunInput, runner: HookRunner): Promise<void> {

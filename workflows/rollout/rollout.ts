@@ -17,10 +17,12 @@ import { applyTick } from '../../core/rollout/events.ts';
 import { createRolloutState, restoreRolloutState } from '../../core/rollout/initial-state.ts';
 import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
 import { addNote, hasNotesToWrite } from '../../core/rollout/notes.ts';
-import { ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
+import { isVersion11, ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
+import { describeUnshipped } from '../../core/rollout/view.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
 import { StepTimer } from '../step-timer.ts';
+import { failWithResult } from '../unsuccessful.ts';
 import {
   cancelHookRun,
   checkBackgroundRun,
@@ -99,7 +101,8 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
         break;
       case 'close':
         await closeRollout(args, action.result);
-        return action.result;
+        if (action.result.outcome === 'Completed' || isVersion11(context.state)) return action.result;
+        return failWithResult(describeUnshipped(context.state), action.result);
     }
   }
 }

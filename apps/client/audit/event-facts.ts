@@ -1,6 +1,8 @@
 /** Says in words what a single event of a history records. */
+
 import { NOTE_TIMER_MS, quote } from '../../../core/audit/text.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
+import { UNSUCCESSFUL } from '../../../core/util/run-result.ts';
 import { toMs } from './position.ts';
 import type { Fact, HistoryEvent } from './types.ts';
 
@@ -34,6 +36,14 @@ export function describeStart({ userMetadata }: HistoryEvent): Fact {
   return { type: 'Start', message: summary ? `started: ${summary}` : 'started', details };
 }
 
+/** Undefined unless the event closes a run with its result, as a success or not. */
+export function findResult(event: HistoryEvent): { payload: Payload } | undefined {
+  const completed = event.workflowExecutionCompletedEventAttributes;
+  if (completed) return { payload: completed.result?.payloads?.[0] };
+  const failure = event.workflowExecutionFailedEventAttributes?.failure?.applicationFailureInfo;
+  return failure?.type === UNSUCCESSFUL ? { payload: failure.details?.payloads?.[0] } : undefined;
+}
+
 /** For a run without notes. A rollout returns an outcome, and the other workflows a phase or nothing. */
 export function describeResult(payload: Payload): Fact {
   const { outcome, phase, reason, message } = fieldsOf(decode(payload));
@@ -61,7 +71,8 @@ export function describeEvent(event: HistoryEvent): Fact | undefined {
   const terminate = event.workflowExecutionTerminatedEventAttributes;
   if (terminate) return byClient('Terminate', 'run terminated', terminate.identity, terminate.reason);
   const failed = event.workflowExecutionFailedEventAttributes;
-  if (failed) return { type: 'Failure', message: `run failed${because(failed.failure?.message)}` };
+  if (failed && !findResult(event))
+    return { type: 'Failure', message: `run failed${because(failed.failure?.message)}` };
   if (event.workflowExecutionTimedOutEventAttributes) return { type: 'Failure', message: 'run timed out' };
   return event.workflowExecutionCanceledEventAttributes ? { type: 'End', message: 'run canceled' } : undefined;
 }

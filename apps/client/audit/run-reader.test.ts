@@ -108,3 +108,11 @@ test.each([
     rows ?? ['started: drain', 'cause', 'measured', 'result'].map((message) => `HookRun/drain: ${message}`),
   );
 });
+
+test('a run that failed with a result has ended, and its note says how', () => {
+  const details = { payloads: [{ data: Buffer.from('{"outcome":"Aborted"}') }] };
+  const failure = { message: 'did not ship', applicationFailureInfo: { type: 'Unsuccessful', details } };
+  const end = { workflowExecutionFailedEventAttributes: { failure } };
+  expect(messages([task, note('ended as Aborted: why'), end])).toEqual(['ended as Aborted: why']);
+  expect(messages([task, end])).toEqual(['ended as Aborted']);
+});

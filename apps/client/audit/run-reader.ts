@@ -8,7 +8,7 @@ import {
   readCommand,
   readRejection,
 } from './command-facts.ts';
-import { decode, describeEvent, describeReset, describeResult, describeStart } from './event-facts.ts';
+import { decode, describeEvent, describeReset, describeResult, describeStart, findResult } from './event-facts.ts';
 import { beginsNotes } from './old-formats.ts';
 import { toMs, toPosition } from './position.ts';
 import { AUDITED_KINDS } from './scope.ts';
@@ -82,7 +82,7 @@ export class RunReader {
   }
 
   #follow(event: HistoryEvent): void {
-    const result = event.workflowExecutionCompletedEventAttributes?.result?.payloads?.[0];
+    const result = findResult(event)?.payload;
     if (result && this.#run.type === 'hookRun')
       this.#isSuccessfulHook = fieldsOf(decode(result)).phase === 'Successful';
     const started = event.workflowExecutionStartedEventAttributes;
@@ -100,9 +100,9 @@ export class RunReader {
     if (this.#run.type === 'workload') return undefined;
     const started = event.workflowExecutionStartedEventAttributes;
     if (started) return started.continuedExecutionRunId ? undefined : describeStart(event);
-    const completed = event.workflowExecutionCompletedEventAttributes;
+    const result = findResult(event);
     const hasNotes = this.#entries.some(({ type }) => type === 'Note');
-    return completed && !hasNotes ? describeResult(completed.result?.payloads?.[0]) : undefined;
+    return result && !hasNotes ? describeResult(result.payload) : undefined;
   }
 
   #addCommand(event: HistoryEvent): void {

@@ -1,8 +1,10 @@
 /** Reads a workload, its pods and its rollout. Falls back to the workload status if Temporal is unavailable. */
+
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { formatErrorLine } from '../../../core/errors.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
 import type { RolloutResult } from '../../../core/rollout/types.ts';
+import { hasResult, readResult } from '../../../core/util/run-result.ts';
 import { ROLLOUT_SUMMARY_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -97,7 +99,7 @@ export async function readRolloutOverview(
   };
 }
 
-/** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */
+/** Reads the latest run of the rollout workflow: its state if it is running, its result if it has ended. */
 export async function readRollout(
   temporal: Client,
   client: KubernetesClient,
@@ -112,7 +114,7 @@ export async function readRollout(
     const { status, startTime, memo } = await handle.describe();
     // The run belongs to another workload with the same name.
     if ((memo?.uid ?? metadata.uid) !== metadata.uid) return await readWithoutRun(temporal, client, workload);
-    if (status.name === 'COMPLETED') return { from: 'result', result: (await handle.result()) as RolloutResult };
+    if (hasResult({ status, memo })) return { from: 'result', result: await readResult<RolloutResult>(handle) };
     if (status.name !== 'RUNNING')
       return { from: 'status', why: `the rollout's workflow was ${status.name.toLowerCase()}` };
     const report = await queryRun(temporal, handle);

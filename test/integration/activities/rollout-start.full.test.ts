@@ -1,9 +1,11 @@
 /**
  * Tests `startRollout` with a real Temporal server and the real rollout workflow. Runs are numbered and never overlap.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RolloutRuns, startRollout } from '../../../activities/rollout/start.ts';
 import type { StartRolloutRequest } from '../../../activities/rollout/types.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import { createRolloutRuns } from '../../../workers/temporal/rollout-runs.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -55,7 +57,7 @@ describe('startRollout', () => {
     const before = await newest('second');
     expect(await start(requestFor('second', 2))).toMatchObject({ number: 2, restarted: false });
     const id = rolloutId({ kind: 'GameDeployment', namespace: 'default', name: 'second' });
-    const result = await fixture.client.workflow.getHandle(id, before?.runId, { followRuns: false }).result();
+    const result = await readResult(fixture.client.workflow.getHandle(id, before?.runId, { followRuns: false }));
     expect(result).toMatchObject({ outcome: 'Superseded', number: 1 });
     expect(await newest('second')).toMatchObject({ state: 'running', memo: { number: 2 } });
   });

@@ -1,5 +1,7 @@
 /** The pages of the other kinds and of other endings, read while no controller runs. */
+
 import { expect, onTestFinished, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import { CHROMIUM, launchChromium } from '../../../tools/devstack/chromium.ts';
 import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -23,7 +25,7 @@ test.concurrent.for(KINDS)('a %s notes an abort by its hook, and a rollback by t
   const readNotes = async () => timerSummaries(await aborted.fetchHistory());
   await expect.poll(readNotes).toContainEqual(expect.stringContaining('aborted: all pods are back'));
   await operator.holdfast('rollback', app.target);
-  await aborted.result().then(() => app.isDone('1 1'));
+  await readResult(aborted).then(() => app.isDone('1 1'));
 
   const change = kind === 'Deployment' ? 'created 1 pod' : 'updated 1 pod in place';
   const notes = await readNotes();

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type CommandInput, ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
@@ -152,7 +153,7 @@ describe.each(
     expect(skipped).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Skipped the pause of step 1\. /) });
     await waitForPause(3);
     expect(await sendUpdate(rollout, 'promote', { step: 3 })).toMatch(/^Promoted: all remaining steps are skipped\. /);
-    await cluster.temporal.workflow.getHandle(rollout).result();
+    await readResult(cluster.temporal.workflow.getHandle(rollout));
     const late = await cluster.tryHoldfast('pause', target);
     const expectedError = `holdfast: No rollout of ${target} is in progress in namespace ${cluster.namespace}: see \`holdfast get ${target} -n ${cluster.namespace}\`\n`;
     expect([late.code, late.stderr]).toEqual([1, expectedError]);

@@ -1,5 +1,7 @@
 /** The canary tests, which both modes must pass. */
+
 import { expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import type { OperatorFixture } from '../../support/operator.ts';
@@ -121,7 +123,7 @@ function testFailures(cluster: SharedOperator, start: Start) {
       await app.hasCondition(...PAUSE);
       await cluster.kubectl('delete', 'deployment/deleted');
       expect(
-        await cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/deleted/rollout`).result(),
+        await readResult(cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/deleted/rollout`)),
       ).toMatchObject({
         outcome: 'Superseded',
       });

@@ -1,5 +1,7 @@
 /** Test helpers scoped to one namespace: run kubectl and the Temporal CLI, read objects and wait for states. */
+
 import type { RolloutResult } from '../../../core/rollout/types.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -107,7 +109,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   /** Waits for the latest rollout to finish and returns its result. */
   async rolloutResult(name: string): Promise<RolloutResult> {
     const handle = this.fixture.temporalClient.workflow.getHandle(this.rolloutId(name));
-    return eventually(`the rollout of ${name} has finished`, () => handle.result() as Promise<RolloutResult>);
+    return eventually(`the rollout of ${name} has finished`, () => readResult<RolloutResult>(handle));
   }
 
   async historyLength(id: string): Promise<number> {

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import type { MetricProvider } from '../../../crds/provider.ts';
@@ -78,7 +79,7 @@ describe('a misbehaving server', () => {
         return fixture.start(runNameOf(testCase), { metrics: [{ name: 'm', provider, consecutiveErrorLimit: 0 }] });
       }),
     );
-    await Promise.all(handles.map((handle) => handle.result()));
+    await Promise.all(handles.map((handle) => readResult(handle)));
     for (const testCase of CASES) ended.set(runNameOf(testCase), await fixture.read(runNameOf(testCase)));
     const events = await eventually('all events are recorded', () => fixture.kubectl('get', 'events', '-o', 'yaml'), {
       until: (text) => CASES.every((testCase) => text.includes(`name: ${runNameOf(testCase)}\n`)),
@@ -164,7 +165,7 @@ describe('an invalid spec', () => {
     const name = `invalid-${title.replaceAll(' ', '-').toLowerCase()}`;
     const { metric, ...fields } = buildSpec();
     const handle = await fixture.start(name, { metrics: [{ name: 'm', provider: web({}), ...metric }], ...fields });
-    expect(await handle.result()).toMatchObject({ phase: 'Error', message });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Error', message });
     expect((await fixture.read(name)).status).toMatchObject({ phase: 'Error', message });
     expect(fixture.target.requestCount('/invalid')).toBe(0);
   });

@@ -1,5 +1,7 @@
 /** HookRuns that outlast their TTL, their worker or the API server. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { HookFixture } from './fixture.ts';
@@ -26,7 +28,7 @@ describe('ttlSecondsAfterFinished', () => {
     // The finalizer keeps the object, so that it shows when it was deleted.
     await fixture.kubectl('patch', 'hookrun', 'brief', '--type=merge', '-p={"metadata":{"finalizers":["test/keep"]}}');
     const handle = await fixture.wake('brief', 'added');
-    expect(await handle.result()).toMatchObject({ phase: 'Successful', deleteAt: expect.any(String) });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Successful', deleteAt: expect.any(String) });
     const { metadata, status } = await fixture.read('brief');
     const secondsOf = (time = '') => Math.floor(Date.parse(time) / 1_000);
     expect(secondsOf(metadata.deletionTimestamp)).toBeGreaterThanOrEqual(secondsOf(status?.finishedAt) + 5);
@@ -40,7 +42,7 @@ describe('ttlSecondsAfterFinished', () => {
     const run = await fixture.waitFor('early', 'has finished', ({ status }) => status?.phase === 'Failed');
     await fixture.kubectl('delete', 'hookrun', 'early');
     await fixture.wake('early', 'deleted', run);
-    expect(await handle.result()).toMatchObject({ phase: 'Failed' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Failed' });
     await fixture.replay(handle);
   });
 
@@ -57,7 +59,7 @@ describe('ttlSecondsAfterFinished', () => {
     const patch = '{"spec":{"ttlSecondsAfterFinished":null}}';
     await fixture.kubectl('patch', 'hookrun', 'longer', '--type', 'merge', '-p', patch);
     await fixture.wake('longer', 'changed');
-    expect(await handle.result()).toMatchObject({ phase: 'Successful' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Successful' });
     expect((await fixture.read('longer')).status?.phase).toBe('Successful');
     await fixture.replay(handle);
   });
@@ -85,7 +87,7 @@ test('a long wait gets a long heartbeat timeout, and its termination does not wa
   await eventually('the second activity is scheduled', listTimeouts, { until: ({ length }) => length === 2 });
   await fixture.kubectl('patch', 'hookrun', 'long', '--type=merge', '-p={"spec":{"terminate":true}}');
   await fixture.wake('long', 'changed');
-  await handle.result();
+  await readResult(handle);
   expect(await listTimeouts()).toEqual([10, 90, 10]);
   await fixture.replay(handle);
 });
@@ -102,7 +104,7 @@ describe('crashes and restarts', () => {
     await eventually('polling has started', () => fixture.target.requestCount('/killed') >= 4);
     await fixture.stopHookWorker('SIGKILL');
     await fixture.startHookWorker();
-    expect(await handle.result()).toMatchObject({ phase: 'Failed' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Failed' });
     const result = (await fixture.read('killed')).status?.metricResults?.[0];
     expect(result).toMatchObject({ count: 30, failed: 30 });
     expect(fixture.target.requestCount('/killed')).toBeGreaterThanOrEqual(30);
@@ -116,7 +118,7 @@ describe('crashes and restarts', () => {
     await eventually('polling has started', () => fixture.target.requestCount('/stopped') >= 4);
     await fixture.stopHookWorker('SIGTERM');
     await fixture.startHookWorker();
-    expect(await handle.result()).toMatchObject({ phase: 'Failed' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Failed' });
     expect(fixture.target.requestCount('/stopped')).toBeLessThanOrEqual(31);
   });
 
@@ -129,7 +131,7 @@ describe('crashes and restarts', () => {
     // This happens before the next status write is due, 10 s after the last. From then on, polling backs off.
     await eventually('the success was measured', () => fixture.target.requestCount('/outage') >= 8);
     await fixture.stack.process('kube-apiserver').start();
-    expect(await handle.result()).toMatchObject({ phase: 'Successful' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Successful' });
     expect(await fixture.read('outage')).toMatchObject({ status: { phase: 'Successful' } });
     // The result was reached before it could be written, and is not measured again.
     expect(fixture.target.requestCount('/outage')).toBe(8);

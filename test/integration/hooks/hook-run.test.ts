@@ -3,6 +3,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { readNotes } from '../../support/notes.ts';
@@ -37,7 +38,7 @@ describe('the result of a HookRun', () => {
       { metrics: [metric('/succeeds', { interval: '100ms', successfulLimit: 1 })] },
       CANARY,
     );
-    expect(await handle.result()).toMatchObject({
+    expect(await readResult(handle)).toMatchObject({
       phase: 'Successful',
       stepIndex: 1,
       revision: 'lobby-2',
@@ -63,7 +64,11 @@ describe('the result of a HookRun', () => {
   test('is Failed in both the object and the workflow if a metric fails', async () => {
     fixture.target.respond('/fails', () => ({ value: 12 }));
     const handle = await fixture.start('fails', { metrics: [metric('/fails')] });
-    expect(await handle.result()).toMatchObject({
+    await expect(handle.result()).rejects.toHaveProperty(
+      'cause.message',
+      expect.stringMatching(/^HookRun fails is Failed/),
+    );
+    expect(await readResult(handle)).toMatchObject({
       phase: 'Failed',
       message: 'webtest is 12, must be above 30',
     });
@@ -82,7 +87,7 @@ describe('the result of a HookRun', () => {
     const exec = { name: 'm', provider: { exec: { command: ['true'] } } };
     const handle = await fixture.start('unable', { metrics: [exec], args: [{ name: 'PodName', value: 'lobby-0' }] });
     const message = expect.stringMatching(/^spec\.metrics\[0\]\.provider\.exec: .*execHooks\.enabled.*--exec-hooks/);
-    expect(await handle.result()).toMatchObject({ phase: 'Error', message });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Error', message });
     expect((await fixture.read('unable')).status).toMatchObject({ phase: 'Error', message });
   });
 
@@ -99,7 +104,7 @@ describe('the result of a HookRun', () => {
     const rollout = await fixture.startRollout();
     const spec = { metrics, policy: 'Ordered', args: [{ name: 'key', value: argument }] };
     const handle = await fixture.start('private', spec, CANARY);
-    await Promise.all([handle.result(), rollout.result()]);
+    await Promise.all([readResult(handle), rollout.result()]);
     const status = JSON.stringify((await fixture.read('private')).status);
     for (const part of [`*** ${argument} ${text}`, `/${argument})`]) expect(status).toContain(part);
     for (const history of await Promise.all([handle.fetchHistory(), rollout.fetchHistory()])) {
@@ -143,7 +148,7 @@ describe('user actions', () => {
     const patch = '{"spec":{"terminate":true}}';
     await fixture.kubectl('patch', 'hookrun', 'hour', '--type', 'merge', '-p', patch);
     await fixture.wake('hour', 'changed');
-    expect(await handle.result()).toMatchObject({ phase: 'Terminated' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Terminated' });
     expect((await fixture.read('hour')).status?.metricResults?.[0]?.phase).toBe('Terminated');
     await fixture.replay(handle);
   });
@@ -154,7 +159,7 @@ describe('user actions', () => {
     const run = await waitForMeasurement('deleted');
     await fixture.kubectl('delete', 'hookrun', 'deleted');
     await fixture.wake('deleted', 'deleted', run);
-    expect(await handle.result()).toEqual({ phase: 'Gone' });
+    expect(await readResult(handle)).toEqual({ phase: 'Gone' });
     expect((await readNotes(handle)).at(-1)).toBe('Deleted without a result, HookRun `deleted`');
   });
 
@@ -167,7 +172,7 @@ describe('user actions', () => {
     await fixture.wake('gone', 'deleted', run);
     const message = 'it was deleted before it finished';
     expect(await rollout.result()).toEqual([{ hookRun: 'gone', phase: 'Gone', message }]);
-    expect(await handle.result()).toEqual({ phase: 'Gone' });
+    expect(await readResult(handle)).toEqual({ phase: 'Gone' });
     await fixture.replay(handle);
   });
 
@@ -175,7 +180,7 @@ describe('user actions', () => {
     const rollout = await fixture.startRollout();
     const handle = await fixture.wake('unseen', 'deleted', { metadata: { name: 'unseen', uid: '' } }, { step: STEP });
     expect(await rollout.result()).toMatchObject([{ hookRun: 'unseen', phase: 'Gone' }]);
-    expect(await handle.result()).toEqual({ phase: 'Gone' });
+    expect(await readResult(handle)).toEqual({ phase: 'Gone' });
   });
 
   test('signals Gone to the rollout when the HookRun of a canary step is recreated', async () => {
@@ -188,7 +193,7 @@ describe('user actions', () => {
     await fixture.create('renamed', { metrics: [metric('/other')] });
     await fixture.wake('renamed', 'added');
     expect(await rollout.result()).toMatchObject([{ hookRun: 'renamed', phase: 'Gone' }]);
-    expect(await handle.result()).toMatchObject({ phase: 'Successful' });
+    expect(await readResult(handle)).toMatchObject({ phase: 'Successful' });
   });
 
   test('measures a HookRun that is recreated with the same name', async () => {

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
@@ -28,12 +29,12 @@ test('terminates a HookRun with spec.terminate without measuring, and keeps the 
   const manifest = parse(readFileSync(fileOf('hookrun.yaml'), 'utf8')) as HookRun;
   const { name } = manifest.metadata;
   await fixture.kubectl('apply', '-f', fileOf('hookrun.yaml'));
-  expect(await (await fixture.wake(name, 'added')).result()).toMatchObject({ phase: 'Terminated' });
+  expect(await readResult(await fixture.wake(name, 'added'))).toMatchObject({ phase: 'Terminated' });
   expect((await fixture.read(name)).status?.metricResults).toMatchObject([{ name: 'webtest', phase: 'Skipped' }]);
   // Restore the status that the BCS operator wrote.
   const path = `/apis/tkex.tencent.com/v1alpha1/namespaces/${NAMESPACE}/hookruns/${name}/status`;
   const status = { finishedAt: null, message: null, metric: null, ...manifest.status };
   const { body } = await fixture.stack.api('PATCH', path, { status });
-  expect(await (await fixture.wake(name, 'resync')).result()).toMatchObject({ phase: 'Failed' });
+  expect(await readResult(await fixture.wake(name, 'resync'))).toMatchObject({ phase: 'Failed' });
   expect(await fixture.read(name)).toEqual(body);
 });

@@ -1,6 +1,7 @@
 /** Tests HookRuns with a Job metric when a worker crashes, a user terminates the run, or another metric fails. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
@@ -60,7 +61,7 @@ test('waits for the same Job after a worker is killed', async () => {
   await fixture.stopHookWorker('SIGKILL');
   await complete(job);
   await fixture.startHookWorker();
-  expect(await handle.result()).toMatchObject({ phase: 'Successful' });
+  expect(await readResult(handle)).toMatchObject({ phase: 'Successful' });
   expect((await jobsOf('killed-job')).map(({ metadata }) => metadata.uid)).toEqual([job.metadata.uid]);
   const { status } = await fixture.read('killed-job');
   expect(status?.metricResults?.[0]).toMatchObject({
@@ -78,7 +79,7 @@ test('does not recreate a Job that was deleted while the worker was down', async
   await fixture.stopHookWorker('SIGKILL');
   await fixture.stack.api('DELETE', `${JOBS}/${job.metadata.name}?propagationPolicy=Background`);
   await fixture.startHookWorker();
-  expect(await handle.result()).toMatchObject({
+  expect(await readResult(handle)).toMatchObject({
     phase: 'Error',
     message: expect.stringContaining('was deleted before it'),
   });
@@ -92,7 +93,7 @@ test('deletes the Job when the HookRun is terminated', async () => {
   const patch = '{"spec":{"terminate":true}}';
   await fixture.kubectl('patch', 'hookrun', 'terminated-job', '--type', 'merge', '-p', patch);
   await fixture.wake('terminated-job', 'changed');
-  expect(await handle.result()).toMatchObject({ phase: 'Terminated' });
+  expect(await readResult(handle)).toMatchObject({ phase: 'Terminated' });
   expect(await jobsOf('terminated-job')).toEqual([]);
   expect((await fixture.read('terminated-job')).status?.metricResults?.[0]).toMatchObject({ phase: 'Terminated' });
 });
@@ -106,7 +107,7 @@ test('polls another metric while the Job runs, and deletes the Job when that met
   };
   const handle = await fixture.start('parallel-job', { metrics: [migrate, poll] });
   await waitForJob('parallel-job');
-  expect(await handle.result()).toMatchObject({
+  expect(await readResult(handle)).toMatchObject({
     phase: 'Failed',
     message: expect.stringContaining('players is 12, must be above 30'),
   });

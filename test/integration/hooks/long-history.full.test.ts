@@ -1,5 +1,7 @@
 /** A HookRun workflow with a long history continues as new without losing or repeating measurements. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { HookFixture, type SignaledHookRun } from './fixture.ts';
@@ -37,7 +39,7 @@ test('sends and counts each request once, across reconcile requests and ordered 
   ];
   const spec = { policy: 'Ordered' as const, metrics };
   const handle = await fixture.start('long', spec, {}, { maxHistoryEvents });
-  const end = handle.result();
+  const end = readResult(handle);
   for (let requests = 20; requests < 120; requests += 20) {
     await eventually(`the target has received ${requests} requests`, () => totalRequests() >= requests);
     await fixture.wake('long', 'resync');
@@ -60,7 +62,7 @@ test('finishes under constant reconcile requests and counts no measurement twice
   fixture.target.respond('/signaled', (requestNumber) => ({ value: requestNumber < 40 ? 12 : 45 }));
   const spec = { metrics: [failing('signaled', '/signaled', { successfulLimit: 1 })] };
   const handle = await fixture.start('signaled', spec, {}, { maxHistoryEvents });
-  const end = handle.result();
+  const end = readResult(handle);
   let isFinished = false;
   void end.finally(() => {
     isFinished = true;

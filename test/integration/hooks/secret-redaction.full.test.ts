@@ -1,7 +1,9 @@
 /** A Secret that a hook sends must not appear in the HookRun, its events, the workflow history or the worker output. */
+
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { HookFixture } from './fixture.ts';
@@ -63,7 +65,7 @@ function metrics(): Metric[] {
 
 test('reveals Secret values only to the target server', async () => {
   const handle = await fixture.start('redacted', { metrics: metrics() });
-  expect(await handle.result()).toMatchObject({ phase: 'Failed' });
+  expect(await readResult(handle)).toMatchObject({ phase: 'Failed' });
   const run = await fixture.kubectl('get', 'hookrun', 'redacted', '-o', 'yaml');
   const events = await eventually('the events are recorded', () => fixture.kubectl('get', 'events', '-o', 'yaml'), {
     until: (text) => text.includes('hook run: Failed'),

@@ -1,5 +1,7 @@
 /** Deletes running workflows, as `temporal workflow delete` and the button in Temporal's UI do. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readResult } from '../../../core/util/run-result.ts';
 import { events } from '../../../kubernetes/resource-types.ts';
 import { ignoreNotFound } from '../../../workers/temporal/errors.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -94,7 +96,7 @@ test.concurrent.each(KINDS)('a closed rollout of a %s can go without a Warning, 
   const app = await pausedCanary(kind, 'closed');
   const rollout = handleOf(app.rolloutId);
   await rollout.signal('resume').then(() => app.isDone('2 2'));
-  await rollout.result();
+  await readResult(rollout);
   const request = { namespace: cluster.temporal.options.namespace, workflowExecution: { workflowId: app.rolloutId } };
   await cluster.temporal.workflowService.deleteWorkflowExecution(request);
   await eventually('the run is gone', async () => (await ignoreNotFound(rollout.describe())) === null);

@@ -1,6 +1,8 @@
 /** The rollout workflow's UI metadata, edits, deadlines and restarts, against a real Temporal server. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Step } from '../../../core/rollout/types.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import { blocked, commandSignal, revise, supersede } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
 import { editSignal } from './fake-workload.ts';
@@ -35,7 +37,7 @@ describe('the Temporal UI', () => {
     const rollout = await start('timeline', CANARY.slice(0, 4));
     await rollout.waitForStep(1);
     await rollout.handle.signal(commandSignal('resume'));
-    await rollout.handle.result();
+    await readResult(rollout.handle);
     const history = await rollout.handle.fetchHistory();
     // Each step is one bar in the timeline, regardless of signal timing.
     expect(timerSummaries(history)).toEqual([
@@ -60,7 +62,7 @@ describe('the Temporal UI', () => {
       return listed.includes(rollout.id);
     });
     await rollout.handle.signal(commandSignal('promote'));
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 });
 
@@ -79,7 +81,7 @@ describe('concurrent commands', () => {
     ]);
     expect(notices.at(-1)?.text).toContain('signal resume was rejected');
     await rollout.executeUpdate('resume', { step: 1 });
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 });
 
@@ -88,7 +90,7 @@ describe('other workflows', () => {
     const rollout = await start('supersede', [{ hook }]);
     await eventually('the hook runs', async () => (await rollout.report()).view.hookRun);
     await rollout.handle.signal(supersede, { number: 2, revision: 'supersede-old', rolledBack: true });
-    expect((await rollout.handle.result()).outcome).toBe('RolledBack');
+    expect((await readResult(rollout.handle)).outcome).toBe('RolledBack');
     expect(fixture.terminated).toContain('run-0-1');
   });
 
@@ -99,7 +101,7 @@ describe('other workflows', () => {
       until: ({ view }) => view.message === 'spec.updateStrategy.partition keeps 3 of the pods at an older revision',
     });
     await rollout.workload.signal(editSignal, 0);
-    expect((await rollout.handle.result()).outcome).toBe('Completed');
+    expect((await readResult(rollout.handle)).outcome).toBe('Completed');
   });
 
   test('applies edited steps and a resume annotation', async () => {
@@ -115,7 +117,7 @@ describe('other workflows', () => {
     const { view } = await rollout.waitForStep(2);
     expect(view).toMatchObject({ stepCount: 3, stepsHash: 'edited', consumedResume: ['revise-new/1'] });
     await rollout.handle.signal(revise, { pausedByUser: false, pauseLifted: true });
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 
   test('enforces a progress deadline that is added during the rollout', async () => {
@@ -130,7 +132,7 @@ describe('other workflows', () => {
     });
     await rollout.startWorkload();
     await rollout.executeUpdate('promote');
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 
   test('retries the allowance signal until the workload workflow is running', async () => {
@@ -141,7 +143,7 @@ describe('other workflows', () => {
     await rollout.startWorkload();
     await rollout.waitForStep(1);
     await rollout.handle.signal(commandSignal('promote'));
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 
   test('pauses with the reason if a HookRun cannot be created, and continues on skip', async () => {
@@ -152,7 +154,7 @@ describe('other workflows', () => {
     const rollout = await start('missing', [{ hook }]);
     expect((await rollout.waitForStep(0)).view.message).toContain('HookTemplate check does not exist');
     await rollout.executeUpdate('skip', { by: 'ana' });
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 });
 
@@ -172,7 +174,7 @@ describe('interruptions', () => {
     finishCreation({ hookRun: 'run-late' });
     await eventually('the late run is terminated', () => fixture.terminated.includes('run-late'));
     await rollout.handle.signal(supersede, { number: 2, revision: 'other', rolledBack: false });
-    expect((await rollout.handle.result()).outcome).toBe('Aborted');
+    expect((await readResult(rollout.handle)).outcome).toBe('Aborted');
   });
 
   test('a pause survives worker and server restarts', async () => {
@@ -184,7 +186,7 @@ describe('interruptions', () => {
     await fixture.startWorkers();
     await rollout.waitForStep(1);
     await rollout.executeUpdate('resume', { step: 1 });
-    expect((await rollout.handle.result()).outcome).toBe('Completed');
+    expect((await readResult(rollout.handle)).outcome).toBe('Completed');
   });
 
   test('continues as new after many signals and keeps its state', async () => {
@@ -202,7 +204,7 @@ describe('interruptions', () => {
     const after = await rollout.waitForStep(1);
     expect(after.view.pause).toEqual(before.view.pause);
     await rollout.executeUpdate('resume', { step: 1 });
-    expect((await rollout.handle.result()).steps).toHaveLength(3);
+    expect((await readResult(rollout.handle)).steps).toHaveLength(3);
   });
 });
 

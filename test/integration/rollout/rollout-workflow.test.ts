@@ -1,7 +1,10 @@
 /** Tests the rollout workflow against a real Temporal server, with commands from the `temporal` CLI. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Step } from '../../../core/rollout/types.ts';
-import { commandSignal, finished } from '../../../workflows/messages.ts';
+import { readResult } from '../../../core/util/run-result.ts';
+import { listRuns } from '../../../workers/dispatch/workflow-scans.ts';
+import { commandSignal, finished, supersede } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
 import { RolloutFixture, type TestRollout } from './fixture.ts';
 import { acceptedUpdates } from './rollout-history.ts';
@@ -46,7 +49,7 @@ describe('a canary', () => {
     expect(response).toContain('Retrying hook check of step 4, attempt 2');
     await eventually('the second HookRun is reported', async () => (await rollout.report()).view.hookRun === 'run-4-2');
     await rollout.handle.signal(finished, { hookRun: 'run-4-2', phase: 'Successful' });
-    const result = await rollout.handle.result();
+    const result = await readResult(rollout.handle);
     expect(result.outcome).toBe('Completed');
     expect(result.steps.map(({ step, what, outcome }) => `${step} ${what}: ${outcome}`)).toEqual([
       '0 partition 3: done',
@@ -76,7 +79,7 @@ describe('user commands', () => {
     );
     expect(acceptedUpdates(await rollout.handle.fetchHistory())).toEqual(['go']);
     expect(await fixture.cli(...update, '--input', '{"step":1,"by":"ana"}')).toContain('Resumed step 1');
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
 
   test('the current details show ignored signals and the exact resume command', async () => {
@@ -102,8 +105,21 @@ describe('user commands', () => {
       expect(page).toContain(part);
     }
     await rollout.handle.signal(commandSignal('promote'));
-    await rollout.handle.result();
+    await readResult(rollout.handle);
   });
+});
+
+test("a rollout that did not ship is Failed in Temporal's list, with its result", async () => {
+  const rollout = await start('unshipped', [{ pause: {} }]);
+  await rollout.executeUpdate('abort');
+  await rollout.handle.signal(supersede, { number: 2, revision: 'unshipped-next', rolledBack: false });
+  await expect(rollout.handle.result()).rejects.toHaveProperty(
+    'cause.message',
+    'Aborted: unshipped-new did not ship, and the template is unshipped-next now',
+  );
+  expect(await readResult(rollout.handle)).toMatchObject({ outcome: 'Aborted', toRevision: 'unshipped-new' });
+  const listFailed = () => listRuns(fixture.client, ['rollout'], "ExecutionStatus = 'Failed'");
+  await expect.poll(listFailed).toMatchObject([{ workflowId: rollout.id, memo: { hasResult: true } }]);
 });
 
 describe('temporal workflow cancel', () => {
@@ -122,6 +138,6 @@ describe('temporal workflow cancel', () => {
     await rollout.executeUpdate('retry');
     await rollout.waitForStep(1);
     await rollout.executeUpdate('promote');
-    expect((await rollout.handle.result()).outcome).toBe('Completed');
+    expect((await readResult(rollout.handle)).outcome).toBe('Completed');
   });
 });

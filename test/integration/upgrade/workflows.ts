@@ -1,6 +1,8 @@
 /** What the upgrade tests do with the workflows that a release started. */
+
 import type { Client } from '@temporalio/client';
 import { expect } from 'vitest';
+import { hasResult } from '../../../core/util/run-result.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { listRuns, RUNNING } from '../../../workers/dispatch/workflow-scans.ts';
 import { isOldRun, REBUILT_TYPES } from '../../../workflows/old-formats.ts';
@@ -21,8 +23,10 @@ export async function awaitRebuilds({ workflow }: Client, upgrade: () => Promise
   await upgrade();
   for (const { workflowId } of open)
     await eventually(`${workflowId} is no old run`, () => workflow.getHandle(workflowId).describe(), {
-      until: ({ type, memo, priority, status: { name } }) =>
-        !isOldRun(type, memo, priority) || name === 'COMPLETED' || (name !== 'RUNNING' && !LONG_LIVED.includes(type)),
+      until: ({ type, memo, priority, status }) =>
+        !isOldRun(type, memo, priority) ||
+        hasResult({ status, memo }) ||
+        (status.name !== 'RUNNING' && !LONG_LIVED.includes(type)),
     });
 }
 

@@ -1,6 +1,7 @@
 /** The Deployment demo: a canary of examples/deployment, next to the native controller. */
 
 import { readRecord } from '../../../core/deployment/rollout-record.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import { deployments } from '../../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { waitFor } from '../wait.ts';
@@ -25,7 +26,7 @@ export async function runDeploymentDemo(operator: DemoOperator, isUnattended: bo
   const paused = { ...KEY, binding: { revision: readRecord(await cluster.get(deployments, KEY))?.to, step: 1 } };
   if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(paused, 'demo'));
   else console.log(`\n${formatResumePrompt(stack, dashboard, paused, process.env)}`);
-  const { outcome } = await temporal.workflow.getHandle(rolloutId(KEY)).result();
+  const { outcome } = await readResult(temporal.workflow.getHandle(rolloutId(KEY)));
   await runHoldfast(stack, ['get', TARGET]);
   if (outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);
 }

@@ -1,9 +1,11 @@
 /** The default demo: a canary of examples/first-canary on the simulated node, while somebody plays on one server. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import type { RolloutResult } from '../../../core/rollout/types.ts';
+import { readResult } from '../../../core/util/run-result.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
@@ -96,7 +98,7 @@ async function findOutcome({ cluster, temporal }: DemoOperator): Promise<Rollout
   if (status?.conditions?.some(({ reason }) => reason === 'RolloutAborted')) return 'Aborted';
   const rollout = temporal.workflow.getHandle(rolloutId(KEY));
   const isOpen = (await rollout.describe()).status.name === 'RUNNING';
-  return isOpen ? undefined : ((await rollout.result()) as RolloutResult).outcome;
+  return isOpen ? undefined : (await readResult<RolloutResult>(rollout)).outcome;
 }
 
 async function offerResume(operator: DemoOperator, showUntil: ShowUntil, isUnattended: boolean): Promise<void> {

@@ -1,4 +1,5 @@
 /** The fleet demo: players are connected to claimed servers on real nodes while a canary replaces the free ones. */
+import { readResult } from '../../../core/util/run-result.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { Matchmaker } from '../../../examples/arena/matchmaker.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
@@ -94,7 +95,7 @@ async function rollOut(operator: DemoOperator, matches: Matches, isUnattended: b
   const binding = { revision: (await readFleet(operator)).status?.updateRevision, step: 1 };
   if (isUnattended) await runHoldfast(stack, ['resume', TARGET, ...toFlags(binding)]);
   else console.log(`\n${formatResumePrompt(stack, dashboard, { ...KEY, binding }, process.env)}\n`);
-  const { outcome } = await temporal.workflow.getHandle(rolloutId(KEY)).result();
+  const { outcome } = await readResult(temporal.workflow.getHandle(rolloutId(KEY)));
   await runHoldfast(stack, ['get', TARGET]);
   return outcome;
 }
