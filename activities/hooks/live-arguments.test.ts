@@ -5,11 +5,12 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { rolloutArguments } from '../../core/hooks/arguments.ts';
 import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { validateHookTemplate } from '../../core/hooks/validation.ts';
+import { buildMetadataPatch } from '../../core/pods/in-place/patches.ts';
 import { HOT_PATCH_STATE_ANNOTATION, IN_PLACE_STATE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { HookArgument, HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
-import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { aPod, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { listenForTest } from '../../test/support/loopback-server.ts';
 
 const BY_NAME = 'rate(errors{pod=~"{{ args.CanaryPods }}"}[{{ args.Window }}])';
@@ -41,6 +42,14 @@ function updated(name: string, seconds?: number, state: object = {}) {
 function reloaded(seconds: number, annotation: string, state: object) {
   const patch = { revision: 'r2', updateTimestamp: ago(seconds), lastContainerStatuses: {}, ...state };
   return created('a', 3600).annotated({ [annotation]: JSON.stringify(patch) });
+}
+
+function relabeled(seconds: number) {
+  const template = templateOf('game:r2');
+  const { pod } = created('a', 3600, 'r1');
+  const patch = buildMetadataPatch(pod, template, { name: 'r2', template }, NOW - seconds * 1000) as Pod;
+  const annotations = Object.entries(patch.metadata.annotations!).filter(([, value]) => value !== null);
+  return created('a', 3600).annotated(Object.fromEntries(annotations));
 }
 
 interface Options {
@@ -108,6 +117,7 @@ describe('CanaryPods and Window', () => {
     ['match a dot literally', [created('eu.a', 70)], asks('eu[.]a', '70s')],
     ['start after a hot patch', [reloaded(100, HOT_PATCH_STATE_ANNOTATION, {})], asks('a', '70s')],
     ['start after a reload', [reloaded(100, IN_PLACE_STATE_ANNOTATION, { reloads: ['game'] })], asks('a', '70s')],
+    ['start after a resize or new labels', [relabeled(72)], asks('a', '70s')],
     ['wait for a pod', [], 'Running: metric errors is waiting for a pod of the new version'],
     ['wait for the old process to end', [updated('a')], waits('a')],
     ['wait for the last container of an ordered update', [updated('a', 200, { pending: ['chat'] })], waits('a')],

@@ -135,11 +135,14 @@ function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BaseP
   };
 }
 
-function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions, stableRevision }: PatchContext): BasePatch {
+function patchMetadata(
+  { revision }: MoveOf<'patch-metadata'>,
+  { revisions, stableRevision, nowMs }: PatchContext,
+): BasePatch {
   return {
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
-      const patch = buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
+      const patch = buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to, nowMs());
       return withNeverOccupied(patch, revision !== stableRevision && isNeverOccupiedAfterPatch(pod, undefined));
     },
     isDone: (pod) => revisionOf(pod) === revision,

@@ -108,9 +108,11 @@ describe("the template's own value", () => {
       const plain = FLEET.spec.template;
       const own = { ...plain, metadata: { ...plain.metadata, annotations: { [SAFE]: value } } };
       const free = afterLeader(tolerant(newPod()));
-      const updated = patched(free, buildMetadataPatch(free, plain, { name: 'r2', template: own }));
+      const updated = patched(free, buildMetadataPatch(free, plain, { name: 'r2', template: own }, NOW));
       expect([plan(updated), read(claim(updated))]).toEqual([undefined, [value, 'true']]);
-      const reverted = afterLeader(patched(updated, buildMetadataPatch(updated, own, { name: 'r2', template: plain })));
+      const reverted = afterLeader(
+        patched(updated, buildMetadataPatch(updated, own, { name: 'r2', template: plain }, NOW)),
+      );
       expect([reverted, claim(reverted)].map(read)).toEqual([
         ['true', undefined],
         ['false', 'true'],

@@ -21,7 +21,7 @@ export interface CanaryPod {
   name: string;
   /** From when all that it reports is the new version's. Infinity while it does not run that version. */
   sinceMs: number;
-  /** It has had the new revision's label while it ran the old version. */
+  /** It has run another version, whose samples can have the same labels. */
   isUpdatedInPlace: boolean;
   /** It ran the new version when the HookRun began, so the first measurement must cover it. */
   isAwaited: boolean;

@@ -166,7 +166,7 @@ it("declares only its own volumes safe to evict, and keeps them when the user's 
   expect(pod.metadata.annotations).toEqual({ [EVICTABLE]: 'cache,holdfast-busybox,holdfast-hot-patch' });
   expect(conflictsWithRevision(planInput({}).workload, listing('cache'), pod)).toBe(false);
   const listAfter = (to: typeof r1) =>
-    (merge(pod, buildMetadataPatch(pod, listing('cache').template, to)) as Pod).metadata.annotations![EVICTABLE];
+    (merge(pod, buildMetadataPatch(pod, listing('cache').template, to, NOW)) as Pod).metadata.annotations![EVICTABLE];
   expect(listAfter(listing('tmp'))).toBe('tmp,holdfast-busybox,holdfast-hot-patch');
   expect(listAfter(r1)).toBe('holdfast-busybox,holdfast-hot-patch');
 });

@@ -28,6 +28,7 @@ import { REJECTION_ANNOTATION } from './admission.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
 import { buildImages, type ImageChange, planNextStep } from './next-step.ts';
 import { RESIZE_ANNOTATION } from './resize.ts';
+import { RELABELED_ANNOTATION } from './running-since.ts';
 import type { InPlaceState } from './state.ts';
 
 /** Included in the metadata of every patch, so that the patch fails if the pod changed after it was read. */
@@ -187,6 +188,7 @@ export function buildMetadataPatch(
   pod: Pod,
   from: PodTemplateSpec,
   to: { name: string; template: PodTemplateSpec },
+  nowMs: number,
 ): object {
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   return {
@@ -197,6 +199,7 @@ export function buildMetadataPatch(
         ...withoutAnnotation(pod, HOT_PATCH_STATE_ANNOTATION),
         ...withoutUpdateRecords(pod),
         ...annotations,
+        [RELABELED_ANNOTATION]: formatRfc3339(nowMs),
         [IN_PLACE_STATE_ANNOTATION]: null,
         [MOVE_ANNOTATION]: null,
         [POD_DELETING_ANNOTATION]: null,

@@ -8,6 +8,9 @@ import { findUnapplied, isInBcsGracePeriod } from './container-writes.ts';
 import { isDelivering } from './delivery.ts';
 import { type ImagePatch, imagePatchOf } from './state.ts';
 
+/** When the pod last got a revision that changed only its metadata or resources. Its status does not show that. */
+export const RELABELED_ANNOTATION = 'holdfast.dev/relabeled-at';
+
 /** Kubernetes rounds times down to seconds, and the node has its own clock. */
 const CLOCK_MARGIN_MS = 2_000;
 /** Nothing reports when a process that keeps running has loaded its new files. */
@@ -16,13 +19,14 @@ const RELOAD_MARGIN_MS = 30_000;
 /** A pod that is not Ready counts too, because its errors may be the reason. */
 export function toCanaryPod(pod: Pod, runCreatedAtMs: number, nowMs: number): CanaryPod {
   const patch = imagePatchOf(pod);
-  const starts = [...(listStartsMs(pod) ?? [Infinity]), patch ? findPatchedAtMs(pod, patch, nowMs) : 0];
+  const relabeledAtMs = parseTimestampMs(pod.metadata.annotations?.[RELABELED_ANNOTATION]) || 0;
+  const starts = [...(listStartsMs(pod) ?? [Infinity]), relabeledAtMs, patch ? findPatchedAtMs(pod, patch, nowMs) : 0];
   const startMs = isInBcsGracePeriod(pod) ? Infinity : Math.max(...starts);
   const isReloaded = patch && (patch.isHot || patch.reloads || LOADER_CONTAINER in patch.lastContainerStatuses);
   return {
     name: pod.metadata.name,
     sinceMs: startMs + (isReloaded ? RELOAD_MARGIN_MS : CLOCK_MARGIN_MS),
-    isUpdatedInPlace: patch !== undefined,
+    isUpdatedInPlace: patch !== undefined || relabeledAtMs > 0,
     isAwaited: startMs <= runCreatedAtMs + CLOCK_MARGIN_MS,
   };
 }
