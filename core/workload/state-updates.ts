@@ -71,9 +71,13 @@ function isFrom({ number, fromRevision, toRevision }: RolloutLink, message: Allo
 
 /** A name counts as a pod from the time its create is sent, so that a stale cache cannot cause a second create. */
 export function recordIssuedNames(state: WriteState, moves: Move[]): void {
-  const known = new Set(state.issued.map(({ pod }) => pod));
+  const known = new Map(state.issued.map(({ pod }, index) => [pod, index]));
   for (const move of moves) {
-    if (move.act === 'create' && !known.has(move.pod)) state.issued.push(toIssuedPod(move));
+    if (move.act !== 'create') continue;
+    const index = known.get(move.pod);
+    if (index === undefined) state.issued.push(toIssuedPod(move));
+    // A rejected create may be tried again with another revision.
+    else state.issued[index] = { ...state.issued[index]!, revision: move.revision };
   }
 }
 

@@ -55,6 +55,28 @@ describe.concurrent.each(KINDS)('a $kind', ({ kind, manifest }) => {
     await ns.eventually('one revision remains', async () => (await revisions()).length === 1);
   });
 
+  it('whose last pod is refused makes a running pod its canary, and has no second one later', async () => {
+    const ns = await namespaceWithQuota(`canary-${kind}`);
+    const canary = { steps: [{ canaryReplicas: 1 }, { pause: {} }] };
+    const limits = { maxUnavailable: 2, maxSurge: 0 };
+    const strategy = {
+      type: 'InplaceUpdate',
+      canary,
+      ...(kind === 'gamedeployment' ? limits : { rollingUpdate: limits }),
+    };
+    const apply = (replicas: number, image: string) => {
+      const object = manifest(replicas, image) as { spec: object };
+      return ns.apply({ ...object, spec: { ...object.spec, updateStrategy: strategy } });
+    };
+    await apply(5, 'game:1');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=10m');
+    await apply(6, 'game:2');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Paused', '--timeout=10m');
+    await ns.untilPods({ 'game:1': 4, 'game:2': 1 });
+    await ns.kubectl('delete', 'quota', 'five');
+    await ns.untilPods({ 'game:1': 5, 'game:2': 1 });
+  });
+
   it('stored with two billion replicas gets its status, replaces pods and can be scaled down', async () => {
     const ns = await namespaceWithQuota(`huge-${kind}`);
     const setLimit = (value: number) => {

@@ -39,7 +39,7 @@ function countMissingPods(snapshot: DeploymentSnapshot): number {
 function countStableCreates(snapshot: DeploymentSnapshot, wanted: number): number {
   const { target, stable, limits, input, isPaused, splitsWhilePaused } = snapshot;
   if (target === stable) return 0;
-  if ((isPaused && !splitsWhilePaused) || isContained(snapshot)) return wanted;
+  if ((isPaused && !splitsWhilePaused) || isContained(snapshot) || snapshot.uncreatable > 0) return wanted;
   const leaving = getPodsToReplace(snapshot);
   const old = snapshot.old.filter((view) => !leaving.has(view));
   const issuedOld = input.issued.filter(({ revision }) => revision !== target).length;
@@ -68,6 +68,14 @@ export function findRepeats(snapshot: DeploymentSnapshot, failed: PodView[]): Re
 export const getUnresolvedCreateNames = ({ input }: PlanSnapshot): Set<string> =>
   new Set(input.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
 
+/** Counts the refused creates that may keep the target revision. Running pods may have become the canary in their place. */
+function countCanaryRoom(snapshot: DeploymentSnapshot): number {
+  const { limits, active, old, uncreatable, splitsWhilePaused } = snapshot;
+  if (!splitsWhilePaused || limits.partition === 0) return Number.POSITIVE_INFINITY;
+  const size = limits.replicas + countUsableSurge(snapshot) - limits.partition;
+  return uncreatable > 0 ? 0 : size - (active.length - old.length);
+}
+
 /** Retries unresolved creates under the same name, so that a retry cannot produce a second pod. */
 function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
   const retired = new Set(getRetiredNames(snapshot));
@@ -75,11 +83,16 @@ function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
     snapshot.input.unresolved.filter(({ act }) => act === 'create'),
     ({ pod }) => pod,
   );
+  let room = countCanaryRoom(snapshot);
   return snapshot.input.issued.flatMap((name): Move[] => {
     const [unresolved] = creates.get(name.pod) ?? [];
     if (unresolved === undefined || retired.has(name.pod)) return [];
-    const reason = `its create ${unresolved.outcome === 'refused' ? 'was rejected' : 'got no response'}`;
-    return [{ act: 'create', ...name, reason }];
+    const isRefused = unresolved.outcome === 'refused';
+    if (name.revision === snapshot.target) room -= 1;
+    const revision = isRefused && room < 0 ? snapshot.stable : name.revision;
+    return [
+      { act: 'create', ...name, revision, reason: `its create ${isRefused ? 'was rejected' : 'got no response'}` },
+    ];
   });
 }
 

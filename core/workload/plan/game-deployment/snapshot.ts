@@ -7,6 +7,7 @@ import { getActivePartition, resolveDeploymentLimits } from '../limits.ts';
 import { isDown, isOnUnreachableNode, isServingMidUpdate, type PodView } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
+import { countUncreatable } from '../uncreatable-pods.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { createFleetBudget, findPodsToRemove, getGuardedPartition, resolveFleetLimits } from './fleet.ts';
 import { findMisnumberedPods, findPodsToRenumber } from './indexes.ts';
@@ -104,6 +105,7 @@ export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
     indexing,
     surge,
     drained: Math.min(limits.maxSurge, listDrainedPods(snapshot).length),
+    uncreatable: countUncreatable(snapshot, snapshot.active.length + snapshot.terminal.length),
   };
   return { ...indexed, misnumbered: findMisnumberedPods(indexed) };
 }

@@ -16,6 +16,8 @@ export interface DeploymentSnapshot extends PlanSnapshot {
   surge: number;
   /** The pods that get their replacement before a drain evicts them. */
   drained: number;
+  /** The missing pods that count as old ones. */
+  uncreatable: number;
   /** Why each pod of `outsideBuffer` is there. Set for a fleet, and for a former one that still has claimed pods. */
   outside?: OutsideBuffer;
   /** The pods outside the buffer to delete, each with the reason. */

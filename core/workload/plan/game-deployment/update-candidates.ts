@@ -21,7 +21,7 @@ function buildUpdateQueue(snapshot: DeploymentSnapshot, toDelete: PodView[], dif
   const movable = staying.filter(
     (view) => isUpdatable(snapshot, view, diffOf) && canBeReplaced(snapshot, view, diffOf),
   );
-  const count = Math.max(0, staying.length - limits.partition);
+  const count = Math.max(0, staying.length + snapshot.uncreatable - limits.partition);
   return { queue: sortForUpdate(movable, snapshot), count };
 }
 

@@ -73,7 +73,8 @@ function getNamesToRetry(snapshot: StatefulSetSnapshot, pending: PendingWrites):
   const { issued, open } = pending;
   if (open.size === 0) return [];
   const next = getNextMissingNames(snapshot, pending);
-  const rejected = new Set(getRejectedCreateNames(snapshot.input));
+  // A canary that runs in place of the pod makes it wait, and is chosen only as long as the rejection is known.
+  const rejected = new Set(snapshot.uncreatable > 0 ? [] : getRejectedCreateNames(snapshot.input));
   const wanted = [...snapshot.slots, ...snapshot.surgeSlots].map(({ name }) => name);
   // A rejection is forgotten while its slot waits for a lower ordinal, or it would hide that wait without ever being retried.
   const due = new Set(getEligibleSlots(snapshot).flatMap(({ name }) => (next.has(name) ? name : [])));

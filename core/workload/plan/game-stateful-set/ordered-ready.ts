@@ -71,7 +71,7 @@ function findBrokenSupersededBelowPartition(snapshot: StatefulSetSnapshot): PodV
 function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
   const { limits, old, condemned, target, stable, isOrdered, input } = snapshot;
   const gone = new Set([...condemned, ...findBrokenSupersededBelowPartition(snapshot)]);
-  const count = Math.max(0, old.filter((view) => !gone.has(view)).length - limits.partition);
+  const count = Math.max(0, old.filter((view) => !gone.has(view)).length + snapshot.uncreatable - limits.partition);
   const isSuperseded = ({ revision }: PodView) => !isOrdered && revision !== stable;
   const rank = (view: PodView) =>
     8 * Number(isInGracePeriodFor(view, target)) +

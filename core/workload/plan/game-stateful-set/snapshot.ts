@@ -18,6 +18,7 @@ import {
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import { countTotal } from '../totals.ts';
 import type { PlanInput } from '../types.ts';
+import { countUncreatable } from '../uncreatable-pods.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { isOrdered, resolveStatefulSetLimits } from './limits.ts';
 import { buildSlots, getMembers, type Slot } from './slots.ts';
@@ -34,6 +35,8 @@ export interface StatefulSetSnapshot extends PlanSnapshot {
   leftOver: ReadonlySet<PodView>;
   /** The active pods in `leftOver`, highest ordinal first. */
   condemned: PodView[];
+  /** The missing pods that count as old ones. */
+  uncreatable: number;
 }
 
 export const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
@@ -123,6 +126,20 @@ function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { 
   return { slots: relaxed, partition: relaxed.filter(({ isBeyondPartition }) => !isBeyondPartition).length };
 }
 
+/** The highest ordinals that have a pod take the places of the empty ones beyond the partition. */
+function moveCanaryToPods({ input, limits }: PlanSnapshot, slots: Slot[]): Slot[] {
+  const rejected = new Set(getRejectedCreateNames(input));
+  const isFilled = ({ view, name }: Slot): boolean =>
+    view !== undefined || (!rejected.has(name) && input.issued.some(({ pod }) => pod === name));
+  const canaries = new Set(
+    slots
+      .filter(isFilled)
+      .reverse()
+      .slice(0, limits.replicas - limits.partition),
+  );
+  return slots.map((slot) => ({ ...slot, isBeyondPartition: canaries.has(slot) }));
+}
+
 export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>): StatefulSetSnapshot {
   const members = getMembers(unfiltered);
   const { input } = members;
@@ -131,13 +148,18 @@ export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>)
   const base = buildPlanSnapshot(input, { limits: resolveStatefulSetLimits(spec, partition), partition });
   const all = buildSlots(base, members);
   const isReplica = ({ position }: Slot) => position < base.limits.replicas;
-  const { slots, partition: kept } = relaxPartitionDuringCreation(base, all.filter(isReplica));
+  const replicas = all.filter(isReplica);
+  const uncreatable = countUncreatable(base, replicas.filter(({ view }) => view !== undefined).length);
+  const { slots, partition: kept } =
+    uncreatable > 0
+      ? { slots: moveCanaryToPods(base, replicas), partition: base.limits.partition }
+      : relaxPartitionDuringCreation(base, replicas);
   const snapshot: PlanSnapshot = { ...base, limits: { ...base.limits, partition: kept } };
   const surgeSlots = getSurgeSlots(snapshot, slots, all.slice(slots.length));
   const leftOver = findPodsWithoutSlot(snapshot.views, [...slots, ...surgeSlots]);
   const ordinal = ({ name }: PodView) => ordinalOf(metadata.name, name) ?? 0;
   const condemned = [...leftOver].filter(({ isActive }) => isActive).sort((a, b) => ordinal(b) - ordinal(a));
-  return { ...snapshot, input, isOrdered: isOrdered(spec), slots, surgeSlots, leftOver, condemned };
+  return { ...snapshot, input, isOrdered: isOrdered(spec), slots, surgeSlots, leftOver, condemned, uncreatable };
 }
 
 function findPodsWithoutSlot(views: readonly PodView[], slots: readonly Slot[]): ReadonlySet<PodView> {
