@@ -1,7 +1,7 @@
 /** Turns a container's new image into a request to its loader. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { containerStatusOf } from '../containers.ts';
-import { LOAD_ANNOTATION, LOADER_CONTAINER, loadedContainerOf } from './loader-status.ts';
+import { LOAD_ANNOTATION, LOADER_CONTAINER, loadedContainerOf, loaderOf } from './loader-status.ts';
 
 export type Images = [container: string, image: string][];
 
@@ -16,7 +16,8 @@ export function routeToLoader(
 ): { images: Images; annotations?: Record<string, string> } {
   const loaded = loadedContainerOf(pod);
   const change = images.find(([name]) => name === loaded);
-  if (change === undefined) return { images };
+  // A restart that only catches up with the loader asks for no load, which would also hide the failure of the last one.
+  if (change === undefined || change[1] === loaderOf(pod)?.image) return { images };
   const [container, image] = change;
   const status = containerStatusOf(pod, container);
   // A container that is not running has nothing to lose, and its old image may be the reason.

@@ -2,8 +2,10 @@
 import type { Container, Pod, PodSpec } from '../../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
 import { BUSYBOX_INSTALLER, BUSYBOX_VOLUME } from '../busybox.ts';
-import { containerStatusOf } from '../containers.ts';
+import { containerStatusOf, findContainer } from '../containers.ts';
+import { sameImage } from '../images.ts';
 import { ownContainersOf } from '../own-containers.ts';
+import { unpin } from '../pinned-images.ts';
 
 export const LOADER_CONTAINER = 'holdfast-loader';
 export const FILES_VOLUME = 'holdfast-hot-patch';
@@ -13,7 +15,7 @@ export const LOAD_VOLUME = 'holdfast-hot-patch-load';
 /** Identifies one load. It is written with the loader's image, and the loader reads it when it starts. */
 export const LOAD_ANNOTATION = 'holdfast.dev/hot-patch-load';
 
-const loaderOf = ({ spec }: Pod): Container | undefined =>
+export const loaderOf = ({ spec }: Pod): Container | undefined =>
   spec.initContainers?.find(({ name }) => name === LOADER_CONTAINER);
 
 export const hasLoader = (pod: Pod): boolean => loaderOf(pod) !== undefined;
@@ -27,6 +29,13 @@ const mountsFiles = ({ volumeMounts }: Container): boolean =>
 /** The name of the container that gets its files from the loader. An injected agent may copy its mounts. */
 export const loadedContainerOf = (pod: Pod): string | undefined =>
   hasLoader(pod) ? ownContainersOf(pod).find(mountsFiles)?.name : undefined;
+
+/** The image whose files a hot patch has given the container, if that still has the program of another one. */
+export function findImageToCatchUp(pod: Pod, name: string): string | undefined {
+  if (pod.metadata.annotations?.[LOAD_ANNOTATION] === undefined || name !== loadedContainerOf(pod)) return undefined;
+  const { image = '' } = loaderOf(pod)!;
+  return sameImage(image, unpin(pod, findContainer(pod.spec, name)?.image ?? '')) ? undefined : image;
+}
 
 /** Gives that container the loader's image, which makes the pod comparable with a template. */
 export function withLoadedImage(pod: Pod): Pod {

@@ -1,5 +1,5 @@
 /** How pods with a loader are built, patched and planned. test/e2e runs the loader itself. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { PLAYERS_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { PLAYERS } from '../../../test/support/fixtures/game-pods.ts';
@@ -10,7 +10,7 @@ import { conflictsWithRevision, matchesDryRunPod } from '../../revisions/match-p
 import { planGameDeployment } from '../../workload/plan/game-deployment/planner.ts';
 import { getBuiltInHookArguments } from '../../workload/plan/hooks/pod-hooks.ts';
 import { STARTUP_WAIT_MS } from '../../workload/plan/hot-patch.ts';
-import { diffRevisions } from '../in-place/diff.ts';
+import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../in-place/diff.ts';
 import { buildImagePatch, buildMetadataPatch } from '../in-place/patches.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, type HotPatchConfig } from './config.ts';
 import { withLoader } from './loader-pod.ts';
@@ -66,6 +66,30 @@ it('patches both in an in-place update, and names only the game to hooks', () =>
   expect(imagesOf(pod)).toEqual(['game:r2', 'game:r2']);
   expect(pod.metadata.annotations![LOAD_ANNOTATION]).toBe('100-unready');
   expect(JSON.stringify(getBuiltInHookArguments(pod, { kind: 'updated' }, []))).not.toContain(LOADER_CONTAINER);
+});
+
+describe('a restart in place', () => {
+  function restart(pod: Pod, from = r2, isLoadOnly = true): Pod {
+    const metadata = { ...from.template.metadata, annotations: { [RESTARTED_IN_PLACE_AT]: '2026-11-30T12:00:00Z' } };
+    const to = { name: 'r3', template: { ...from.template, metadata } };
+    pod.metadata.resourceVersion = '101';
+    pod.status!.containerStatuses![0]!.imageID = 'game@sha256:r1';
+    return merge(pod, buildImagePatch(pod, { from: from.template, to, isLoadOnly }, NOW)) as Pod;
+  }
+
+  it.each([true, false])('after a hot patch starts the image of the template (HotPatchUpdate: %s)', (isLoadOnly) => {
+    const pod = restart(restartedLoader(''), r2, isLoadOnly);
+    expect(imagesOf(pod)).toEqual(['game:r2', 'game:r2']);
+    expect(pod.metadata.annotations![LOAD_ANNOTATION]).toBe('100');
+  });
+
+  it('does so while the loader is still restarting, too', () => {
+    expect(imagesOf(restart(patch(loaderPod())))).toEqual(['game:r2', 'game:r2']);
+  });
+
+  it('keeps the digest of a pod that has had no hot patch', () => {
+    expect(imagesOf(restart(loaderPod(), r1))).toEqual(['game:r1', 'game:r1-restart-1@sha256:r1']);
+  });
 });
 
 it('stops at a failed load, but not for the failure of an earlier load', () => {

@@ -4,12 +4,13 @@
  * another name for the digest that it runs.
  *
  * For example, an edit of a ConfigMap turns `game:1` into a pin of `game:1`, and an edit of the image turns it into `game:2`.
+ * After a hot patch, a restart gives the container the image whose files it has.
  * An update also takes over the images and restarts that an unfinished earlier one still owes.
  */
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { containerStatusOf, findContainer, runningContainers } from '../containers.ts';
-import { withLoadedImage } from '../hot-patch/loader-status.ts';
+import { findImageToCatchUp, withLoadedImage } from '../hot-patch/loader-status.ts';
 import { digestOf, IMAGE_FAILURE_REASONS, sameImage } from '../images.ts';
 import { listBrokenPins, nextPin, splitImage, withoutPins } from '../pinned-images.ts';
 import { appliedAtMs, type RecordedContainer } from './completion.ts';
@@ -107,7 +108,8 @@ export function listContainerWrites(
       pendingRestarts.has(name) || (image !== undefined && findUnapplied(pod, name, nowMs)?.mustRestart);
     if (!Object.hasOwn(restarts, name) && !hasPendingRestart)
       return image === undefined ? [] : [{ name, image, mustRestart: false }];
-    const pin = image === undefined ? pendingRestarts.get(name) : undefined;
-    return [{ name, image, mustRestart: true, ...(pin ? { pin } : planRestart(pod, name, image, nowMs)) }];
+    const next = image ?? findImageToCatchUp(pod, name);
+    const pin = next === undefined ? pendingRestarts.get(name) : undefined;
+    return [{ name, image: next, mustRestart: true, ...(pin ? { pin } : planRestart(pod, name, next, nowMs)) }];
   });
 }
