@@ -29,6 +29,8 @@ const slowStarter = unready({ state: { running: { startedAt: iso(NOW) } } }).wit
   pod.spec.containers[0]!.startupProbe = { failureThreshold: 30, periodSeconds: 10 };
 });
 
+const NOT_READY = 'Pod p is not ready: container game is running, but is not passing its readiness probe';
+
 test.each([
   [
     unready(waiting('ImagePullBackOff', 'not found')),
@@ -43,9 +45,10 @@ test.each([
     'CrashLoopBackOff in container game of pod p: it exited with code 137 (OOMKilled)',
   ],
   [unscheduled(), 120, 'PodsUnschedulable', 'Pod p cannot be scheduled: Insufficient cpu'],
-  [unready(), 120, 'PodsNotReady', 'Pod p is not ready'],
-  [unready({ state: { running: { startedAt: iso(NOW + 200_000) } } }), 320, 'PodsNotReady', 'Pod p is not ready'],
-  [slowStarter, 420, 'PodsNotReady', 'Pod p is not ready'],
+  [unready(), 120, 'PodsNotReady', NOT_READY],
+  [unready({ state: { running: { startedAt: iso(NOW + 200_000) } } }), 320, 'PodsNotReady', NOT_READY],
+  [unready({ started: false }), 120, 'PodsNotReady', NOT_READY.replace('readiness', 'startup')],
+  [slowStarter, 420, 'PodsNotReady', NOT_READY],
   [unready(waiting('ContainerCreating')), 600, 'PodsNotReady', 'Pod p has not started: ContainerCreating'],
 ])('pod %# is trouble after %2$i s', (pod, seconds, reason, message) => {
   const dueAtMs = NOW + 1000 * seconds;

@@ -5,7 +5,14 @@ import type { Cause } from '../cause.ts';
 import { isFinishedHelper } from '../pods/finished-helpers.ts';
 import { isTrustedReady } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import { conditionOf, FAILURE_WAITING_REASONS, isActive, isScheduled, readyConditionOf } from '../pods/predicates.ts';
+import {
+  conditionOf,
+  describeFailingProbe,
+  FAILURE_WAITING_REASONS,
+  isActive,
+  isScheduled,
+  readyConditionOf,
+} from '../pods/predicates.ts';
 import { isPingOverdue } from '../pods/silent-game.ts';
 import type { Reason } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -160,8 +167,9 @@ function examineUnready(pod: Pod, sinceMs: number): Pick<Suspect, 'message' | 'd
     };
   const startsMs = containers.map(({ state }) => parseTimestampMs(state?.running?.startedAt) || 0);
   const allowedMs = 1000 * Math.max(0, ...pod.spec.containers.map(startupSecondsOf));
+  const cause = isPingOverdue(pod) ? NO_PING : (describeFailingProbe(pod) ?? readyConditionOf(pod)?.message);
   return {
-    message: withDetail(`Pod ${name} is not ready`, isPingOverdue(pod) ? NO_PING : readyConditionOf(pod)?.message),
+    message: withDetail(`Pod ${name} is not ready`, cause),
     dueAtMs: Math.max(sinceMs, Math.max(0, ...startsMs) + allowedMs) + STUCK_AFTER_MS,
   };
 }

@@ -156,3 +156,12 @@ export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = 
 /** The name suffix that identifies a pod within its GameDeployment. */
 export const instanceIdOf = (pod: Pod): string =>
   pod.metadata.labels?.[INSTANCE_ID_LABEL] ?? pod.metadata.name.slice(pod.metadata.name.lastIndexOf('-') + 1);
+
+/** Only a probe keeps a running container unready. `isLeaving` excludes one that an update has yet to replace. */
+export function describeFailingProbe({ status }: Pod, isLeaving?: (name: string) => boolean): string | undefined {
+  const containers = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  const unready = containers.find(({ name, ready, state }) => state?.running && !ready && !isLeaving?.(name));
+  // An init container is unready while it runs.
+  if (unready === undefined || status?.phase !== 'Running') return undefined;
+  return `container ${unready.name} is running, but is not passing its ${unready.started === false ? 'startup' : 'readiness'} probe`;
+}

@@ -81,8 +81,8 @@ export function podProjection(pod: Pod): string {
     .filter(({ type }) => POD_CONDITIONS.has(type))
     .map(({ type, status: value }) => `${type}=${value}`);
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map(
-    ({ name, ready, restartCount, containerID, image, imageID, state }) => [
-      ...[name, ready, restartCount, containerID, image, imageID],
+    ({ name, ready, started, restartCount, containerID, image, imageID, state }) => [
+      ...[name, ready, started, restartCount, containerID, image, imageID],
       state === undefined ? '' : Object.keys(state).join(),
     ],
   );

@@ -1,10 +1,12 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
+import { findUnapplied } from '../../pods/in-place/container-writes.ts';
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, imagePatchOf } from '../../pods/in-place/state.ts';
 import {
   conditionOf,
   describeContainerFailure,
+  describeFailingProbe,
   describeInitContainerFailure,
   readyConditionOf,
   revisionOf,
@@ -41,7 +43,7 @@ export function getUnconfirmedUpdateBlockers({ unavailable, updating }: PlanSnap
   });
 }
 
-function describeUnavailability(view: PodView, target: string): string {
+function describeUnavailability(view: PodView, { target, input: { nowMs } }: PlanSnapshot): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
   const error = describeContainerFailure(pod) ?? describeInitContainerFailure(pod);
@@ -51,6 +53,8 @@ function describeUnavailability(view: PodView, target: string): string {
   if (view.stage.stage === 'grace' && [target, view.revision].includes(view.stage.revision))
     return 'it is in its grace period';
   if (view.stage.stage === 'next' && view.stage.delivery) return 'it is getting its new configuration';
+  const probe = describeFailingProbe(pod, (name) => findUnapplied(pod, name, nowMs) !== undefined);
+  if (probe !== undefined) return probe;
   if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
     return describeCompletionWait(view) ?? 'its containers are restarting';
   if (view.isReady) return 'it is ready, but not yet for minReadySeconds';
@@ -75,7 +79,7 @@ export function getUnavailableBlockers(snapshot: PlanSnapshot): Blocker[] {
   const { view, sinceMs } = first;
   const more = unavailable.length - Number(unavailable.includes(view));
   const others = more === 0 ? '' : ` (and ${more} more)`;
-  const message = `Pod ${view.name} is not available: ${describeUnavailability(view, target).replace(/\.+$/, '')}${others}.`;
+  const message = `Pod ${view.name} is not available: ${describeUnavailability(view, snapshot).replace(/\.+$/, '')}${others}.`;
   return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs, ...(updates.length > 0 && { runsClock: true }) }];
 }
 

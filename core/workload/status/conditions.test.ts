@@ -40,6 +40,15 @@ it.each([
   expect(makeConditions(input)[0]).toMatchObject({ type: 'Ready', status: 'True', message: want });
 });
 
+it.each([
+  [1, 0, 'False'],
+  [1, 1, 'True'],
+  [0, 0, 'True'],
+])('with maxUnavailable 1, %i replicas and %i available pods, Available is %s', (replicas, available, status) => {
+  const input = makeInput({ resolved: { replicas, maxUnavailable: 1 }, counts: { replicas, available } });
+  expect(makeConditions(input)[1]).toMatchObject({ type: 'Available', status });
+});
+
 it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s includes its start time', (reason) => {
   const sinceMs = Date.parse('2026-11-30T05:00:00Z');
   const input = makeInput({

@@ -112,11 +112,12 @@ function computeAvailable(assessment: WorkloadAssessment): ConditionResult {
   const { counts, resolved } = assessment.plan;
   // Free pods on a node that is being emptied are no replicas, but they take matches.
   const serving = Math.max(counts.available, counts.fleet?.free ?? 0) + countReserved(assessment.plan);
-  const isEnough = counts.isRefilling === true || serving >= resolved.replicas - resolved.maxUnavailable;
+  const needed = Math.max(resolved.replicas - resolved.maxUnavailable, Math.min(resolved.replicas, 1));
+  const isEnough = counts.isRefilling === true || serving >= needed;
   return {
     status: isEnough ? 'True' : 'False',
     reason: isEnough ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
-    message: `${describeAvailability(assessment)}, and at most ${resolved.maxUnavailable} may be unavailable${counts.fleet ? ', apart from the replacements of claimed pods' : ''}`,
+    message: `${describeAvailability(assessment)}, and at most ${resolved.replicas - needed} may be unavailable${counts.fleet ? ', apart from the replacements of claimed pods' : ''}`,
   };
 }
 

@@ -254,7 +254,7 @@ it('a game that hangs after its restart needs attention, although a reload has g
   await script.run();
   await script.run();
   expect(holdfast.plan?.trouble?.reason).toBe('PodsNotReady');
-  expect(script.status).toContain('its containers are restarting');
+  expect(script.status).toContain('container game is running, but is not passing its readiness probe');
 });
 
 it('a game that hangs after its restart needs attention, although its gate was closed for an update that is canceled', async () => {
