@@ -156,6 +156,11 @@ export const TASKS = {
   // Tasks that write no object
   'bare-selector-warnings': { runsOn: 'leader', file: 'bare-selectors.ts' },
   'config-warnings': { runsOn: 'leader', file: 'config-maps/warnings.ts' },
+  'canary-crashes': {
+    runsOn: 'leader',
+    file: 'canary-crashes.ts',
+    writes: 'signals a rollout that one of its canary pods has crashed',
+  },
   'killed-server-warnings': { runsOn: 'leader', file: 'workload/killed-servers.ts' },
   'early-removal-warnings': { runsOn: 'leader', file: 'players/early-removals.ts' },
   'unanswered-hook-warnings': { runsOn: 'leader', file: 'hooks/unanswered.ts' },

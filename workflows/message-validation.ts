@@ -5,6 +5,7 @@
 import type {
   Allow,
   Blocked,
+  Crashed,
   DeadlineExceeded,
   Finished,
   Interrupted,
@@ -45,6 +46,9 @@ export const isProgressed = (value: unknown): value is Progressed => has(value, 
 
 export const isDeadlineExceeded = (value: unknown): value is DeadlineExceeded =>
   has(value, 'number', 'number', 'sequence');
+
+export const isCrashed = (value: unknown): value is Crashed =>
+  has(value, 'string', 'revision', 'message') && has(value, 'number', 'endedAtMs');
 
 export const isInterrupted = (value: unknown): value is Interrupted => has(value, 'number', 'number', 'step');
 

@@ -5,6 +5,7 @@ import type { MemberVerb } from '../core/rollout/member-commands.ts';
 import type {
   Allow,
   Blocked,
+  Crashed,
   DeadlineExceeded,
   Finished,
   Interrupted,
@@ -22,6 +23,7 @@ export const podsReady = defineSignal<[Reached]>('podsReady');
 export const blocked = defineSignal<[Blocked]>('blocked');
 export const progressed = defineSignal<[Progressed]>('progressed');
 export const deadlineExceeded = defineSignal<[DeadlineExceeded]>('deadlineExceeded');
+export const crashed = defineSignal<[Crashed]>('crashed');
 export const interrupted = defineSignal<[Interrupted]>('interrupted');
 export const revise = defineSignal<[Revise]>('revise');
 export const supersede = defineSignal<[Supersede]>('supersede');

@@ -1,10 +1,12 @@
 /** Temporal entry points of the rollout activities. */
+
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
 import { listNewPods } from '../deployment/new-pods.ts';
 import { storeAllowance } from '../deployment/status.ts';
 import type { NewPodsActivities } from '../deployment/types.ts';
 import { closeRollout } from './close.ts';
 import type { StepHookPorts } from './create-hook-run.ts';
+import { readEvidence } from './read-evidence.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
 import { cancelStepHookRun, createBackgroundHookRun, createStepHookRun, readHookResult } from './step-hooks.ts';
 import type { RolloutActivities, RolloutKey } from './types.ts';
@@ -34,6 +36,7 @@ export function createRolloutActivities(ports: RolloutPorts): RolloutActivities 
       return await withHeartbeat(attempt, () => createBackgroundHookRun(ports, request, attempt));
     },
     readHookResult: (request) => readHookResult(ports, request, currentAttempt().signal),
+    readEvidence: (request) => readEvidence(ports, request, currentAttempt().signal),
     async cancelStepHookRun(request) {
       const attempt = currentAttempt();
       await withHeartbeat(attempt, () => cancelStepHookRun(ports, request, attempt));

@@ -72,7 +72,7 @@ const request = (number: number, changes: Partial<StartRolloutRequest> = {}): St
 });
 
 const supersede = (runId: string, number: number) =>
-  `supersede ${runId} {"number":${number},"revision":"new","rolledBack":false}`;
+  `supersede ${runId} {"number":${number},"revision":"new","rolledBack":false,"stableRevision":"old"}`;
 
 const attempt = (signal = new AbortController().signal) => ({ number: 1, signal, heartbeat: () => undefined });
 

@@ -80,7 +80,13 @@ export async function startRollout(
       if (restarted && newest === null) runs.reportLostHistory(key);
       return { number, restarted, isOver: false, isNew: true, ...started };
     } else {
-      await runs.supersede(key, choice.runId, { number: choice.number, revision, rolledBack, ...(pods && { pods }) });
+      await runs.supersede(key, choice.runId, {
+        number: choice.number,
+        revision,
+        rolledBack,
+        stableRevision: request.fromRevision,
+        ...(pods && { pods }),
+      });
       await waitOrTerminate(runs, key, choice.runId, signal);
     }
   }

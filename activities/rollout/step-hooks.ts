@@ -6,6 +6,7 @@ import type { Finished } from '../../core/rollout/messages.ts';
 import { hashHook } from '../../core/rollout/safeguards.ts';
 import { hashSteps } from '../../core/rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -98,7 +99,10 @@ export async function readHookResult(
   { namespace, hookRun: name }: { namespace: string; hookRun: string },
   signal: AbortSignal,
 ): Promise<Omit<Finished, 'hookRun'>> {
-  const run = await findObject(client, hookRuns, { namespace, name }, { signal });
+  return toHookResult(await findObject(client, hookRuns, { namespace, name }, { signal }));
+}
+
+export function toHookResult(run: HookRun | undefined): Omit<Finished, 'hookRun'> {
   if (run === undefined || run.metadata.deletionTimestamp !== undefined)
     return { phase: 'Gone', message: 'it was deleted before it finished' };
   return { phase: run.status?.phase ?? 'Pending', ...explainResult(run) };

@@ -1,7 +1,8 @@
 import type { StoredAllowance } from '../../core/deployment/rollout-record.ts';
 import type { RolloutMemory } from '../../core/rollout/behind.ts';
+import type { EvidenceRequest } from '../../core/rollout/evidence.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
-import type { Finished } from '../../core/rollout/messages.ts';
+import type { Evidence, Finished } from '../../core/rollout/messages.ts';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { ResumePoint, RolloutResult, SkipReason } from '../../core/rollout/types.ts';
@@ -45,6 +46,12 @@ export interface BackgroundHookRequest extends RolloutHookRequest {
 /** The HookRun's name, or the reason why it cannot be created and a message with the field path. */
 export type StepHookResult = ({ hookRun: string } & Partial<Finished>) | { blocked: string; message: string };
 
+export interface ReadEvidenceRequest extends Omit<EvidenceRequest, 'key'> {
+  key: RolloutKey;
+  uid: string;
+  revision: string;
+}
+
 export interface CloseRolloutRequest {
   key: RolloutKey;
   uid: string;
@@ -56,6 +63,7 @@ export interface RolloutActivities {
   createStepHookRun(request: StepHookRequest): Promise<StepHookResult>;
   createBackgroundHookRun(request: BackgroundHookRequest): Promise<StepHookResult>;
   readHookResult(request: { namespace: string; hookRun: string }): Promise<Omit<Finished, 'hookRun'>>;
+  readEvidence(request: ReadEvidenceRequest): Promise<Evidence>;
   /** Terminates a step's or background HookRun that is no longer wanted. */
   cancelStepHookRun(request: { namespace: string; hookRun: string }): Promise<void>;
   /** Writes the allowance to a Deployment's status, in place of the `allow` signal. */

@@ -17,7 +17,7 @@ import { findOlderSide } from '../../core/workload/behind.ts';
 import type { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
-import { recoverStable } from '../../core/workload/stable-revision.ts';
+import { advanceStable, recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import { NotYetError } from '../not-yet-error.ts';
@@ -215,7 +215,12 @@ function buildObservedState(
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findUpdateRevision(revisions, workload, namesInUse);
   const updateRevision = update?.name ?? '';
-  const stableRevision = context.stableRevision ?? recoverStable(workload, pods, revisions, updateRevision);
+  // A sample of the pods cannot show that a revision has reached all.
+  const passed = sources.omitted ? undefined : context.passed;
+  const stableRevision =
+    context.stableRevision === undefined
+      ? recoverStable(workload, pods, revisions, updateRevision, asOfMs)
+      : advanceStable(context.stableRevision, passed, { pods, updateRevision, nowMs: asOfMs });
   const terminating = getTerminatingRevisionBlocker(update, stableRevision);
   const unresolved = pruneUnresolvedWrites(context.unresolved, pods);
   // A store that has reached the fence includes every acknowledged create, so a missing pod has since been deleted.

@@ -13,6 +13,7 @@ import type { WorkloadMemory } from '../../core/workload/memory.ts';
 import type { StartFailures } from '../../core/workload/plan/failed-starts/types.ts';
 import type { Blocker, IssuedPod, Move, PlannerState, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
+import type { PassedRevision } from '../../core/workload/stable-revision.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import type { MovedPods } from '../../core/workload/wave-events.ts';
@@ -39,6 +40,7 @@ export interface Fence {
 export interface PlanContext extends PlannerState {
   /** Absent in the first observation of a workload, which recovers it from the status and the pods. */
   stableRevision?: string;
+  passed?: PassedRevision;
   /** Absent in the first observation too, and where no workflow plans. */
   memory?: WorkloadMemory;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */

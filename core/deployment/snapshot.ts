@@ -2,7 +2,7 @@
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { hasReleaseLabel } from '../release-label.ts';
-import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
+import { isHaltedByFailure } from '../rollout/background-hook.ts';
 import { needsAdmission } from '../rollout/release-gate.ts';
 import { findCondition } from '../util/conditions.ts';
 import { isControlledBy } from '../util/ownership.ts';
@@ -67,7 +67,7 @@ function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
   const prewarmHold = imageLoader && findPrewarmHold(deployment, loading);
   // The pause of a step needs no hold, because its partition stays in effect.
   const isPausedByCommand =
-    isPausedByBackgroundHook(view) ||
+    isHaltedByFailure(view) ||
     view?.pause?.reason === 'PausedByLostRun' ||
     (allowance?.paused === true && view?.pause?.reason === 'PausedByUser');
   const isBlocked =

@@ -1,11 +1,11 @@
 /** Decides whether a Deployment's template needs a rollout, and which revision is the stable one. */
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
-import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
+import { becomesStable, findPass } from '../rollout/passed.ts';
 import { isUndoing } from '../rollout/release-gate.ts';
 import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
 import { findHeldStable, isHeldAs } from './held.ts';
-import { availableOf, isActive, lowestRevisionFirst, revisionOf, sizeOf, sumOf } from './replica-sets.ts';
+import { availableOf, isActive, isObserved, lowestRevisionFirst, revisionOf, sumOf } from './replica-sets.ts';
 import type { RolloutRecord } from './rollout-record.ts';
 
 export interface ReplicaSets {
@@ -57,19 +57,13 @@ function isCurrent({ sets, newSet, oldSets, usesLabels }: ReplicaSets): boolean 
 const findOldestActive = (sets: ReplicaSet[]): ReplicaSet | undefined =>
   sets.filter(isActive).sort(lowestRevisionFirst)[0];
 
-/** A revision that has passed its steps and has all the pods is stable, even if some of them are not available yet. */
 function findStable({ sets, newSet }: ReplicaSets, previous: RolloutRecord | undefined): ReplicaSet | undefined {
   const [from, to] = [previous?.from, previous?.to].map((name) => sets.find(({ metadata }) => metadata.name === name));
-  const view = previous?.last?.view;
-  if (isRollbackUnderWay(view) && to !== undefined) return to;
-  const hasPassed =
-    view !== undefined &&
-    view.phase !== 'Aborted' &&
-    view.stepIndex >= view.stepCount &&
-    !isPausedByBackgroundHook(view) &&
-    (view.release?.gate ?? 'Passed') === 'Passed';
-  const hasAllPods = to !== undefined && isActive(to) && sumOf(sets, sizeOf) === sizeOf(to);
-  return hasPassed && hasAllPods && from !== newSet ? to : from;
+  if (isRollbackUnderWay(previous?.last?.view) && to !== undefined) return to;
+  if (to === undefined || from === newSet) return from;
+  const hasPods = (set: ReplicaSet): boolean => isActive(set) && !(isObserved(set) && set.status?.replicas === 0);
+  const pods = { hasAll: sets.every((set) => hasPods(set) === (set === to)), hasAvailable: availableOf(to) > 0 };
+  return becomesStable(findPass(previous?.last?.view), pods) ? to : from;
 }
 
 /** The stable ReplicaSet while there is no rollout. Undefined until a revision has served, or needs no pods. */

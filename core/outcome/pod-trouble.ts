@@ -2,9 +2,9 @@
 
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
+import { findLastExit, updatedAtMs } from '../pods/crash.ts';
 import { isFinishedHelper } from '../pods/finished-helpers.ts';
 import { isTrustedReady } from '../pods/in-place/readiness.ts';
-import { imagePatchOf } from '../pods/in-place/state.ts';
 import {
   conditionOf,
   describeFailingProbe,
@@ -40,8 +40,6 @@ export interface PodTrouble {
   /** When `trouble` may change without a change of any pod. */
   recheckAtMs?: number;
 }
-
-type ContainerExit = NonNullable<ContainerStatus['state']>['terminated'];
 
 interface Suspect extends Cause<Reason> {
   name: string;
@@ -90,18 +88,6 @@ export function describeFailedPods(pod: Pod): Cause<Reason> {
     reason: 'PodsFailing',
     message: withDetail(`Pods keep ending ${ending}`, status.message ?? exit),
   });
-}
-
-/** What a pod did before an in-place update says nothing about its new image. */
-const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;
-
-/** How the container last ended, unless that was before an update of the pod, or the update stopped it. */
-export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStatus): ContainerExit {
-  const exit = state?.terminated ?? lastState?.terminated;
-  const patch = imagePatchOf(pod);
-  if (exit === undefined || patch === undefined) return exit;
-  const wasRestarted = !patch.isHot && name in patch.lastContainerStatuses;
-  return parseTimestampMs(wasRestarted ? exit.startedAt : exit.finishedAt) > updatedAtMs(pod) ? exit : undefined;
 }
 
 /** The start of the latest container that follows a crash of the current image, or 0. */

@@ -145,7 +145,7 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
     revisions,
     controllerRevisions,
     updateRevision: name,
-    stableRevision: recoverStable({ ...workload, status: live?.status } as GameWorkload, pods, revisions, name),
+    stableRevision: recoverStable({ ...workload, status: live?.status } as GameWorkload, pods, revisions, name, nowMs),
     allowance: null,
     pods,
     nodes: { ...nodes, [SIMULATED_NODE]: { ready: true } },

@@ -5,12 +5,21 @@
 
 import { allowanceOf, isSameAllowance, resetReached, scheduleAllowSignal } from './allowance.ts';
 import { backgroundHookOf, isBackgroundHookOpen, syncBackgroundHook } from './background-hook.ts';
+import { hasCheck } from './evidence.ts';
 import { abortAtDeadline, abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { addNote } from './notes.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
 import { endReturn, isAwaitingConfirmation, logGateWait } from './release-gate.ts';
-import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
+import {
+  currentStep,
+  isFollowed,
+  isHalted,
+  isVersion11,
+  type RolloutState,
+  type StepHook,
+  type StepPart,
+} from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
@@ -50,6 +59,7 @@ export function enterPart(state: RolloutState, stepIndex: number, part: StepPart
   state.partSinceMs = nowMs;
   delete state.pause;
   delete state.hook;
+  delete state.evidence;
   if (part === 'partition') delete state.isInterrupted;
 }
 
@@ -57,6 +67,7 @@ export function enterPart(state: RolloutState, stepIndex: number, part: StepPart
 export function leavePart(state: RolloutState, nowMs: number): void {
   const next = NEXT_PART[state.part];
   if (next) enterPart(state, state.stepIndex, next, nowMs);
+  else if (state.part === 'pause' && hasCheck(state) && !isVersion11(state)) beginCheck(state, state.stepIndex, nowMs);
   else enterPart(state, state.stepIndex + 1, 'partition', nowMs);
 }
 
@@ -86,22 +97,22 @@ function passPart(state: RolloutState, nowMs: number): boolean {
   if (state.allowance.isTimed && state.blocked?.reason === 'CanaryLost')
     return repeatStep(state, 'the canary lost its pods', nowMs);
   if (!isPartDone(state, step, nowMs)) return false;
-  if (state.part === 'pause' && state.allowance.traffic && (step.hook ?? step.pause)) beginCheck(state, nowMs);
+  if (state.part === 'pause' && isVersion11(state) && hasCheck(state)) beginCheck(state, state.stepIndex, nowMs);
   else leavePart(state, nowMs);
   return true;
 }
 
 /**
- * A timer or a hook's result can overtake `interrupted`, above all after an outage of Temporal. The planner sends that
- * signal before a new `reached`, so a step with a weight waits for one before it passes.
+ * The check waits for a new `reached`, because the canary may have become unavailable since the last. That also keeps a
+ * timer or a hook's result from overtaking `interrupted`, which the planner sends first.
  */
-function beginCheck(state: RolloutState, nowMs: number): void {
-  enterPart(state, state.stepIndex, 'check', nowMs);
-  resetReached(state, nowMs);
+export function beginCheck(state: RolloutState, stepIndex: number, nowMs: number): void {
+  enterPart(state, stepIndex, 'check', nowMs);
+  if (state.allowance.traffic || state.reached?.atMs !== nowMs) resetReached(state, nowMs);
 }
 
 /** A hook runs to its end first, because it may be about to fail for the same cause. */
-function repeatStep(state: RolloutState, reason: string, nowMs: number): true {
+export function repeatStep(state: RolloutState, reason: string, nowMs: number): true {
   closeEntry(state, pauseEntry(state), 'superseded', nowMs, { reason });
   addNotice(state, `step ${state.stepIndex} starts again, because ${reason}`, nowMs);
   addNote(state, `step ${state.stepIndex} starts again, because ${reason}`);
@@ -119,7 +130,8 @@ function isPartDone(state: RolloutState, step: Step, nowMs: number): boolean {
     case 'pause':
       return step.pause === undefined || isPauseDone(state, step.pause, nowMs);
     case 'check':
-      return state.reached !== undefined;
+      // `applyEvidence` ends it.
+      return isVersion11(state) && state.reached !== undefined;
   }
 }
 
@@ -198,10 +210,10 @@ function syncAllowance(state: RolloutState, nowMs: number): void {
   resetReached(state, nowMs);
 }
 
-/** The workload copies the view into its status. A superseded rollout no longer sends it. */
+/** The workload copies the view into its status. */
 function syncView(state: RolloutState, nowMs: number): void {
   const view = viewOf(state);
   if (JSON.stringify(view) === JSON.stringify(state.view)) return;
   state.view = view;
-  if (!state.closed || state.closed.outcome === 'Completed') scheduleAllowSignal(state, nowMs);
+  if (isFollowed(state)) scheduleAllowSignal(state, nowMs);
 }

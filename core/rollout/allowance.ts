@@ -39,6 +39,10 @@ export const partitionAt = ({ partition, canaryPods }: PodSplit, replicas: numbe
 export const keepsAllOld = ({ partition, canaryPods }: PodSplit): boolean =>
   partition === ALL_OLD && canaryPods === undefined;
 
+/** False while every pod is meant to be old. */
+export const needsCanary = ({ allowance }: RolloutState): boolean =>
+  !keepsAllOld(allowance) || allowance.traffic !== undefined;
+
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };

@@ -45,7 +45,7 @@ export function applyBackgroundRun(
   return draft;
 }
 
-/** `isFinal`: all pods were available before the HookRun was read, so without a failure the rollout may complete. */
+/** `isFinal`, in version 11: all pods were available before the HookRun was read, so without a failure the rollout may complete. */
 export function applyBackgroundCheck(
   state: RolloutState,
   { hookRun, isFinal }: { hookRun: string; isFinal: boolean },

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
+import { findNextRead } from './evidence.ts';
 import { resumePointOf } from './initial-state.ts';
 import { toSafeguards } from './safeguards.ts';
 import type { RolloutStart } from './state.ts';
@@ -123,19 +124,18 @@ describe('a failure', () => {
     expect(rollout.reach().state.view.phase).toBe('Aborted');
   });
 
-  test('is not ruled out by a check that began before the last pods were available', () => {
-    const rollout = start().reach().advanceTime(60).reach();
+  test('is not ruled out by a read that began before the last pods were available', () => {
+    const rollout = toLastPods(start());
+    const { request } = findNextRead({ ...rollout.state, part: 'check' })!;
     rollout.backgroundPhase = undefined;
-    rollout.finishHook('Successful').reach().backgroundChecked({ hookRun: RUN, isFinal: false }, 'Running');
-    expect(rollout.state.view.phase).toBe('Progressing');
-    expect(rollout.backgroundChecked({ hookRun: RUN, isFinal: true }, 'Running').result?.outcome).toBe('Completed');
+    expect(rollout.reach().evidenceRead(request, {}).state.view.phase).toBe('Progressing');
   });
 
   test("does not displace the early result of a step's hook", () => {
     const rollout = start({}, [{ partition: 4, hook: { templateName: 'check' } }, { partition: 1 }]);
     rollout.hookRunResponse = rollout.backgroundResponse = () => undefined;
     fail(rollout.reach().finishHook('Successful', undefined, 'run'));
-    expect(rollout.hookCreated({ stepIndex: 0, attempt: 1 }, { hookRun: 'run' }).position).toBe('1 partition');
+    expect(rollout.hookCreated({ stepIndex: 0, attempt: 1 }, { hookRun: 'run' }).position).toBe('0 check');
   });
 });
 

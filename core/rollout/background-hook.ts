@@ -10,6 +10,7 @@ import {
   currentStep,
   isAwaitingAdmission,
   isHalted,
+  isVersion11,
   type RolloutState,
   skipsSteps,
 } from './state.ts';
@@ -25,6 +26,10 @@ const PAUSE_ENTRY = 'pause after the failed background hook';
 /** Such an entry has the index of the step at which it began, but is no part of that step. */
 export const isBackgroundEntry = ({ what }: StepLogEntry): boolean =>
   what.startsWith(RUN_ENTRY) || what === PAUSE_ENTRY;
+
+/** A failed background hook or a crash stops every update, unlike the failed hook of a step, whose allowance stays. */
+export const isHaltedByFailure = (view: Pick<RolloutView, 'backgroundHook' | 'hasCrashed'> | undefined): boolean =>
+  isPausedByBackgroundHook(view) || view?.hasCrashed === true;
 
 export const isPausedByBackgroundHook = (view: Pick<RolloutView, 'backgroundHook'> | undefined): boolean =>
   view?.backgroundHook?.status === 'failed';
@@ -63,11 +68,11 @@ export const isReadyToComplete = (state: RolloutState): boolean =>
   !isHalted(state) &&
   !isAwaitingConfirmation(state);
 
-/** The `finished` signal can be late or lost, so the HookRun is also read at each step and before completion. */
+/** The `finished` signal can be late or lost, so the HookRun is also read at each step. */
 export function isBackgroundCheckDue(state: RolloutState): boolean {
   const { background } = state;
   if (background?.status !== 'running' || background.call) return false;
-  return background.checkedStep !== state.stepIndex || isReadyToComplete(state);
+  return background.checkedStep !== state.stepIndex || (isVersion11(state) && isReadyToComplete(state));
 }
 
 /** Adds the first attempt, and keeps the step log entry of the current one open across edits of the steps. */

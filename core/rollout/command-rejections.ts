@@ -53,7 +53,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   pause: (state) => {
     if (state.hold?.isLoss) return `Already held. ${describeRollout(state)}`;
     if (state.hold) return `Already paused by a command since ${isoSeconds(state.hold.startedAtMs)}`;
-    if (state.background?.failure || (state.pause && state.pause.endsAtMs === undefined))
+    if (state.background?.failure || state.crash || (state.pause && state.pause.endsAtMs === undefined))
       return `Already paused. ${describeRollout(state)}`;
     return undefined;
   },
@@ -70,12 +70,12 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
     return `Nothing to resume. ${describeRollout(state)}`;
   },
   skip: (state) => {
-    if (isAtGate(state)) return undefined;
+    if (isAtGate(state) || state.crash) return undefined;
     if (state.part !== 'partition' || state.background?.failure || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to skip: only a hook step, a pause or a failed lifecycle hook can be skipped. ${describeRollout(state)}`;
   },
   retry: (state) => {
-    if (state.aborted || state.hook?.status === 'failed' || state.background?.failure) return undefined;
+    if (state.aborted || state.crash || state.hook?.status === 'failed' || state.background?.failure) return undefined;
     if ((state.part === 'partition' && targetOf(state).hasPodHooks) || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to retry: only a failed hook or an aborted rollout can be retried. ${describeRollout(state)}`;
   },
@@ -96,7 +96,9 @@ export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
   blocked?.reason === 'GateFailed' || blocked?.reason === 'PostInplaceHookFailed';
 
 const hasFailedHook = (state: RolloutState): boolean =>
-  state.hook?.status === 'failed' || state.background?.failure !== undefined || hasFailedLifecycleHook(state);
+  state.hook?.status === 'failed' ||
+  (state.background?.failure ?? state.crash) !== undefined ||
+  hasFailedLifecycleHook(state);
 
 export const describeWrongRevision = (wanted: string, open: string | undefined): string =>
   open === undefined ? `No rollout to ${wanted} is open` : `The rollout is to revision ${open}, not ${wanted}`;

@@ -2,8 +2,11 @@
  * Applies the user commands: pause, resume, skip, retry, abort and promote. command-rejections.ts decides when each is
  * valid.
  */
+
 import { quote } from '../audit/text.ts';
-import { advance, enterPart, leavePart, pauseEntry } from './advance.ts';
+import type { Crash } from '../pods/crash.ts';
+import { TIMESTAMP_RESOLUTION_MS } from '../util/timestamps.ts';
+import { advance, enterPart, leavePart, pauseEntry, repeatStep } from './advance.ts';
 import { backgroundHookOf, endBackgroundHook, resetBackgroundHook } from './background-hook.ts';
 import { findRejection, hasFailedLifecycleHook } from './command-rejections.ts';
 import { abortRollout, leaveSteps } from './exit-steps.ts';
@@ -11,7 +14,7 @@ import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hoo
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
 import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
-import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
+import { addNotice, CRASH_ENTRY, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout } from './view.ts';
 
@@ -91,6 +94,12 @@ function continueWithoutBackgroundHook(
 function skip(draft: RolloutState, message: CommandInput, nowMs: number): string {
   if (message.pod === undefined && draft.background?.failure)
     return continueWithoutBackgroundHook(draft, 'skipped', message, nowMs);
+  if (message.pod === undefined && draft.crash) {
+    closeEntry(draft, CRASH_ENTRY, 'skipped', nowMs, message);
+    delete draft.crash;
+    draft.ignoresCrashes = true;
+    return 'Continuing without the check for crashes';
+  }
   if (message.pod === undefined && isAtGate(draft)) {
     moveGate(draft, 'Passed', 'skipped', message, nowMs);
     return `Going on without release/${draft.release?.name}`;
@@ -113,6 +122,7 @@ function retry(draft: RolloutState, message: CommandInput, nowMs: number): strin
   if (message.pod !== undefined) return forward(draft, 'retry', message);
   if (draft.aborted) return restart(draft, message, nowMs);
   if (draft.background?.failure) return retryBackgroundHook(draft, draft.background.failure.atMs, message, nowMs);
+  if (draft.crash) return retryAfterCrash(draft, draft.crash, message, nowMs);
   if (draft.hook?.status !== 'failed') return forward(draft, 'retry', message);
   closeEntry(draft, pauseEntry(draft), 'retried', nowMs, message);
   delete draft.pause;
@@ -125,6 +135,17 @@ function retryBackgroundHook(draft: RolloutState, failedAtMs: number, message: C
   if (draft.pause?.endsAtMs !== undefined) draft.pause.endsAtMs += nowMs - failedAtMs;
   resetBackgroundHook(draft, 'retried', nowMs, message);
   return `Retrying background hook ${backgroundHookOf(draft)?.templateName}, attempt ${draft.background?.attempt}`;
+}
+
+/** The step runs again in full, because only its hook and pause can show that the crash was an accident. */
+function retryAfterCrash(draft: RolloutState, { endedAtMs }: Crash, message: CommandInput, nowMs: number): string {
+  draft.retriedCrashAtMs = Math.max(endedAtMs, nowMs - TIMESTAMP_RESOLUTION_MS);
+  closeEntry(draft, CRASH_ENTRY, 'retried', nowMs, message);
+  delete draft.crash;
+  if (draft.hook) closeEntry(draft, hookEntry(draft, draft.hook.attempt), 'superseded', nowMs);
+  dropHook(draft);
+  repeatStep(draft, 'it was retried after a crash', nowMs);
+  return `Repeating step ${draft.stepIndex}`;
 }
 
 /** The workload workflow owns lifecycle hooks, so commands about them are forwarded to it. */
@@ -140,6 +161,7 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
   openEntry(draft, 'start again', nowMs, message);
   closeEntry(draft, 'start again', 'done', nowMs);
   delete draft.aborted;
+  delete draft.ignoresCrashes;
   closeGateForRetry(draft, nowMs);
   resetBackgroundHook(draft, 'retried', nowMs);
   draft.movesSinceMs = nowMs;

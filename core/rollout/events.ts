@@ -155,10 +155,20 @@ export function applySupersede(state: RolloutState, by: Supersede, nowMs: number
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
     if (by.number <= draft.number) return;
-    const outcome = by.rolledBack ? 'RolledBack' : draft.aborted ? 'Aborted' : 'Superseded';
     notePodChanges(draft, by.pods);
-    closeEarly(draft, outcome, supersedeReason(by), nowMs);
+    closeEarly(draft, findOutcome(draft, by), supersedeReason(by), nowMs);
   });
+}
+
+function findOutcome(
+  { aborted, fromRevision, toRevision, skipReason }: RolloutState,
+  by: Supersede,
+): RolloutResult['outcome'] {
+  if (by.rolledBack) return 'RolledBack';
+  if (aborted) return 'Aborted';
+  // The target of a rollback becomes stable however few pods it has reached.
+  const hasReachedAll = by.stableRevision === toRevision && toRevision !== fromRevision && skipReason !== 'rollback';
+  return hasReachedAll ? 'Completed' : 'Superseded';
 }
 
 function closeEarly(draft: RolloutState, outcome: RolloutResult['outcome'], reason: string, nowMs: number): void {

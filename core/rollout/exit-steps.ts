@@ -20,6 +20,7 @@ export function leaveSteps(
   closeAllEntries(draft, outcome, nowMs, message);
   dropHook(draft);
   endBackgroundHook(draft, outcome, nowMs);
+  delete draft.crash;
   delete draft.hold;
   delete draft.pause;
 }

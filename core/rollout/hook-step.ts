@@ -1,6 +1,6 @@
 /** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
 import { truncateText } from '../util/truncate.ts';
-import { keepsAllOld, resetReached } from './allowance.ts';
+import { needsCanary, resetReached } from './allowance.ts';
 import type { Finished } from './messages.ts';
 import { noteHookResult } from './notes.ts';
 import type { RolloutState, StepHook } from './state.ts';
@@ -24,10 +24,6 @@ export function hookEntry(state: RolloutState, attempt: number): string {
   const name = state.steps[state.stepIndex]?.hook?.templateName ?? '';
   return attempt === 1 ? `hook ${name}` : `hook ${name}, attempt ${attempt}`;
 }
-
-/** A hook that runs while every pod is meant to be old has no canary to wait for. */
-const needsCanary = ({ allowance }: RolloutState): boolean =>
-  !keepsAllOld(allowance) || allowance.traffic !== undefined;
 
 /** Whether the HookRun is held back until the canary pods are available. It would judge the old pods alone. */
 export const isHookWaitingForPods = (state: RolloutState): boolean =>

@@ -2,6 +2,7 @@
 
 import type { FleetStatus } from '../../crds/fleet.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { Crash } from '../pods/crash.ts';
 import type { PodChange } from './pod-changes.ts';
 import type { Allowance, RolloutView, Safeguards, Step } from './types.ts';
 
@@ -90,6 +91,8 @@ export interface Supersede {
   revision: string;
   /** The template equals the stable revision again: the outcome is RolledBack. */
   rolledBack: boolean;
+  /** Of the rollout that follows. If this one leads to it, the outcome is Completed. See passed.ts. */
+  stableRevision?: string;
   pods?: PodChange[];
 }
 
@@ -100,6 +103,20 @@ export interface Finished {
   message?: string;
   /** One sentence for each metric: its value and its condition. Users' text in it is quoted (core/audit/text.ts). */
   measured?: string[];
+}
+
+/** Leader to rollout: a pod of this revision has crashed. */
+export interface Crashed extends Crash {
+  revision: string;
+}
+
+/** The result of `readEvidence`. */
+export interface Evidence {
+  /** The latest crash of a canary pod. */
+  crash?: Crash;
+  hook?: Partial<Finished>;
+  /** What the background hook has yet to show. */
+  missing?: string;
 }
 
 /** From a Deployment: during this step, its canary lost all available pods or its route. */

@@ -3,10 +3,11 @@
 import { quote } from '../audit/text.ts';
 import { findSplitStep } from './allowance.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
+import { type EvidenceRequest, findNextRead } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isPausedOutsideStep, type RolloutState } from './state.ts';
+import { currentStep, isFollowed, isPausedOutsideStep, isVersion11, type RolloutState } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -18,6 +19,7 @@ export type RolloutAction =
   | { act: 'create-hook-run'; stepIndex: number; attempt: number; stepsHash: string; template: string }
   | { act: 'create-background-run'; attempt: number; hook: BackgroundHook }
   | { act: 'check-background-run'; hookRun: string; isFinal: boolean }
+  | { act: 'read-evidence'; request: EvidenceRequest }
   | { act: 'close'; result: RolloutResult }
   /** Wait for a message, the step timer or `retry`. */
   | { act: 'wait'; retry?: Wait };
@@ -44,14 +46,11 @@ export function nextAction(state: RolloutState, nowMs: number): RolloutAction {
   const [hookRun] = state.unwantedHookRuns;
   if (hookRun) return { act: 'cancel-hook-run', hookRun };
   if (state.closed) return state.callsInFlight > 0 ? { act: 'wait' } : { act: 'close', result: resultOf(state) };
-  return backgroundAction(state) ?? createHookRunAction(state) ?? { act: 'wait' };
+  return backgroundAction(state) ?? createHookRunAction(state) ?? evidenceAction(state, nowMs);
 }
 
-/** A superseded rollout sends nothing, because the workload follows its successor. */
-function mustSendAllowance(state: RolloutState): boolean {
-  const isCurrent = !state.closed || state.closed.outcome === 'Completed';
-  return isCurrent && (state.sequence > state.sentSequence || state.delivery !== undefined);
-}
+const mustSendAllowance = (state: RolloutState): boolean =>
+  isFollowed(state) && (state.sequence > state.sentSequence || state.delivery !== undefined);
 
 function backgroundAction(state: RolloutState): RolloutAction | undefined {
   const hook = backgroundHookOf(state);
@@ -59,7 +58,7 @@ function backgroundAction(state: RolloutState): RolloutAction | undefined {
   const { attempt, hookRun } = state.background;
   if (isBackgroundRunDue(state)) return { act: 'create-background-run', attempt, hook };
   if (hookRun === undefined || !isBackgroundCheckDue(state)) return undefined;
-  return { act: 'check-background-run', hookRun, isFinal: isReadyToComplete(state) };
+  return { act: 'check-background-run', hookRun, isFinal: isVersion11(state) && isReadyToComplete(state) };
 }
 
 function createHookRunAction(state: RolloutState): RolloutAction | undefined {
@@ -68,6 +67,13 @@ function createHookRunAction(state: RolloutState): RolloutAction | undefined {
   if (isHookWaitingForPods(state)) return undefined;
   const { stepIndex, stepsHash } = state;
   return { act: 'create-hook-run', stepIndex, attempt: state.hook.attempt, stepsHash, template };
+}
+
+function evidenceAction(state: RolloutState, nowMs: number): RolloutAction {
+  const { request, dueAtMs: untilMs = 0 } = findNextRead(state) ?? {};
+  if (request === undefined) return { act: 'wait' };
+  if (untilMs <= nowMs) return { act: 'read-evidence', request };
+  return { act: 'wait', retry: { key: `evidence ${untilMs}`, untilMs, summary: 'until the next check of the canary' } };
 }
 
 function resultOf(state: RolloutState): RolloutResult {
@@ -102,6 +108,7 @@ export function stepWait(state: RolloutState): Wait | undefined {
 function waitKind(state: RolloutState): string {
   if (state.aborted) return `aborted ${state.aborted.atMs}`;
   if (state.background?.failure) return `background hook failed ${state.background.failure.atMs}`;
+  if (state.crash) return `crashed ${state.crash.atMs}`;
   if (state.hold) return `held ${state.hold.startedAtMs}`;
   if (isAtGate(state)) return `release ${state.release?.sinceMs}`;
   if (state.pause) return `paused ${state.pause.startedAtMs}`;
@@ -112,6 +119,7 @@ function timerSummary(state: RolloutState): string {
   const at = currentStep(state) ? `step ${state.stepIndex}: ` : '';
   if (state.aborted) return `aborted at step ${state.stepIndex}: back to ${state.fromRevision}`;
   if (state.background?.failure) return `${at}paused, the background hook failed`;
+  if (state.crash) return `${at}paused, a canary pod crashed`;
   if (state.hold?.isLoss) return `${at}held because its workflow run was lost`;
   if (state.hold) return `${at}paused by ${state.hold.by ? quote(state.hold.by) : 'a command'}`;
   if (isAtGate(state)) return `waiting for release/${state.release?.name}`;

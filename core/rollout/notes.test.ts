@@ -62,7 +62,8 @@ test('notes edits that steer the rollout, and the last reading of a background h
   expect(textsOf(rollout.state)).toEqual([
     'the change cause is now `TICKET-7`',
     'resume by an edit of annotation holdfast.dev/resume',
-    'background hook `errors` had not failed by the end',
+    'step 1: background hook `errors` succeeded in its latest measurements',
+    'background hook `errors` succeeded in its latest measurements',
     'ended as Completed: all pods are at lobby-new',
   ]);
 });

@@ -55,7 +55,7 @@ export function noteHookResult(
   { phase = '', message, measured }: Partial<Finished>,
 ): void {
   const sentences = itemsOf(measured).filter((each): each is string => typeof each === 'string' && MEASURED.test(each));
-  const outcome = phase === 'Running' ? 'had not failed by the end' : `is ${quote(phase, 20)}`;
+  const outcome = phase === 'Running' ? 'succeeded in its latest measurements' : `is ${quote(phase, 20)}`;
   // The message of a failure repeats what was measured.
   const cause = sentences.length === 0 && typeof message === 'string' && message !== '' ? `: ${quote(message)}` : '';
   addNote(state, `${subject} hook ${quote(template ?? '')} ${outcome}${cause}`);

@@ -1,6 +1,8 @@
 /** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
+
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { SentCommand } from '../audit/sender.ts';
+import type { Crash } from '../pods/crash.ts';
 import type { Finished } from './messages.ts';
 import type { PodChange } from './pod-changes.ts';
 import type {
@@ -11,7 +13,7 @@ import type {
   PodCursor,
   ReleaseView,
   ResumePoint,
-  RolloutPhase,
+  RolloutResult,
   RolloutView,
   Safeguards,
   SkipReason,
@@ -25,7 +27,7 @@ export const ROLLOUT_VERSION = 12;
 /** True only while a worker replays what 0.8.0 decided: an open run moves to the current version at its next task. */
 export const isVersion11 = ({ rulesVersion }: Pick<RolloutState, 'rulesVersion'>): boolean => rulesVersion < 12;
 
-/** The parts of a step, in execution order. Only a step with traffic has `check`. After the last step there is only `partition`. */
+/** The parts of a step, in execution order. `hasCheck` says which steps have `check`. After the last step there is only `partition`. */
 export type StepPart = 'partition' | 'hook' | 'pause' | 'check';
 
 /** The current step's hook. `wanted`: its HookRun has yet to be created. `creating`: the activity is running. */
@@ -162,6 +164,15 @@ export interface RolloutState {
   hook?: StepHook;
   /** Absent until the rollout has had a background hook. */
   background?: BackgroundRun;
+  /** The last read of the evidence, if it did not let the rollout go on. */
+  evidence?: { key: string; readAtMs: number; missing?: string };
+  isReadingEvidence?: true;
+  /** A canary pod crashed at `endedAtMs`, and the rollout has waited for the user since `atMs`. */
+  crash?: Crash & { atMs: number };
+  /** Crashes up to this time have been followed by `retry`. */
+  retriedCrashAtMs?: number;
+  /** Set by `skip`. */
+  ignoresCrashes?: true;
   /** Attempts per step index over the whole rollout. */
   hookAttempts: Record<string, number>;
   /** HookRuns to terminate. */
@@ -176,11 +187,8 @@ export interface RolloutState {
   clock: ProgressClock;
   /** `because` is set if a failed hook or the progress deadline aborted the rollout. */
   aborted?: { atMs: number; because?: string };
-  closed?: {
-    outcome: Extract<RolloutPhase, 'Completed' | 'RolledBack' | 'Superseded' | 'Aborted'>;
-    atMs: number;
-    reason?: string;
-  };
+  /** `reason` is set if something other than its last pod has ended it. */
+  closed?: { outcome: RolloutResult['outcome']; atMs: number; reason?: string };
   log: StepLogEntry[];
   /** Ignored messages for the Temporal UI, newest last. */
   notices: { atMs: number; text: string }[];
@@ -207,9 +215,9 @@ export const isRollback = ({
 }: Partial<Pick<RolloutState, 'rolledBack' | 'skipReason'>>): boolean =>
   rolledBack === true || skipReason === 'rollback' || skipReason === 'rollbackWindow';
 
-/** By `state.hold`, or by a failed background hook. */
+/** By `state.hold`, a failed background hook or a crash. */
 export const isPausedOutsideStep = (state: RolloutState): boolean =>
-  state.hold !== undefined || state.background?.failure !== undefined;
+  state.hold !== undefined || state.background?.failure !== undefined || state.crash !== undefined;
 
 /** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
 export const isPaused = (state: RolloutState): boolean => isPausedOutsideStep(state) || state.pause !== undefined;
@@ -227,3 +235,7 @@ export const isHalted = (state: RolloutState): boolean =>
 
 /** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+
+/** A superseded rollout sends nothing, because the workload follows its successor. */
+export const isFollowed = ({ closed }: RolloutState): boolean =>
+  closed === undefined || (closed.outcome === 'Completed' && closed.reason === undefined);

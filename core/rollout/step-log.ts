@@ -10,6 +10,8 @@ import type { CommandInput, StepLogEntry } from './types.ts';
 const MAX_ENTRIES = 400;
 const MAX_NOTICES = 8;
 
+export const CRASH_ENTRY = 'pause after a crash';
+
 type Outcome = NonNullable<StepLogEntry['outcome']>;
 
 const iso = (ms: number) => new Date(ms).toISOString();

@@ -131,6 +131,8 @@ export interface RolloutView {
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
   release?: ReleaseView;
+  /** The pause is for a crash of a canary pod. */
+  hasCrashed?: true;
   /** The rollout is aborted when its progress deadline passes. */
   abortsAtDeadline?: true;
   /** The progress deadline is exceeded. The rollout continues. */

@@ -1,6 +1,8 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
+
 import { findSplitStep, keepsAllOld } from './allowance.ts';
 import { formatAbortHint, nonDefaultNamespace, resumeToken, rolloutCommand, rolloutSignal } from './command-text.ts';
+import { needsEvidence } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
@@ -29,6 +31,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
     ...(state.skipReason ? { skipReason: state.skipReason } : {}),
     ...(release ? { release } : {}),
+    ...(state.crash ? { hasCrashed: true } : {}),
     ...(abortsAtDeadline(state) ? { abortsAtDeadline: true } : {}),
     ...(blocked ? { blocked } : {}),
     ...(state.aborted?.because === undefined ? {} : { abortedBecause: state.aborted.because }),
@@ -60,10 +63,11 @@ export function phaseOf(state: RolloutState): RolloutPhase {
   return pauseOf(state) ? 'Paused' : 'Progressing';
 }
 
-/** In order of precedence: a failed background hook, a `pause` command, a Release, a step's pause, `paused` in the spec. */
+/** In order of precedence: a failed background hook, a crash, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
   if (state.closed || state.aborted) return undefined;
-  if (state.background?.failure) return { reason: 'PausedByStepBasedHook', startedAtMs: state.background.failure.atMs };
+  const failure = state.background?.failure ?? state.crash;
+  if (failure) return { reason: 'PausedByStepBasedHook', startedAtMs: failure.atMs };
   if (state.hold) {
     const reason = state.hold.isLoss ? 'PausedByLostRun' : 'PausedByUser';
     return { reason, startedAtMs: state.hold.startedAtMs };
@@ -90,6 +94,7 @@ function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
   if (state.background?.failure) return describeHookPause(state, stepLabel(state), state.background.failure);
+  if (state.crash) return describeHookPause(state, stepLabel(state), state.crash);
   if (state.hold) return { summary: describeHold(state), hint: resumeHint(state) };
   if (isAtGate(state)) return describeGateWait(state);
   if (state.pause) return describePause(state, state.pause);
@@ -131,13 +136,16 @@ function describeHold(state: RolloutState): string {
   return `${who} while at step ${state.stepIndex}`;
 }
 
+export const describeRetry = ({ hasCrashed }: Pick<RolloutView, 'hasCrashed'>): string =>
+  hasCrashed ? 'repeat the step' : 'run the hook again';
+
 const describeHookPause = (
   state: RolloutState,
   subject: string,
   { atMs, message }: { atMs: number; message: string },
 ): RolloutText => ({
   ...describePausedSince(subject, atMs, `because ${withoutPeriod(message)}`),
-  hint: `run the hook again with ${rolloutCommand(state, 'retry')}, skip it with ${rolloutCommand(state, 'skip')}, or roll back with ${rolloutCommand(state, 'abort')}`,
+  hint: `${describeRetry({ hasCrashed: state.crash && true })} with ${rolloutCommand(state, 'retry')}, skip it with ${rolloutCommand(state, 'skip')}, or roll back with ${rolloutCommand(state, 'abort')}`,
 });
 
 const describePausedSince = (subject: string, atMs: number, rest: string): RolloutText => ({
@@ -161,6 +169,9 @@ function resumeHint(state: RolloutState): string {
 
 function describeWait(state: RolloutState): string {
   const step = currentStep(state);
+  const missing = needsEvidence(state) ? state.evidence?.missing : undefined;
+  if (missing !== undefined)
+    return `${stepLabel(state)} is waiting for background hook ${state.safeguards?.backgroundHook?.templateName}: ${missing}`;
   if (!step) return describeFinalUpdate(state);
   const at = `Step ${state.stepIndex}`;
   if (isHookWaitingForPods(state))
@@ -168,6 +179,7 @@ function describeWait(state: RolloutState): string {
   if (state.part === 'hook') return `${at} is waiting for hook ${step.hook?.templateName}${hookRunOf(state)}`;
   if (state.allowance.traffic)
     return `${at} is waiting for the pods at ${state.toRevision}, and for weight ${state.allowance.traffic.weight} to settle`;
+  if (state.part === 'check') return `${at} ends once the pods at ${state.toRevision} are available and checked`;
   if (keepsAllOld(state.allowance)) return `${at} is waiting for all pods to be available at ${state.fromRevision}`;
   return `${at} is updating ${describeSplit(findSplitStep(state.steps, state.stepIndex) ?? {})} to ${state.toRevision}`;
 }

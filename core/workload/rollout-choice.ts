@@ -1,10 +1,12 @@
 /** Decides whether a template change starts a rollout, and between which revisions. */
+
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
+import { findPassedRevision } from './stable-revision.ts';
 import type { WorkloadState } from './state.ts';
 
 export interface RolloutChoice {
@@ -16,6 +18,8 @@ export interface RolloutChoice {
 
 interface RevisionObservation {
   updateRevision: string;
+  /** See `advanceStable`. */
+  stableRevision?: string;
   firstCreation: boolean;
   counts: { perRevision: Record<string, number> };
 }
@@ -103,9 +107,16 @@ export const isRejectionOutdated = (
   invalid.revision === observation.updateRevision &&
   (dryRun.generation !== observation.generation || dryRun.isOutdated === true);
 
+/** The observation knows the pods, but the rollout may have been aborted since. */
+function findStableForNext(state: WorkloadState, { stableRevision }: RevisionObservation): string {
+  const passed = findPassedRevision(state);
+  return passed !== undefined && passed.revision === stableRevision ? passed.revision : state.stableRevision;
+}
+
 /** Returns null if no new rollout is needed. */
 export function chooseRollout(state: WorkloadState, observation: RevisionObservation): RolloutChoice | null {
-  const { rollout, stableRevision, invalid } = state;
+  const { rollout, invalid } = state;
+  const stableRevision = findStableForNext(state, observation);
   const { updateRevision } = observation;
   if (updateRevision === invalid?.revision) return null;
   if (rollout?.isOpen === true && rollout.toRevision === updateRevision) return null;

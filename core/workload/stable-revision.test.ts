@@ -12,5 +12,5 @@ test.each([
 ])('a workload without pods whose rollout %s recovers its stable revision', (_, fields, expected) => {
   const status = { currentRevision: 'r1', updateRevision: 'r2', ...fields };
   const workload = { metadata: {}, spec: { replicas: 1 }, status } as GameWorkload;
-  expect(recoverStable(workload, [], REVISIONS, 'r2')).toBe(expected);
+  expect(recoverStable(workload, [], REVISIONS, 'r2', 0)).toBe(expected);
 });

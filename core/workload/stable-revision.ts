@@ -1,11 +1,16 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
+import { isPatchPending } from '../pods/in-place/state.ts';
 import type { Revision } from '../pods/new-pod.ts';
-import { isActive, revisionOf } from '../pods/predicates.ts';
+import { isActive, isReady, revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { oldestLiveRevision } from '../revisions/revisions.ts';
+import { becomesStable, findPass, type Pass } from '../rollout/passed.ts';
+import { stepsOf } from '../rollout/steps-hash.ts';
+import type { PlanInput } from './plan/types.ts';
+import type { WorkloadState } from './state.ts';
 
 /** Whether the status has an abort or a pause for this template. That holds even if no pod is left. */
 export const isRolloutStopped = (status: GameWorkload['status'], updateRevision: string): boolean =>
@@ -13,17 +18,56 @@ export const isRolloutStopped = (status: GameWorkload['status'], updateRevision:
   status.currentRevision !== updateRevision &&
   (isAborted(status) || (status.pauseConditions ?? []).length > 0);
 
+/** The target of an open rollout that has passed its steps. */
+export interface PassedRevision {
+  revision: string;
+  pass: Pass;
+}
+
+export function findPassedRevision({ rollout }: Pick<WorkloadState, 'rollout'>): PassedRevision | undefined {
+  const pass = rollout?.isOpen ? findPass(rollout.view) : undefined;
+  return rollout && pass ? { revision: rollout.toRevision, pass } : undefined;
+}
+
+/** The same from the status, where no workflow's state is at hand. It does not say which hook or pause has stopped the rollout. */
+function recoverPassedRevision({ spec, status = {} }: GameWorkload): PassedRevision | undefined {
+  const { updateRevision: revision, currentStepIndex: stepIndex = 0, canary, release, pauseConditions = [] } = status;
+  const pass = findPass({
+    phase: isAborted(status) || pauseConditions.length > 0 ? 'Aborted' : 'Progressing',
+    stepIndex,
+    stepCount: stepsOf(spec).length,
+    release: release && { name: release.name, gate: release.gate },
+    backgroundHook: canary?.backgroundHookRun === undefined ? undefined : { attempt: 1, status: 'running' },
+  });
+  return revision !== undefined && pass !== undefined ? { revision, pass } : undefined;
+}
+
+/** The stable revision for `updateRevision`. A return to `stable` keeps it. Matches can outlast a rollout, so claimed pods do not count. */
+export function advanceStable(
+  stable: string,
+  passed: PassedRevision | undefined,
+  { pods, updateRevision, nowMs }: Pick<PlanInput, 'pods' | 'updateRevision' | 'nowMs'>,
+): string {
+  if (passed === undefined || [passed.revision, stable].includes(updateRevision)) return stable;
+  const replicas = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
+  const hasAll = replicas.length > 0 && replicas.every((pod) => revisionOf(pod) === passed.revision);
+  const hasAvailable = replicas.some((pod) => isReady(pod) && !isPatchPending(pod, nowMs));
+  return becomesStable(passed.pass, { hasAll, hasAvailable }) ? passed.revision : stable;
+}
+
 /**
  * Recovers the stable revision from `canary.revision`, then `currentRevision`, then the oldest revision of an active
  * pod. A deleted revision counts if pods still use it. Those pods presumably differ from the spec, so they must go
  * through the rollout steps.
  */
 export function recoverStable(
-  { metadata, status, spec }: GameWorkload,
+  workload: GameWorkload,
   pods: Pod[],
   revisions: Revision[],
   updateRevision: string,
+  nowMs: number,
 ): string {
+  const { metadata, status, spec } = workload;
   const active = pods.filter(isActive);
   // Matches can outlast several rollouts, so they count only if there is no other pod.
   const podRevisions = new Set(
@@ -35,7 +79,8 @@ export function recoverStable(
   const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
   // The next pod of a Release's member must not get the template before its stage.
   const isKept = hasPods || hasReleaseLabel({ metadata }) || isRolloutStopped(status, updateRevision);
-  if (recorded !== undefined && isKept) return recorded;
+  if (recorded !== undefined && isKept)
+    return advanceStable(recorded, recoverPassedRevision(workload), { pods, updateRevision, nowMs });
   if (!hasPods) return updateRevision;
   const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
   const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();

@@ -16,6 +16,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
+import { reportCrashes, watchReplicaSets } from '../canary-crashes.ts';
 import { warnAboutDeploymentConfig } from '../config-maps/warnings.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
 import { PolicyCheck } from '../policy-check.ts';
@@ -72,11 +73,13 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   const rescans = new EventTarget();
   const rescan = (): void => void rescans.dispatchEvent(new Event('rescan'));
   policy.onChange(rescan);
+  let temporal: Client | undefined;
   return {
     tasks: [
       ...traffic.tasks,
       ...listReplicaTasks(context, ports, { native, policy, rescan }),
       onLeader('pod-check', () => startPodCheck(ports)),
+      onLeader('canary-crashes', () => reportCrashes(ports, () => temporal, watchReplicaSets(ports))),
       onLeader('traffic-guard', () => startTrafficGuard(ports)),
       onLeader('traffic-warnings', () => startTrafficWarnings(ports)),
       onLeader('config-warnings', () => warnAboutDeploymentConfig(ports)),
@@ -90,6 +93,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
       },
     ],
     controllers({ client }) {
+      temporal = client;
       const controller = createDeploymentController(ports, rescans);
       return [{ ...controller, scans: [...(controller.scans ?? []), createRestoreScan(client)] }];
     },

@@ -18,6 +18,7 @@ import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queue
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import { watchReadyReaders } from '../caches.ts';
+import { reportCrashes, watchGamePods } from '../canary-crashes.ts';
 import { timeEmptyBuffers } from '../claims/empty-buffers.ts';
 import { reportClaimEnds } from '../claims/ends.ts';
 import { offerPods } from '../claims/offers.ts';
@@ -60,6 +61,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
     endUnlessCurrent: (key, attempt) => endUnlessCurrent({ ...ports, temporal: client }, key, attempt),
     runs: createRolloutRuns(client, createChangeReader(ports, templatesOfRevisions(ports)), ports),
   });
+  let connected: Temporal | undefined;
   return {
     tasks: [
       onEveryReplica('readiness-gates', (signal) =>
@@ -70,6 +72,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets)),
       onLeader('change-causes', () => copyChangeCauses(ports)),
       onLeader('killed-server-warnings', () => reportKilledServers(ports)),
+      onLeader('canary-crashes', () => reportCrashes(ports, () => connected?.client, watchGamePods(ports))),
       onLeader('volume-protection', () => protectVolumeClaims(ports)),
       onLeader('sdk-accounts', () => restoreSdkAccounts(ports)),
       onLeader('volume-growth', () => growVolumeClaims({ ...ports, isStandby })),
@@ -79,7 +82,10 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       onLeader('empty-buffer-times', () => timeEmptyBuffers(ports, ports.metrics.claims)),
       onLeader('outage-mode', (term) => outageMode.lead(term)),
     ],
-    workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
+    workers(temporal) {
+      connected = temporal;
+      return listQueues(portsFor(temporal), temporal.checkpointed, config);
+    },
     controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client, claimPolicy)],
     isInOutageMode: () => outageMode.isActive,
     findStaleStatuses: watchStaleWorkloadStatuses(ports),

@@ -14,6 +14,7 @@ import {
   applySent,
   applyUndelivered,
 } from '../../core/rollout/events.ts';
+import { applyEvidence, applyEvidenceRequested } from '../../core/rollout/evidence-events.ts';
 import type { RolloutAction } from '../../core/rollout/next-action.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import type { CommandInput, RolloutResult } from '../../core/rollout/types.ts';
@@ -144,6 +145,23 @@ export function checkBackgroundRun(
     .catch((error: unknown) => ({ phase: 'Error', message: `it could not be read: ${rootCauseMessage(error)}` }))
     .then((status) => {
       context.state = applyBackgroundCheck(context.state, action, status, Date.now());
+    });
+}
+
+/** Like `createHookRun`, does not wait for the activity. */
+export function readEvidence(
+  context: RolloutContext,
+  { key, uid, start }: RolloutArgs,
+  { request }: ActionOf<'read-evidence'>,
+): void {
+  context.state = applyEvidenceRequested(context.state);
+  void activities.readEvidence
+    .executeWithOptions({ ...OPTIONS, summary: 'check the canary' }, [
+      { ...request, key, uid, revision: start.toRevision },
+    ])
+    .catch((error: unknown) => ({ missing: `the canary could not be read: ${rootCauseMessage(error)}` }))
+    .then((evidence) => {
+      context.state = applyEvidence(context.state, request, evidence, Date.now());
     });
 }
 

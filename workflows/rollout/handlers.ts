@@ -21,6 +21,7 @@ import {
   applyReached,
   applySupersede,
 } from '../../core/rollout/events.ts';
+import { applyCrashed } from '../../core/rollout/evidence-events.ts';
 import { applyMemberCommand, type MemberVerb } from '../../core/rollout/member-commands.ts';
 import { withCommandNote } from '../../core/rollout/notes.ts';
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
@@ -31,6 +32,7 @@ import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { answerMemoryQuery } from '../memory.ts';
 import {
   isBlocked,
+  isCrashed,
   isDeadlineExceeded,
   isFinished,
   isInterrupted,
@@ -44,6 +46,7 @@ import {
   blocked,
   commandSignal,
   commandUpdate,
+  crashed,
   deadlineExceeded,
   finished,
   interrupted,
@@ -127,6 +130,7 @@ function registerInternalSignals(context: RolloutContext): void {
   setHandler(deadlineExceeded, (message: unknown) =>
     applyIfValid(context, 'deadlineExceeded', message, isDeadlineExceeded, applyDeadlineExceeded),
   );
+  setHandler(crashed, (message: unknown) => applyIfValid(context, 'crashed', message, isCrashed, applyCrashed));
   setHandler(revise, (message: unknown) =>
     applyIfValid(context, 'revise', message, isRevise, (...args) => applyRevise(...args, reportIgnoredSignal)),
   );

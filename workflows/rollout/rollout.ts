@@ -30,6 +30,7 @@ import {
   createBackgroundRun,
   createHookRun,
   forwardCommand,
+  readEvidence,
   sendAllow,
 } from './actions.ts';
 import type { RolloutContext } from './context.ts';
@@ -92,6 +93,9 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
         break;
       case 'check-background-run':
         checkBackgroundRun(context, args, action);
+        break;
+      case 'read-evidence':
+        readEvidence(context, args, action);
         break;
       case 'cancel-hook-run':
         cancelHookRun(context, args, action);

@@ -1,13 +1,16 @@
 /** Builds activity requests from the workload state. */
+
 import type { ObserveRequest, PlanContext, StatusContext, WorkloadKey } from '../../activities/workload/types.ts';
 import { memoryOf } from '../../core/workload/memory.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
+import { findPassedRevision } from '../../core/workload/stable-revision.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
 
 export function buildPlanContext(state: WorkloadState): PlanContext {
   const { stableRevision, invalid, unresolved, issued, backOff, startFailures, hookCommands } = state;
-  const stable = stableRevision === '' ? {} : { stableRevision, memory: memoryOf(state) };
+  const stable =
+    stableRevision === '' ? {} : { stableRevision, passed: findPassedRevision(state), memory: memoryOf(state) };
   const allowance = allowanceInForce(state);
   const rejected = invalid === undefined ? {} : { invalid };
   const created = state.createdInFull === true ? { createdInFull: true as const } : {};

@@ -76,6 +76,7 @@ export async function beginRollout(
     takesFirstAllowance: true,
   };
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
+  state.stableRevision = choice.fromRevision;
   // Link first: the rollout's first allowance can arrive before the activity returns.
   state.rollout = linkTo({ ...choice, recovered: request.resumeAt }, request.number);
   delete state.sent.kept;

@@ -2,12 +2,14 @@
  * With `spec.players`, no further server is updated while an updated one fails or is overdue, or until a first batch has
  * answered. The budget alone would let a bad version reach `maxUnavailable` servers, and any number that are down already.
  */
+
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
-import { examinePod, FAILING_AFTER_MS, findLastExit, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
+import { examinePod, FAILING_AFTER_MS, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { isReadyWithoutCount } from '../../players/unseen.ts';
+import { findLastExit } from '../../pods/crash.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';

@@ -14,6 +14,7 @@ import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
+import { describeRetry } from '../../rollout/view.ts';
 import { isSuspended } from '../../suspension.ts';
 import { formatStatusMessage } from '../../util/status-message.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -195,7 +196,7 @@ function describeRolloutPause(
   if (reason === 'PausedByStepBasedHook') {
     const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
     const [retry, skip] = ['retry', 'skip'].map((command) => formatCommandHint(workload, command, position));
-    return { ...text, hint: `run the hook again with ${retry}, or skip it with ${skip}` };
+    return { ...text, hint: `${describeRetry(view)} with ${retry}, or skip it with ${skip}` };
   }
   const subject = `Step ${stepIndex} is paused`;
   const end = endsAtMs === undefined ? 'and waits for a user' : `until ${formatRfc3339(endsAtMs)}`;

@@ -100,6 +100,7 @@ export class FakeWorkflows {
     const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec);
     const start = { number, ...choice, stepsHash, pausedByUser, progressDeadlineSeconds };
     this.rollout = new RolloutScenario(toSteps(spec), start, nowMs);
+    this.rollout.staysAvailable = false;
     this.#delivered = 0;
     this.#forwarded = 0;
   }

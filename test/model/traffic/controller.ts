@@ -101,6 +101,7 @@ export class Controller {
     const start = { fromRevision, toRevision, rolledBack, followsAbort, hasPodsToReturn, skipReason, ...spec };
     const identity = { workload: 'deployment/default/web', number: (state?.number ?? 0) + 1 };
     this.rollout = new RolloutScenario(spec.steps, { ...start, ...identity }, this.#cluster.nowMs);
+    this.rollout.staysAvailable = false;
   }
 
   /** A signal is recorded after it is sent, so a crash repeats it. */

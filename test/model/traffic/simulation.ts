@@ -134,7 +134,8 @@ export class Simulation {
     const { rollout } = controller;
     if (rollout === undefined || !this.#isUp) return;
     const { hold, pause, aborted } = rollout.state;
-    if (hold || (pause && pause.endsAtMs === undefined)) rollout.send('resume');
+    if (hold || (pause && pause.endsAtMs === undefined))
+      rollout.send(!hold && pause?.reason === 'PausedByStepBasedHook' ? 'skip' : 'resume');
     if (aborted && mayRetry) rollout.send('retry');
     for (const verb of ['admit', 'confirm'] as const) rollout.sendFromRelease(verb);
   }

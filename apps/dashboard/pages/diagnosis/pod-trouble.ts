@@ -1,7 +1,7 @@
 /** Why a pod does not serve, in the words of the kubelet or the scheduler. This explains a verdict, and never makes one. */
 
 import { isClaimed } from '../../../../core/claims/claim.ts';
-import { findLastExit } from '../../../../core/outcome/pod-trouble.ts';
+import { findLastExit } from '../../../../core/pods/crash.ts';
 import {
   conditionOf,
   FAILURE_WAITING_REASONS,

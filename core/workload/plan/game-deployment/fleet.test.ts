@@ -281,6 +281,6 @@ describe('a fleet', () => {
 
   it('does not take the revision of an old match for the stable one when its status is lost', () => {
     const revisions = [revision('r1', 1), revision('r2', 2)];
-    expect(recoverStable(aWorkload(specOf(1)), [...claimed(1, 'r1'), ...free(1, 'r2')], revisions, 'r2')).toBe('r2');
+    expect(recoverStable(aWorkload(specOf(1)), [...claimed(1, 'r1'), ...free(1, 'r2')], revisions, 'r2', 0)).toBe('r2');
   });
 });

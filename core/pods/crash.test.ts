@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { TEMPLATE_CONTAINERS_ANNOTATION } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { IN_PLACE_STATE_ANNOTATION, REVISION_LABEL } from '../well-known-keys.ts';
+import { findCrash } from './crash.ts';
+
+const at = (second: number) => `2030-01-01T00:00:${String(second).padStart(2, '0')}Z`;
+
+function aPod(exit: object, { name = 'game', metadata = {}, annotations = {}, conditions = [] as object[] } = {}) {
+  const terminated = { exitCode: 1, startedAt: at(10), finishedAt: at(20), containerID: 'new', ...exit };
+  return {
+    metadata: {
+      name: 'lobby-a',
+      labels: { [REVISION_LABEL]: 'r2' },
+      annotations: { [TEMPLATE_CONTAINERS_ANNOTATION]: 'game', ...annotations },
+      ...metadata,
+    },
+    spec: { containers: [{ name: 'game' }, { name: 'proxy' }] },
+    status: { conditions, containerStatuses: [{ name, state: { running: {} }, lastState: { terminated } }] },
+  } as unknown as Pod;
+}
+
+const updatedAt = (second: number) => ({
+  annotations: {
+    [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
+      revision: 'r2',
+      updateTimestamp: at(second),
+      lastContainerStatuses: { game: { containerID: 'old' } },
+    }),
+  },
+});
+const deletedAt = (second: number) => ({
+  metadata: { deletionTimestamp: at(second + 30), deletionGracePeriodSeconds: 30 },
+});
+const evicted = { conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime: at(15) }] };
+
+test('names the container, the pod and the exit', () => {
+  expect(findCrash(aPod({ exitCode: 137, reason: 'OOMKilled' }))).toEqual({
+    message: 'container game of pod lobby-a crashed with exit code 137 (OOMKilled)',
+    endedAtMs: Date.parse(at(20)),
+  });
+});
+
+test.each([
+  ['a process that started in the second of its update', aPod({}, updatedAt(10)), true],
+  ['an exit before the pod was deleted', aPod({}, deletedAt(21)), true],
+  ['the process that an update stopped', aPod({ containerID: 'old' }, updatedAt(15)), false],
+  ['that process, if it started in the same second', aPod({ containerID: 'old' }, updatedAt(10)), false],
+  ['the end of a match', aPod({ exitCode: 0 }), false],
+  ['an injected sidecar', aPod({}, { name: 'proxy' }), false],
+  ['a reboot of the node', aPod({ exitCode: 255, reason: 'Unknown' }), false],
+  ['a deletion', aPod({ exitCode: 143 }, deletedAt(20)), false],
+  ['an eviction', aPod({ exitCode: 137 }, evicted), false],
+])('%s', (_, pod, isCrash) => {
+  expect(findCrash(pod) !== undefined).toBe(isCrash);
+});
