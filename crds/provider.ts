@@ -55,6 +55,51 @@ const expectedStatus = withRules(z.int32().min(100).max(599), [
   },
 ]);
 
+const oauth2Schema = z.object({
+  tokenUrl: z
+    .string()
+    .min(1)
+    .max(2048)
+    .describe("URL of the token endpoint, without arguments. The provider's `tls` applies to it too."),
+  clientId: secretKeySchema.describe('Secret key that holds the client ID.'),
+  clientSecret: secretKeySchema.describe('Secret key that holds the client secret.'),
+  scopes: z.array(z.string().max(256)).max(32).optional().describe('Scopes to request.'),
+  parameters: z
+    .record(z.string(), z.string().max(2048))
+    .meta({ maxProperties: 16 })
+    .optional()
+    .describe('Further parameters of the token request, such as `audience` or `resource`.'),
+  clientAuthentication: z
+    .enum(['Post', 'Basic'])
+    .optional()
+    .describe('Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).'),
+});
+
+const awsName = z
+  .string()
+  .max(63)
+  .regex(/^[a-z0-9-]+$/);
+
+const sigv4Schema = z.object({
+  region: awsName.describe('AWS region, such as `eu-west-1`.'),
+  service: awsName.optional().describe('Signing name of the service. Defaults to `aps`, the managed Prometheus.'),
+  accessKeyId: secretKeySchema.describe('Secret key that holds the access key ID.'),
+  secretAccessKey: secretKeySchema.describe('Secret key that holds the secret access key.'),
+  sessionToken: secretKeySchema.optional().describe('Secret key that holds the token of temporary credentials.'),
+});
+
+const credentialFields = {
+  oauth2: oauth2Schema.optional().describe("Sends a bearer token from OAuth 2.0's client credentials grant."),
+  sigv4: sigv4Schema.optional().describe('Signs the request with AWS Signature Version 4.'),
+};
+
+const atMostOne = <Name extends string>(...names: Name[]): Rule<Partial<Record<Name, unknown>>> => ({
+  cel: `${names.map((name) => `(has(self.${name}) ? 1 : 0)`).join(' + ')} <= 1`,
+  message: `Set at most one of ${names.slice(0, -1).join(', ')} and ${names.at(-1)}.`,
+  reason: 'FieldValueInvalid',
+  isValid: (fields) => names.filter((name) => fields[name] !== undefined).length <= 1,
+});
+
 const webShape = z.object({
   url: text.min(1).describe('The `http://` or `https://` URL to request. May contain `{{ args.NAME }}`.'),
   method: z
@@ -93,9 +138,11 @@ const webShape = z.object({
         'no match is an Error, but see `dialect`. Defaults to the whole response. Not allowed with `HEAD`.',
     ),
   tls: tlsSchema.optional().describe("Controls how the server's certificate is verified."),
+  ...credentialFields,
 });
 
 const webProviderSchema = withRules(webShape, [
+  atMostOne('oauth2', 'sigv4'),
   {
     cel: "!has(self.body) || (has(self.method) && !(self.method in ['GET', 'HEAD']))",
     message: 'A GET or HEAD request has no body.',
@@ -135,12 +182,9 @@ const prometheusShape = z.object({
   timeoutSeconds: count
     .optional()
     .describe('Query timeout in seconds, at most 600, which is also sent to Prometheus. Defaults to 30 if 0 or unset.'),
-  bearerTokenSecret: secretKeySchema
-    .optional()
-    .describe('Secret key that holds a bearer token. Cannot be combined with `basicAuth`.'),
-  basicAuth: basicAuthSchema
-    .optional()
-    .describe('Credentials for HTTP basic authentication. Cannot be combined with `bearerTokenSecret`.'),
+  bearerTokenSecret: secretKeySchema.optional().describe('Secret key that holds a bearer token.'),
+  basicAuth: basicAuthSchema.optional().describe('Credentials for HTTP basic authentication.'),
+  ...credentialFields,
   tls: tlsSchema.optional().describe("Controls how the server's certificate is verified."),
   emptyResult: z
     .enum(['Inconclusive', 'Successful', 'Failed', 'Error', 'Evaluate'])
@@ -152,12 +196,7 @@ const prometheusShape = z.object({
 });
 
 const prometheusProviderSchema = withRules(prometheusShape, [
-  {
-    cel: '!(has(self.bearerTokenSecret) && has(self.basicAuth))',
-    message: 'Set either bearerTokenSecret or basicAuth, not both.',
-    reason: 'FieldValueInvalid',
-    isValid: ({ bearerTokenSecret, basicAuth }) => bearerTokenSecret === undefined || basicAuth === undefined,
-  },
+  atMostOne('bearerTokenSecret', 'basicAuth', 'oauth2', 'sigv4'),
 ]);
 
 const kubernetesProviderSchema = z.object({
@@ -254,7 +293,9 @@ const jobProviderSchema = z.object({
 const providerShape = z.object({
   web: webProviderSchema
     .optional()
-    .describe('Sends one HTTP request per measurement. `result` is a string. The response may be at most 1 MiB.'),
+    .describe(
+      'Sends one HTTP request per measurement. `result` is a string, or a list for conditions that use it as one. The response may be at most 1 MiB.',
+    ),
   prometheus: prometheusProviderSchema
     .optional()
     .describe(
@@ -309,6 +350,9 @@ export const metricProviderSchema = withRules(providerShape, [
 
 export type SecretKey = z.infer<typeof secretKeySchema>;
 export type ProviderTls = z.infer<typeof tlsSchema>;
+export type OAuth2 = z.infer<typeof oauth2Schema>;
+export type Sigv4 = z.infer<typeof sigv4Schema>;
+export type ProviderCredentials = Pick<WebProvider, 'oauth2' | 'sigv4'>;
 export type WebHeader = z.infer<typeof headerShape>;
 export type WebProvider = z.infer<typeof webShape>;
 export type PrometheusProvider = z.infer<typeof prometheusShape>;

@@ -62,7 +62,15 @@ async function measure(
 ): Promise<FinishedMeasurement | RunningMeasurement> {
   const secrets = ports.secrets.open(input.run.namespace);
   const { name: metricName, dialect } = metric;
-  const result = await tryProvider(metric, { ...input, ports, metricName, dialect, secrets, signal });
+  const result = await tryProvider(metric, {
+    ...input,
+    ports,
+    metricName,
+    dialect,
+    conditions: metric,
+    secrets,
+    signal,
+  });
   const nowMs = ports.nowMs();
   if ('pending' in result) {
     const { pending, againInMs, startedAt } = result;

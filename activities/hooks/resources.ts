@@ -29,6 +29,7 @@ export function createHookResources(client: KubernetesClient, access: HookAccess
     agents,
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
     logins: new Logins(Date.now),
+    tokens: new Map(),
     secrets: new SecretReader(client, Date.now),
   };
 }

@@ -17,7 +17,7 @@ export interface Assessment {
   message?: string;
 }
 
-type Conditions = Partial<Pick<Metric, 'name' | 'successCondition' | 'failureCondition' | 'dialect'>>;
+export type Conditions = Partial<Pick<Metric, 'name' | 'successCondition' | 'failureCondition' | 'dialect'>>;
 
 /**
  * | given        | true                          | false                     |

@@ -1,16 +1,30 @@
 /** Finds the requests that carry a Secret to a place that whoever sets `hook.args` can choose. */
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
-import type { MetricProvider } from '../../crds/provider.ts';
+import type { MetricProvider, PrometheusProvider, SecretKey } from '../../crds/provider.ts';
 import type { Place, Syntax } from './places/place.ts';
 import { promql } from './places/promql.ts';
 import { httpUrl } from './places/url.ts';
 import { ADDRESS_ARGUMENTS, formOf, NAMESPACE_ARGUMENTS } from './pod-arguments.ts';
 import { locateTags, TemplateError } from './template.ts';
 
+/** The Secret keys that authorize a request, by their field paths. */
+export function listCredentials(provider: PrometheusProvider): [path: string, key: SecretKey][] {
+  const { bearerTokenSecret, basicAuth, oauth2, sigv4 } = provider;
+  return Object.entries({
+    bearerTokenSecret,
+    'basicAuth.username': basicAuth?.username,
+    'basicAuth.password': basicAuth?.password,
+    'oauth2.clientId': oauth2?.clientId,
+    'oauth2.clientSecret': oauth2?.clientSecret,
+    'sigv4.accessKeyId': sigv4?.accessKeyId,
+    'sigv4.secretAccessKey': sigv4?.secretAccessKey,
+    'sigv4.sessionToken': sigv4?.sessionToken,
+  }).flatMap(([path, key]) => (key ? [[path, key]] : []));
+}
+
 function listSecrets({ web, prometheus }: MetricProvider): string[] {
-  const { bearerTokenSecret, basicAuth } = prometheus ?? {};
   const inHeaders = ((web ?? prometheus)?.headers ?? []).map(({ valueFrom }) => valueFrom?.secretKeyRef);
-  const keys = [...inHeaders, bearerTokenSecret, basicAuth?.username, basicAuth?.password];
+  const keys = [...inHeaders, ...listCredentials(web ?? prometheus ?? {}).map(([, key]) => key)];
   return [...new Set(keys.flatMap((key) => key?.name ?? []))];
 }
 

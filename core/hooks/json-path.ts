@@ -1,6 +1,7 @@
 /** Evaluates a parsed JSONPath. Reads only own properties, and limits both work and output size. */
 
 import type { Dialect } from '../../crds/metric.ts';
+import type { Value } from './expression/syntax.ts';
 import {
   type Comparison,
   type JsonPath,
@@ -26,11 +27,31 @@ export function readJsonPath(path: JsonPath, document: unknown, dialect: Dialect
   return new Search(document, dialect).render(path.pieces, document);
 }
 
+interface Selection {
+  values: Value[];
+  /** The path has only keys and indexes. */
+  isSingle: boolean;
+  /** Set if a part of the document lacks the data that the path asks for. An item that a filter rejects is no gap. */
+  gap?: string;
+}
+
+/**
+ * Returns the matches as they are, or undefined for a template with text or a range.
+ * With `needsOperands`, an item in which a filter finds nothing to compare is a gap too.
+ * @throws JsonPathError if a limit is exceeded.
+ */
+export function selectJsonPath({ pieces }: JsonPath, document: unknown, needsOperands: boolean): Selection | undefined {
+  const [piece] = pieces;
+  if (piece?.type !== 'path' || pieces.length > 1) return undefined;
+  return new Search(document, 'Holdfast').select(piece, needsOperands);
+}
+
 class Search {
   readonly #document: unknown;
   readonly #dialect: Dialect;
   #visits = 0;
   #length = 0;
+  #lacksOperand = false;
 
   constructor(document: unknown, dialect: Dialect) {
     this.#dialect = dialect;
@@ -39,6 +60,27 @@ class Search {
 
   render(pieces: readonly Piece[], current: unknown): string {
     return pieces.map((piece) => this.#renderPiece(piece, current)).join('');
+  }
+
+  select({ steps, source }: { steps: Step[]; source: string }, needsOperands: boolean): Selection {
+    let matches = [this.#document];
+    let gap: string | undefined;
+    for (const [index, step] of steps.entries()) {
+      const found = matches.map((match) => this.#follow([match], step, source));
+      const sought = step.type === 'filter' ? matches.map(childrenOf) : found;
+      // `..` passes through values that were never meant to have the next step.
+      const groups = steps[index - 1]?.type === 'descend' ? [sought.flat()] : sought;
+      if (groups.some(({ length }) => length === 0))
+        gap ??= step.type === 'key' ? describeMiss(step) : 'a list is empty or missing';
+      matches = found.flat();
+    }
+    for (const match of matches) this.#countOutput(toText(match));
+    // A point is often a pair of a time and a value, and a series a list of those.
+    const leaves = matches.map((match) => [match].flat(2));
+    if (leaves.some((each) => each.length === 0 || each.includes(null))) gap ??= 'a value is null or an empty list';
+    if (needsOperands && this.#lacksOperand) gap ??= 'an item has nothing for the filter to compare';
+    const isSingle = steps.every(({ type }) => type === 'key' || type === 'index');
+    return { values: matches as Value[], isSingle, gap };
   }
 
   #renderPiece(piece: Piece, current: unknown): string {
@@ -127,6 +169,7 @@ class Search {
     const lefts = this.#operand(left, item, source);
     if (comparison === undefined) return lefts.length > 0;
     const rights = this.#operand(comparison.right, item, source);
+    this.#lacksOperand ||= (lefts[0] ?? null) === null || (rights[0] ?? null) === null;
     if (lefts.length === 0 || rights.length === 0) return false;
     if (lefts.length > 1 || rights.length > 1) throw new JsonPathError(`{${source}} compares several values at once`);
     this.#visit(source, comparisonLength(lefts[0], rights[0]) / CHARACTERS_PER_VISIT);

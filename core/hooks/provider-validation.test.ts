@@ -206,3 +206,19 @@ it('rejects Prometheus headers that are invalid, or that the provider sets', () 
   expect(pathsFor({})).toEqual(['headers[1].key', 'headers[2].key']);
   expect(pathsFor({ bearerTokenSecret: { name: 's', key: 'k' } })).toContain('headers[3].key');
 });
+
+const KEY = { name: 's', key: 'k' };
+const OAUTH2 = { tokenUrl: 'https://login/token', clientId: KEY, clientSecret: KEY };
+const SIGV4 = { region: 'eu-west-1', accessKeyId: KEY, secretAccessKey: KEY };
+
+it.each([
+  [{ oauth2: { ...OAUTH2, tokenUrl: 'https://{{ args.a }}/token' } }, 'oauth2.tokenUrl'],
+  [{ oauth2: { ...OAUTH2, tokenUrl: 'login/token' } }, 'oauth2.tokenUrl'],
+  [{ oauth2: { ...OAUTH2, clientSecret: { ...KEY, name: '../s' } } }, 'oauth2.clientSecret.name'],
+  [{ oauth2: OAUTH2, headers: [{ key: 'Authorization', value: 'v' }] }, 'headers[0].key'],
+  [{ sigv4: SIGV4, headers: [{ key: 'X-Amz-Date', value: 'v' }] }, 'headers[0].key'],
+])('rejects the credentials %j', (fields, path) => {
+  const metrics = [{ name: 'm', provider: { web: { url: 'http://metrics', ...fields } } }];
+  const problems = validateHookTemplate({ metrics, args: [{ name: 'a' }] });
+  expect(problems).toMatchObject([{ path: `spec.metrics[0].provider.web.${path}` }]);
+});

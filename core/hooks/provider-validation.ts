@@ -13,6 +13,7 @@ import type {
   WebHeader,
   WebProvider,
 } from '../../crds/provider.ts';
+import { listCredentials } from './exposed-secrets.ts';
 import { countBytes } from './expression/utf8.ts';
 import { type ArgumentContext, type ReportHookProblem, reportParseError } from './field-errors.ts';
 import { parseFieldPath, parsePatchPath } from './field-path.ts';
@@ -37,6 +38,8 @@ const MAX_TIMEOUT_SECONDS = 600;
 const MAX_COMMAND_LENGTH = 65_536;
 /** Quake 3 silently cuts a line at 1,024 bytes, which include the password. */
 const MAX_RCON_BYTES = 900;
+/** The headers that a signature adds. */
+export const SIGV4_HEADERS: readonly string[] = ['authorization', 'x-amz-date', 'x-amz-security-token'];
 const HTTP_URL = /^https?:\/\/[^/?#]/i;
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const CONTROL = /[^\t\P{Cc}]/u;
@@ -73,8 +76,7 @@ function checkWeb(web: WebProvider, context: ValidationContext): void {
   const { path, report } = context;
   const { url = '', headers = [], method = 'GET', body, jsonPath, expectedStatuses, timeoutSeconds, tls } = web;
   checkUrl(url, { ...context, path: `${path}.url` });
-  for (const [index, header] of headers.entries())
-    checkHeader(header, { ...context, path: `${path}.headers[${index}]` });
+  checkHeadersAndCredentials(web, [], context);
   if (body !== undefined) checkTemplate(body, { ...context, path: `${path}.body` }, requestBody(headers));
   if (body !== undefined && (method === 'GET' || method === 'HEAD')) report(`${path}.body`, `A ${method} has no body.`);
   if (jsonPath && method === 'HEAD') report(`${path}.jsonPath`, 'A HEAD response has no body.');
@@ -84,6 +86,23 @@ function checkWeb(web: WebProvider, context: ValidationContext): void {
   }
   checkTimeout(timeoutSeconds, path, report);
   checkTls(tls, path, report);
+}
+
+/** `own` lists the headers that the provider always sets. */
+function checkHeadersAndCredentials(provider: PrometheusProvider, own: string[], context: ValidationContext): void {
+  const { path, report } = context;
+  const { headers = [], oauth2, sigv4 } = provider;
+  const credentials = listCredentials(provider);
+  const generated = [...own, ...(credentials.length > 0 ? ['authorization'] : []), ...(sigv4 ? SIGV4_HEADERS : [])];
+  for (const [index, header] of headers.entries()) {
+    const headerPath = `${path}.headers[${index}]`;
+    checkHeader(header, { ...context, path: headerPath });
+    if (generated.includes(header.key.toLowerCase())) report(`${headerPath}.key`, `The provider sets ${header.key}.`);
+  }
+  for (const [field, key] of credentials) checkSecret(key, `${path}.${field}`, report);
+  // With an argument, the editor of a workload could choose who gets the client secret.
+  if (oauth2?.tokenUrl.includes('{{')) report(`${path}.oauth2.tokenUrl`, 'Cannot contain arguments.');
+  else if (oauth2) checkUrl(oauth2.tokenUrl, { ...context, path: `${path}.oauth2.tokenUrl` });
 }
 
 function checkHeader({ key, value, valueFrom }: WebHeader, context: ValidationContext): void {
@@ -99,19 +118,11 @@ function checkHeader({ key, value, valueFrom }: WebHeader, context: ValidationCo
 
 function checkPrometheus(prometheus: PrometheusProvider, context: ValidationContext): void {
   const { path, report } = context;
-  const { address = '', query = '', headers = [], timeoutSeconds, bearerTokenSecret, basicAuth, tls } = prometheus;
+  const { address = '', query = '', timeoutSeconds, tls } = prometheus;
   checkUrl(address, { ...context, path: `${path}.address` });
   if (query === '') report(`${path}.query`, 'A query is needed.');
   checkTemplate(query, { ...context, path: `${path}.query` }, promql);
-  const generated = (bearerTokenSecret ?? basicAuth) ? ['content-type', 'authorization'] : ['content-type'];
-  for (const [index, header] of headers.entries()) {
-    const headerPath = `${path}.headers[${index}]`;
-    checkHeader(header, { ...context, path: headerPath });
-    if (generated.includes(header.key.toLowerCase())) report(`${headerPath}.key`, `The provider sets ${header.key}.`);
-  }
-  checkSecret(bearerTokenSecret, `${path}.bearerTokenSecret`, report);
-  checkSecret(basicAuth?.username, `${path}.basicAuth.username`, report);
-  checkSecret(basicAuth?.password, `${path}.basicAuth.password`, report);
+  checkHeadersAndCredentials(prometheus, ['content-type'], context);
   checkTimeout(timeoutSeconds, path, report);
   checkTls(tls, path, report);
 }

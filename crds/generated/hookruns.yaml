@@ -199,11 +199,14 @@ spec:
                         description: Source of the measurements. Exactly one provider must be set.
                         properties:
                           web:
-                            description: Sends one HTTP request per measurement. `result` is a string. The response may be at most 1 MiB.
+                            description: Sends one HTTP request per measurement. `result` is a string, or a list for conditions that use it as one. The response may be at most 1 MiB.
                             type: object
                             required:
                               - url
                             x-kubernetes-validations:
+                              - rule: "(has(self.oauth2) ? 1 : 0) + (has(self.sigv4) ? 1 : 0) <= 1"
+                                message: Set at most one of oauth2 and sigv4.
+                                reason: FieldValueInvalid
                               - rule: "!has(self.body) || (has(self.method) && !(self.method in ['GET', 'HEAD']))"
                                 message: A GET or HEAD request has no body.
                                 reason: FieldValueInvalid
@@ -329,12 +332,148 @@ spec:
                                   insecureSkipVerify:
                                     description: If true, the server's certificate is not verified. Use only for testing. Defaults to false.
                                     type: boolean
+                              oauth2:
+                                description: Sends a bearer token from OAuth 2.0's client credentials grant.
+                                type: object
+                                required:
+                                  - tokenUrl
+                                  - clientId
+                                  - clientSecret
+                                properties:
+                                  tokenUrl:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 2048
+                                    description: URL of the token endpoint, without arguments. The provider's `tls` applies to it too.
+                                  clientId:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the client ID.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  clientSecret:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the client secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  scopes:
+                                    description: Scopes to request.
+                                    maxItems: 32
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 256
+                                  parameters:
+                                    description: Further parameters of the token request, such as `audience` or `resource`.
+                                    type: object
+                                    maxProperties: 16
+                                    additionalProperties:
+                                      type: string
+                                      maxLength: 2048
+                                  clientAuthentication:
+                                    description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
+                                    type: string
+                                    enum:
+                                      - Post
+                                      - Basic
+                              sigv4:
+                                description: Signs the request with AWS Signature Version 4.
+                                type: object
+                                required:
+                                  - region
+                                  - accessKeyId
+                                  - secretAccessKey
+                                properties:
+                                  region:
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9-]+$
+                                    description: AWS region, such as `eu-west-1`.
+                                  service:
+                                    description: Signing name of the service. Defaults to `aps`, the managed Prometheus.
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9-]+$
+                                  accessKeyId:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the access key ID.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  secretAccessKey:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the secret access key.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  sessionToken:
+                                    description: Secret key that holds the token of temporary credentials.
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
                           prometheus:
                             description: Runs one instant query per measurement. `result` is a number for a scalar and a list of numbers for a vector. A NaN value makes the measurement Inconclusive.
                             type: object
                             x-kubernetes-validations:
-                              - rule: "!(has(self.bearerTokenSecret) && has(self.basicAuth))"
-                                message: Set either bearerTokenSecret or basicAuth, not both.
+                              - rule: "(has(self.bearerTokenSecret) ? 1 : 0) + (has(self.basicAuth) ? 1 : 0) + (has(self.oauth2) ? 1 : 0) + (has(self.sigv4) ? 1 : 0) <= 1"
+                                message: Set at most one of bearerTokenSecret, basicAuth, oauth2 and sigv4.
                                 reason: FieldValueInvalid
                             properties:
                               address:
@@ -397,7 +536,7 @@ spec:
                                 maximum: 2147483647
                                 format: int32
                               bearerTokenSecret:
-                                description: Secret key that holds a bearer token. Cannot be combined with `basicAuth`.
+                                description: Secret key that holds a bearer token.
                                 type: object
                                 required:
                                   - name
@@ -414,7 +553,7 @@ spec:
                                     maxLength: 253
                                     description: Key in the Secret's data.
                               basicAuth:
-                                description: Credentials for HTTP basic authentication. Cannot be combined with `bearerTokenSecret`.
+                                description: Credentials for HTTP basic authentication.
                                 type: object
                                 required:
                                   - username
@@ -443,6 +582,142 @@ spec:
                                       - name
                                       - key
                                     description: Secret key that holds the password.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                              oauth2:
+                                description: Sends a bearer token from OAuth 2.0's client credentials grant.
+                                type: object
+                                required:
+                                  - tokenUrl
+                                  - clientId
+                                  - clientSecret
+                                properties:
+                                  tokenUrl:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 2048
+                                    description: URL of the token endpoint, without arguments. The provider's `tls` applies to it too.
+                                  clientId:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the client ID.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  clientSecret:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the client secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  scopes:
+                                    description: Scopes to request.
+                                    maxItems: 32
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 256
+                                  parameters:
+                                    description: Further parameters of the token request, such as `audience` or `resource`.
+                                    type: object
+                                    maxProperties: 16
+                                    additionalProperties:
+                                      type: string
+                                      maxLength: 2048
+                                  clientAuthentication:
+                                    description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
+                                    type: string
+                                    enum:
+                                      - Post
+                                      - Basic
+                              sigv4:
+                                description: Signs the request with AWS Signature Version 4.
+                                type: object
+                                required:
+                                  - region
+                                  - accessKeyId
+                                  - secretAccessKey
+                                properties:
+                                  region:
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9-]+$
+                                    description: AWS region, such as `eu-west-1`.
+                                  service:
+                                    description: Signing name of the service. Defaults to `aps`, the managed Prometheus.
+                                    type: string
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9-]+$
+                                  accessKeyId:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the access key ID.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  secretAccessKey:
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    description: Secret key that holds the secret access key.
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Name of a Secret in the same namespace. Its values are cached for 10 seconds.
+                                      key:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        description: Key in the Secret's data.
+                                  sessionToken:
+                                    description: Secret key that holds the token of temporary credentials.
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
                                     properties:
                                       name:
                                         type: string

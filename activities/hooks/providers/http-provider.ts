@@ -7,11 +7,14 @@ import { describeTransportError } from '../http/transport-errors.ts';
 import { type ProviderContext, ProviderError } from './types.ts';
 
 const MAX_TYPE_LENGTH = 60;
+/** The status codes with which a server refuses credentials. */
+export const REFUSALS: readonly number[] = [401, 403];
 
 export interface RequestOptions {
+  /** The provider's field path. */
+  field: string;
   /** The field path that transport errors are attributed to. */
   urlField: string;
-  tlsField: string;
   tls: ProviderTls | undefined;
   timeoutSeconds: number;
   /** Sent within the same timeout if the first response has one of these status codes. */
@@ -25,7 +28,7 @@ export async function sendProviderRequest(
   context: ProviderContext,
 ): Promise<HookHttpResponse & { request: HookHttpRequest }> {
   const { ports, secrets, signal } = context;
-  const trust = await resolveTlsTrust(options.tlsField, options.tls, secrets);
+  const trust = await resolveTlsTrust(`${options.field}.tls`, options.tls, secrets);
   const route = (url: URL) => ports.agents.route(url, trust);
   const deadline = startDeadline(options.timeoutSeconds * 1000, signal);
   let request = first;

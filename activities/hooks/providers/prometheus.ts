@@ -7,8 +7,9 @@ import { httpUrl } from '../../../core/hooks/places/url.ts';
 import { templateRenderer } from '../../../core/hooks/template.ts';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { basicAuthorization, type HookHttpRequest, type HookHttpResponse } from '../http/exchange.ts';
+import { sendWithCredentials } from './credentials.ts';
 import { resolveHeaders } from './headers.ts';
-import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
+import { buildRequestError, parseHttpUrl } from './http-provider.ts';
 import {
   type MeasureProvider,
   type ProviderContext,
@@ -31,14 +32,11 @@ const POST_REFUSED_STATUSES: ReadonlySet<number> = new Set([405, 501]);
 /** @throws ProviderError if the query fails. */
 export const measurePrometheus: MeasureProvider<PrometheusProvider> = async (prometheus, context) => {
   const { post, get } = await buildRequests(prometheus, context);
-  const { tls, timeoutSeconds, emptyResult = context.dialect === 'BCS' ? 'Evaluate' : undefined } = prometheus;
+  const { tls, emptyResult = context.dialect === 'BCS' ? 'Evaluate' : undefined } = prometheus;
   const fallback = { statuses: POST_REFUSED_STATUSES, request: get };
-  const options = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls, fallback };
-  const httpResponse = await sendProviderRequest(
-    post,
-    { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
-    context,
-  );
+  const timeoutSeconds = prometheus.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
+  const options = { field: 'provider.prometheus', urlField: ADDRESS_FIELD, tls, timeoutSeconds, fallback };
+  const httpResponse = await sendWithCredentials(post, prometheus, options, context);
   const response = redactResponse(parseResponse(httpResponse.request, httpResponse), context.secrets);
   if (response.status !== 'success') {
     const error = formatDetail([response.errorType, response.error]);

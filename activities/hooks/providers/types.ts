@@ -1,4 +1,5 @@
 /** Types shared by the metric providers. */
+import type { Conditions } from '../../../core/hooks/condition.ts';
 import type { Value } from '../../../core/hooks/expression/syntax.ts';
 import type { ProviderPolicy } from '../../../core/hooks/provider-policy.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
@@ -78,6 +79,8 @@ export interface ProviderPorts {
   log: Pick<Logger, 'warn'>;
   agents: HookAgents;
   logins: Logins;
+  /** OAuth 2.0 access tokens, by namespace and credentials. */
+  tokens: Map<string, { untilMs: number; token: Promise<{ access_token: string }> }>;
   players: { query: QueryPlayers };
   /** Without them, no pod has a workload. */
   stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'> &
@@ -96,6 +99,7 @@ export interface ProviderContext {
   args: ReadonlyMap<string, string>;
   metricName: string;
   dialect?: Dialect;
+  conditions?: Conditions;
   /** The 1-based sequence number of this measurement within its metric. */
   number: number;
   /** Start time from the HookRun status, if this measurement is already running externally. */

@@ -2,42 +2,38 @@
  * The `web` provider: sends one request and extracts a value from the response by JSONPath. Error messages may include
  * the method, host and path, but never the query string, headers or body.
  */
-import { JsonPathError, parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
+import { JsonPathError } from '../../../core/hooks/json-path.ts';
 import { requestBody } from '../../../core/hooks/places/body.ts';
 import { httpUrl } from '../../../core/hooks/places/url.ts';
 import { templateRenderer } from '../../../core/hooks/template.ts';
-import type { Dialect } from '../../../crds/metric.ts';
+import { readWebResult } from '../../../core/hooks/web-result.ts';
 import type { WebProvider } from '../../../crds/provider.ts';
 import type { HookHttpRequest, HookHttpResponse } from '../http/exchange.ts';
 import { adviseRotation } from '../logins.ts';
+import { sendWithCredentials } from './credentials.ts';
 import { resolveHeaders } from './headers.ts';
-import { buildRequestError, parseHttpUrl, type RequestOptions, sendProviderRequest } from './http-provider.ts';
+import { buildRequestError, parseHttpUrl, REFUSALS, type RequestOptions } from './http-provider.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const URL_FIELD = 'provider.web.url';
 const HEADERS_FIELD = 'provider.web.headers';
-const REFUSALS: readonly number[] = [401, 403];
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD']);
 
 /** @throws ProviderError if the request fails. */
 export const measureWeb: MeasureProvider<WebProvider> = async (web, context) => {
   const request = await buildRequest(web, context);
-  const { tls, timeoutSeconds } = web;
   const options = {
+    field: 'provider.web',
     urlField: URL_FIELD,
-    tlsField: 'provider.web.tls',
-    tls,
+    tls: web.tls,
+    timeoutSeconds: web.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS,
     fallback: await planFallback(web, request, context),
   };
-  const response = await sendProviderRequest(
-    request,
-    { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
-    context,
-  );
+  const response = await sendWithCredentials(request, web, options, context);
   if (!isExpected(web, response.status)) throw buildRequestError(URL_FIELD, request, describeStatus(web, response));
   if (!wantsBody(web)) return { value: String(response.status) };
-  return readValue(web, request, response, context.dialect);
+  return readValue(web, request, response, context);
 };
 
 async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext): Promise<HookHttpRequest> {
@@ -71,17 +67,17 @@ function describeStatus({ headers }: WebProvider, { status }: HookHttpResponse):
   return `HTTP status ${status}${ref && REFUSALS.includes(status) ? `. ${adviseRotation({ ref })}` : ''}`;
 }
 
-/** Always returns a string, which BCS conditions expect (`asInt(result)`). Defaults to the whole body. */
 function readValue(
   { jsonPath }: WebProvider,
   request: HookHttpRequest,
   { text, contentType }: HookHttpResponse,
-  dialect: Dialect | undefined,
+  { conditions, dialect }: ProviderContext,
 ): ProviderResult {
   const document = parseJson(text);
   if (document === undefined) throw buildRequestError(URL_FIELD, request, `the response is not JSON (${contentType})`);
   try {
-    return { value: readJsonPath(parseJsonPath(jsonPath || '{$}'), document.json, dialect) };
+    const result = readWebResult(jsonPath || '{$}', document.json, { ...conditions, dialect });
+    return 'value' in result ? result : { phase: 'Inconclusive', message: `the response lacks data: ${result.noData}` };
   } catch (error) {
     if (!(error instanceof JsonPathError)) throw error;
     throw new ProviderError('provider.web.jsonPath', error.message);

@@ -56,8 +56,11 @@ test('names a missing ServiceAccount once, and does not hide a name that equals 
 
 const TOKEN = { headers: [{ key: 'Authorization', valueFrom: { secretKeyRef: { name: 'game', key: 'token' } } }] };
 const BEARER = { bearerTokenSecret: { name: 'game', key: 'token' } };
+const KEY = BEARER.bearerTokenSecret;
+const OAUTH2 = { oauth2: { tokenUrl: 'http://login', clientId: KEY, clientSecret: KEY } };
 
 test.for([
+  [{ web: { url: '{{ args.a }}', ...OAUTH2 } }, 'a chooses the URL'],
   [{ web: { url: '{{ args.a }}/drain', ...TOKEN } }, 'a chooses the URL'],
   [{ web: { url: 'http://{{ args.PodName }}:8080/drain', ...TOKEN } }, 'PodName chooses the host'],
   [{ web: { url: 'http://admin/{{ args.a }}', ...TOKEN } }, 'a chooses the path'],

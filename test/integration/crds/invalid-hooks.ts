@@ -73,7 +73,21 @@ const providers: InvalidCase[] = [
     'both a bearer token and basic auth',
     'provider.prometheus',
     { provider: { prometheus: { bearerTokenSecret: secret, basicAuth: { username: secret, password: secret } } } },
-    'not both',
+    'at most one of',
+  ),
+  invalidMetric(
+    'both a token and a signature',
+    'provider.web',
+    {
+      provider: {
+        web: {
+          url: 'http://metrics',
+          oauth2: { tokenUrl: 'http://login', clientId: secret, clientSecret: secret },
+          sigv4: { region: 'eu-west-1', accessKeyId: secret, secretAccessKey: secret },
+        },
+      },
+    },
+    'at most one of',
   ),
   invalidMetric('an unknown emptyResult', 'provider.prometheus.emptyResult', {
     provider: { prometheus: { emptyResult: 'Maybe' } },

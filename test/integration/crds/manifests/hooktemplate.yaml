@@ -56,6 +56,28 @@ spec:
             ca: ""
             caSecret: { name: prometheus, key: ca.crt }
             insecureSkipVerify: true
+    - name: with-token
+      provider:
+        web:
+          url: https://metrics.example/query
+          oauth2:
+            tokenUrl: https://login.example/token
+            clientId: { name: login, key: id }
+            clientSecret: { name: login, key: secret }
+            scopes: [read]
+            parameters: { audience: metrics }
+            clientAuthentication: Basic
+    - name: signed
+      provider:
+        prometheus:
+          address: https://metrics.example
+          query: up
+          sigv4:
+            region: eu-west-1
+            service: aps
+            accessKeyId: { name: aws, key: id }
+            secretAccessKey: { name: aws, key: secret }
+            sessionToken: { name: aws, key: token }
     - name: latency
       provider:
         prometheus:
