@@ -67,6 +67,10 @@ const metricResultSchema = z.object({
         'keeps up to 60 for each metric and 240 in all. Other runs keep 10 for each metric.',
     ),
   message: message.describe('Human-readable explanation of the phase.'),
+  query: message.describe(
+    'Server and query of the last finished `web` or `prometheus` measurement, without credentials or the values of ' +
+      'your own arguments.',
+  ),
   count: count.optional().describe('Number of finished measurements, excluding errors.'),
   successful: count.optional().describe('Number of Successful measurements.'),
   failed: count.optional().describe('Number of Failed measurements.'),

@@ -4,6 +4,7 @@ import { type Assessment, evaluateConditions } from '../../core/hooks/condition.
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { resolveMetricRules } from '../../core/hooks/metric-defaults.ts';
 import type { FinishedMeasurement, RunningMeasurement } from '../../core/hooks/metric-result.ts';
+import { recordQuery } from '../../core/hooks/recorded-query.ts';
 import { TemplateError } from '../../core/hooks/template.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import type { Metric } from '../../crds/metric.ts';
@@ -22,6 +23,7 @@ export type MeasurementInput = Pick<ProviderContext, 'run' | 'args' | 'number' |
 /** Limits the stored value. Conditions see the full value. */
 const MAX_VALUE_LENGTH = 1024;
 const MAX_MESSAGE_LENGTH = 512;
+const MAX_QUERY_LENGTH = 1024;
 /** A postponed measurement is not counted, and is tried again after its interval or after this time. */
 const MAX_POSTPONEMENT_MS = 10_000;
 
@@ -62,15 +64,8 @@ async function measure(
 ): Promise<FinishedMeasurement | RunningMeasurement> {
   const secrets = ports.secrets.open(input.run.namespace);
   const { name: metricName, dialect } = metric;
-  const result = await tryProvider(metric, {
-    ...input,
-    ports,
-    metricName,
-    dialect,
-    conditions: metric,
-    secrets,
-    signal,
-  });
+  const context = { ...input, ports, metricName, dialect, conditions: metric, secrets, signal };
+  const result = await tryProvider(metric, context);
   const nowMs = ports.nowMs();
   if ('pending' in result) {
     const { pending, againInMs, startedAt } = result;
@@ -86,23 +81,30 @@ async function measure(
     startedAt: ('startedAt' in result && result.startedAt) || calledAt,
     finishedAt: new Date(nowMs).toISOString(),
     ...(message !== undefined && { message: truncateText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
+    ...(result.query && { query: truncateText(secrets.redact(result.query).replace(/\s+/g, ' '), MAX_QUERY_LENGTH) }),
     ...('exitCode' in result && { exitCode: result.exitCode }),
     ...(redactedValue !== undefined && { value: truncateText(redactedValue, MAX_VALUE_LENGTH) }),
   };
 }
 
-async function tryProvider(metric: Metric, context: ProviderContext): Promise<ProviderResult> {
+async function tryProvider(metric: Metric, context: ProviderContext): Promise<ProviderResult & { query?: string }> {
   const { provider } = metric;
+  const { args, run } = context;
+  let query: string | undefined;
   const againInMs = Math.min(resolveMetricRules(metric).intervalMs, MAX_POSTPONEMENT_MS);
   try {
     await verifyArguments(provider, context);
     const live = await readLiveArguments(provider, context);
     if ('waitsFor' in live) return { pending: `is waiting for ${live.waitsFor}`, againInMs };
+    // A pod's hook calls its own game, and a note for each pod would add to the cost of every deletion.
+    if (!(provider.web && run.podUid)) query = recordQuery(provider, { own: args, all: live.args }, run);
     const result = await callProvider(provider, { ...context, args: live.args });
     const isTooEarly = live.isPartial && 'phase' in result && result.phase === 'Inconclusive';
-    return isTooEarly ? { pending: 'is waiting for data from the pods of the new version', againInMs } : result;
+    return isTooEarly
+      ? { pending: 'is waiting for data from the pods of the new version', againInMs }
+      : { ...result, query };
   } catch (error) {
-    if (error instanceof ProviderError) return { phase: 'Error', message: error.describe() };
+    if (error instanceof ProviderError) return { phase: 'Error', message: error.describe(), query };
     if (error instanceof TemplateError) return { phase: 'Error', message: error.message };
     throw error;
   }

@@ -2,12 +2,13 @@ import { expect, test } from 'vitest';
 import { API_VERSION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { toSummary } from '../audit/text.ts';
 import { describeMeasured } from './measured.ts';
 import type { FinishedMeasurement } from './metric-result.ts';
 import { recordedMessage, recordedStatus } from './recorded-status.ts';
 import { addMeasurement, beginRun, mergeHeartbeatStatus, settleRun } from './run-status.ts';
 
-type Taken = Pick<FinishedMeasurement, 'phase' | 'value' | 'message'>;
+type Taken = Pick<FinishedMeasurement, 'phase' | 'value' | 'message' | 'query'>;
 
 const WEB = { web: { url: 'http://localhost' } };
 const EXEC = { exec: { command: ['players'] } };
@@ -88,6 +89,26 @@ test.each<[string, Partial<Metric>, Taken[]]>([
 ])('%s', (sentence, metric, taken) => {
   expect(describeMeasured(runOf(metric, taken))).toEqual([`metric \`m\` ${sentence}`]);
 });
+
+test.each(['rate(a{b="c"}[1m]) + ', 'errors{zone="华东",realm="艾欧尼亚"} + ', 'x'])(
+  'the last query follows in notes that are not cut: %s',
+  (part) => {
+    const query = `http://prometheus ${part.repeat(1000 / part.length)}`;
+    const taken: Taken[] = [
+      { phase: 'Successful', query: 'earlier' },
+      { phase: 'Successful', query },
+    ];
+    const [, ...notes] = describeMeasured(runOf({ name: 'm'.repeat(63), interval: '1s' }, taken));
+    expect(
+      notes
+        .map((note) => note.split('`')[3])
+        .join('')
+        .replaceAll(' ', ''),
+    ).toBe(query.replaceAll(' ', ''));
+    const reported = notes.map((note) => `last reported: ${note}`);
+    expect(reported.map(toSummary)).toEqual(reported);
+  },
+);
 
 test('names five metrics, the failed one first, and counts the others', () => {
   const metrics = Array.from({ length: 64 }, (_, index) => ({ name: `m${index}`, provider: WEB }));

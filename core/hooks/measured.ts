@@ -2,6 +2,7 @@
 import type { HookRun, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { quote } from '../audit/text.ts';
+import { utf8ByteLength } from '../util/status-message.ts';
 import { truncateList } from '../util/truncate.ts';
 import { startsWithMetric } from './condition-text.ts';
 import { countMeasurements } from './metric-result.ts';
@@ -11,8 +12,10 @@ import { recordedStatus } from './recorded-status.ts';
 const MAX_METRICS = 5;
 const MAX_CONDITION_LENGTH = 80;
 const MAX_MESSAGE_LENGTH = 160;
+/** With a metric's name, a part of this size fits one note. */
+const QUERY_PART_BYTES = 220;
 
-/** One sentence for each of the first metrics, beginning with those that failed. */
+/** One sentence for each of the first metrics, beginning with those that failed. Their queries follow. */
 export function describeMeasured(run: HookRun): string[] {
   const { metricResults = [] } = recordedStatus(run);
   const results = metricResults.toSorted((a, b) => Number(isFailurePhase(b.phase)) - Number(isFailurePhase(a.phase)));
@@ -22,7 +25,17 @@ export function describeMeasured(run: HookRun): string[] {
   });
   const others = [...Map.groupBy(results.slice(MAX_METRICS), ({ phase }) => phase)];
   const counts = others.map(([phase, { length }]) => `${length} ${phase}`);
-  return others.length === 0 ? sentences : [...sentences, `other metrics: ${counts.join(', ')}`];
+  const rest = others.length === 0 ? [] : [`other metrics: ${counts.join(', ')}`];
+  return [...sentences, ...rest, ...results.slice(0, MAX_METRICS).flatMap(describeQuery)];
+}
+
+function describeQuery({ name, query = '' }: MetricResult): string[] {
+  const length = Math.ceil((QUERY_PART_BYTES * query.length) / utf8ByteLength(JSON.stringify(query))) || 1;
+  const parts = query.match(new RegExp(`.{1,${length}}(?: |$)|.{${length}}`, 'gu')) ?? [];
+  return parts.map(
+    (part, index) =>
+      `metric ${quote(name, 63)} ${index === 0 ? 'query' : 'query, continued'}: ${quote(part, Infinity)}`,
+  );
 }
 
 function describeMetric(metric: Metric, result: MetricResult): string {

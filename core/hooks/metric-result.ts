@@ -18,6 +18,8 @@ export interface FinishedMeasurement extends Measurement {
   phase: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
   startedAt: string;
   finishedAt: string;
+  /** Stored once for the metric. */
+  query?: string;
 }
 
 /** An asynchronous measurement, such as a Job. It is polled again at `resumeAt` and counted only when it finishes. */
@@ -40,14 +42,21 @@ type Counters = Required<
 export function applyMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
-  measurement: FinishedMeasurement,
+  { query, ...measurement }: FinishedMeasurement,
   kept = DEFAULT_KEPT_MEASUREMENTS,
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
   const counters = updateCounters(result, measurement.phase);
   const { phase, message } = computePhase(metric, counters, measurement);
   const measurements = trimMeasurements([...finishedMeasurements(result), measurement], kept);
-  return { name: metric.name, phase, ...counters, ...(message !== undefined && { message }), measurements };
+  return {
+    name: metric.name,
+    phase,
+    ...counters,
+    ...(message !== undefined && { message }),
+    ...(query && { query }),
+    measurements,
+  };
 }
 
 /** Records a running measurement, replacing its previous entry. */

@@ -3,6 +3,7 @@
  * masked before the status was written. This also keeps out the values of arguments, and measured text.
  */
 import type { HookRun, HookRunStatus, Measurement, MetricResult } from '../../crds/hook-run.ts';
+import type { HookArgument } from '../../crds/hook-template.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { isBuiltInArgument } from './arguments.ts';
 import { encodeParameter, encodeSegment } from './places/url.ts';
@@ -44,6 +45,10 @@ export function listForms(value: string): string[] {
 
 const conditionsOf = ({ successCondition = '', failureCondition = '' }: Partial<Metric> = {}): string =>
   `${successCondition}\n${failureCondition}`;
+
+/** `shown` is text that the history has anyway, such as the HookRun's name. */
+export const isPrivateArgument = ({ name, value = '' }: HookArgument, shown: string): boolean =>
+  value.length >= MIN_MASKED_LENGTH && !isBuiltInArgument(name) && !containsText(shown, value);
 
 /** Leaves out what the history shows anyway, such as a value that is part of the HookRun's name. */
 function listMasks({ metadata, spec }: HookRun): Mask[] {

@@ -17,9 +17,12 @@ export type Renderer = (text: string, syntax?: Syntax) => string;
 /**
  * Returns a function that replaces every tag by its argument, written as its place in `syntax` requires. Its calls share
  * one length limit, so use one per request or Job. It throws TemplateError for an unclosed tag, a tag that is not
- * `args.NAME`, an argument that has no value or does not fit, or more than 1 MiB.
+ * `args.NAME`, an argument that has no value or does not fit, or more than 1 MiB. `present` can replace a written value.
  */
-export function templateRenderer(args: ReadonlyMap<string, string>): Renderer {
+export function templateRenderer(
+  args: ReadonlyMap<string, string>,
+  present = (_name: string, written: string): string => written,
+): Renderer {
   let remaining = MAX_LENGTH;
   const consume = (part: string): string => {
     remaining -= part.length;
@@ -29,7 +32,8 @@ export function templateRenderer(args: ReadonlyMap<string, string>): Renderer {
   return (text, syntax = plainText) => {
     const { head, tags } = locateTags(text, syntax);
     return tags.reduce(
-      (rendered, { name, place, tail }) => rendered + consume(writeArgument(name, args.get(name), place) + tail),
+      (rendered, { name, place, tail }) =>
+        rendered + consume(present(name, writeArgument(name, args.get(name), place)) + tail),
       consume(head),
     );
   };

@@ -101,7 +101,7 @@ export interface Finished {
   hookRun: string;
   phase: string;
   message?: string;
-  /** One sentence for each metric: its value and its condition. Users' text in it is quoted (core/audit/text.ts). */
+  /** Each metric's value, condition and query. Users' text in the sentences is quoted (core/audit/text.ts). */
   measured?: string[];
 }
 

@@ -4,12 +4,13 @@ import { quote } from '../audit/text.ts';
 import { itemsOf } from '../util/plain-json.ts';
 import type { Finished } from './messages.ts';
 import { describePodChange, isPodChange, mergePodChanges, type PodChange } from './pod-changes.ts';
-import type { PendingNote, RolloutState } from './state.ts';
+import { isVersion11, type PendingNote, type RolloutState } from './state.ts';
 import { targetOf } from './target.ts';
 
 /** The workflow takes the notes after each task, so only a flood of signals reaches this limit. */
 const MAX_PENDING_NOTES = 200;
-const MAX_MEASURED = 10;
+const MAX_MEASURED = 40;
+const MAX_MEASURED_IN_VERSION_11 = 10;
 /** How the sentences of `describeMeasured` begin. Any client can send `finished`, and must not write a command's note with it. */
 const MEASURED = /^(metric `|other metrics: )/;
 
@@ -59,5 +60,6 @@ export function noteHookResult(
   // The message of a failure repeats what was measured.
   const cause = sentences.length === 0 && typeof message === 'string' && message !== '' ? `: ${quote(message)}` : '';
   addNote(state, `${subject} hook ${quote(template ?? '')} ${outcome}${cause}`);
-  for (const sentence of sentences.slice(0, MAX_MEASURED)) addNote(state, sentence);
+  const limit = isVersion11(state) ? MAX_MEASURED_IN_VERSION_11 : MAX_MEASURED;
+  for (const sentence of sentences.slice(0, limit)) addNote(state, sentence);
 }

@@ -5389,6 +5389,10 @@ spec:
                         description: Human-readable explanation of the phase.
                         type: string
                         maxLength: 32768
+                      query:
+                        description: Server and query of the last finished `web` or `prometheus` measurement, without credentials or the values of your own arguments.
+                        type: string
+                        maxLength: 32768
                       count:
                         description: Number of finished measurements, excluding errors.
                         type: integer

@@ -46,6 +46,7 @@ describe('the result of a HookRun', () => {
     });
     const measured = [
       'metric `webtest` Successful: measured `45`, against successCondition `asInt(result) > 30` (2 of 3 measurements failed)',
+      expect.stringMatching(/^metric `webtest` query: `GET http:\/\/127\.0\.0\.1:\d+\/succeeds`$/),
     ];
     expect(await rollout.result()).toEqual([{ hookRun: 'succeeds', phase: 'Successful', message: '', measured }]);
     const { status } = await fixture.read('succeeds');
@@ -75,6 +76,7 @@ describe('the result of a HookRun', () => {
     expect((await fixture.read('fails')).status?.metricResults?.[0]?.measurements?.[0]?.value).toBe('12');
     expect(await readNotes(handle)).toEqual([
       'metric `webtest` Failed: measured `12`, against successCondition `asInt(result) > 30`',
+      expect.stringMatching(/^metric `webtest` query: `GET .*\/fails`$/),
       'Failed, HookRun `fails`: `webtest is 12, must be above 30`',
     ]);
     // The notes are written in the task that closes the run, so they add no task.
