@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Metric } from '../../crds/metric.ts';
 import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
+import { serveJson } from '../../test/support/json-server.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
@@ -70,6 +71,27 @@ it.each<Row>([
   ['the JSONPath has no match', at('/value'), '{.gone}', { successCondition: 'true' }, 'Error'],
 ])('%s', async (_title, url, jsonPath, conditions, phase) => {
   expect(await measure({ web: { url: url(), jsonPath } }, conditions)).toMatchObject({ phase });
+});
+
+it('a metrics API is asked for the last five minutes, and each of its series is judged', async () => {
+  let series = [{ errors: 0.003 }, { errors: 0.3 }];
+  const api = await serveJson(() => [200, { series }]);
+  const url = `${api.origin}/errors?from={{ args.From }}&to={{ args.Now }}`;
+  const every = () =>
+    measure({ web: { url, jsonPath: '{$.series[*].errors}' } }, { successCondition: 'all(result, {# < 0.05})' });
+  const none = () =>
+    measure({ web: { url, jsonPath: '{$.series[?(@.errors>0.9)].errors}' } }, { successCondition: 'result == ""' });
+
+  const failed = await every();
+  const to = Number(api.requests[0]?.url.searchParams.get('to'));
+  expect(Math.abs(to - Date.now() / 1000)).toBeLessThan(60);
+  const query = `GET ${api.origin}/errors from=${to - 300} to=${to}`;
+  expect(failed).toMatchObject({ phase: 'Failed', value: '[0.003,0.3]', query });
+  expect((await none()).phase).toBe('Successful');
+
+  series = [];
+  const message = 'the response lacks data: a list is empty or missing';
+  expect([await every(), await none()]).toMatchObject([{ phase: 'Inconclusive', message }, { phase: 'Error' }]);
 });
 
 it('a query that Prometheus rejects is an Error', async () => {

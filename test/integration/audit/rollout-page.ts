@@ -113,6 +113,7 @@ export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<
     `step 0 created 1 pod: ${canary}`,
     'step 1 hook `errors` is `Successful`',
     expect.stringMatching(/`error-rate`.*`0.02`.*`asFloat\(result\) < 0.05`/),
+    expect.stringMatching(/`error-rate` query: `GET http:\/\/[\d.:]+\/errors`/),
     'the change cause is now `TICKET-8`',
     `resume by \`${user}\` (verified): \`metrics are fine\``,
     `resume by \`${user}\` (not verified)`,
