@@ -13,6 +13,7 @@ const BUILT_INS: Record<string, string> = {
   PodIP: '10.244.1.7',
   PodName: 'lobby-x7k2p',
   WorkloadNamespace: 'games',
+  CanaryRevision: 'lobby-fwd5hc',
   CanaryPods: 'lobby-x7k2p',
   Window: '95s',
   From: '1798761505',

@@ -52,6 +52,34 @@ spec:
           bearerTokenSecret: { name: prometheus, key: token }
           emptyResult: Evaluate
           tls: { ca: "", caSecret: { name: prometheus, key: ca.crt }, insecureSkipVerify: true }
+    - name: with-token
+      provider:
+        web:
+          url: https://metrics.example/query
+          oauth2: &oauth2
+            tokenUrl: https://login.example/token
+            clientId: { name: login, key: id }
+            clientSecret: { name: login, key: secret }
+            scopes: [read]
+            parameters: { audience: metrics }
+            clientAuthentication: Basic
+    - name: signed
+      provider:
+        prometheus:
+          address: https://metrics.example
+          query: up
+          sigv4: &sigv4
+            region: eu-west-1
+            service: aps
+            accessKeyId: { name: aws, key: id }
+            secretAccessKey: { name: aws, key: secret }
+            sessionToken: { name: aws, key: token }
+    - name: signed-request
+      provider:
+        web: { url: "https://metrics.example/query", sigv4: *sigv4 }
+    - name: query-with-token
+      provider:
+        prometheus: { address: "https://metrics.example", query: up, oauth2: *oauth2 }
     - name: latency
       provider:
         prometheus:
@@ -103,6 +131,7 @@ status:
     - name: players
       phase: Running
       message: 7 players are left.
+      query: GET http://10.0.0.7:8080/players
       count: 4
       successful: 1
       failed: 1

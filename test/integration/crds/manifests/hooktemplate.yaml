@@ -60,7 +60,7 @@ spec:
       provider:
         web:
           url: https://metrics.example/query
-          oauth2:
+          oauth2: &oauth2
             tokenUrl: https://login.example/token
             clientId: { name: login, key: id }
             clientSecret: { name: login, key: secret }
@@ -72,12 +72,18 @@ spec:
         prometheus:
           address: https://metrics.example
           query: up
-          sigv4:
+          sigv4: &sigv4
             region: eu-west-1
             service: aps
             accessKeyId: { name: aws, key: id }
             secretAccessKey: { name: aws, key: secret }
             sessionToken: { name: aws, key: token }
+    - name: signed-request
+      provider:
+        web: { url: "https://metrics.example/query", sigv4: *sigv4 }
+    - name: query-with-token
+      provider:
+        prometheus: { address: "https://metrics.example", query: up, oauth2: *oauth2 }
     - name: latency
       provider:
         prometheus:
