@@ -29,11 +29,17 @@ interface Report extends RolloutKey {
 type Watch = (report: (report: Report) => void) => Unsubscribe;
 
 /** Returns the function that ends the leader's term. A signal is repeated until Temporal has it. */
-export const reportCrashes = ({ client, log }: Ports, temporal: () => Client | undefined, watch: Watch): (() => void) =>
+export const reportCrashes = (
+  { client, log }: Pick<Ports, 'client' | 'log'>,
+  temporal: () => Client | undefined,
+  watch: Watch,
+): (() => void) =>
   startLoop<Report & { uid: string }>({
     log,
     failureMessage: 'failed to report the crash of a canary pod; retrying',
-    watch: ({ add }) => [watch((report) => add({ ...report, uid: `${report.ownerUid} ${report.revision}` }))],
+    watch: ({ add }) => [
+      watch((report) => add({ ...report, uid: `${report.ownerUid} ${report.revision} ${report.crash?.endedAtMs}` })),
+    ],
     async reconcile({ kind, namespace, name, ownerUid: uid, revision, crash: known }, signal) {
       const key = { kind, namespace, name };
       const crash = known ?? (await readCrash(client, { key, uid, revision }, signal));
