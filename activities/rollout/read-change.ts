@@ -3,10 +3,11 @@
 import { readConfigChanges } from '../../core/config-maps/changes.ts';
 import { snapshotName } from '../../core/config-maps/copies.ts';
 import { revisionTemplateOf } from '../../core/config-maps/template.ts';
-import { withoutHash } from '../../core/deployment/replica-sets.ts';
+import { revisionOf, withoutHash } from '../../core/deployment/replica-sets.ts';
 import { templateOf } from '../../core/revisions/revisions.ts';
 import { type Change, type ChangeSources, findChange, readChangeCause } from '../../core/rollout/change.ts';
 import { type ConfigEdit, withEditors } from '../../core/rollout/config-edits.ts';
+import { readRollbackRequest } from '../../core/rollout/rollback-request.ts';
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { measureContent } from '../../kubernetes/config-maps.ts';
@@ -29,20 +30,34 @@ export type FinishChangeRead = (before: string, after: string) => Promise<Change
 /** Begins to read the object, which does not depend on the revisions. The caller need not finish. */
 export type ChangeReader = (key: RolloutKey) => FinishChangeRead;
 
-type FindTemplate = (revision: ObjectRef) => { template?: PodTemplateSpec; cause?: string } | undefined;
+type FindTemplate = (
+  revision: ObjectRef,
+) => { template?: PodTemplateSpec; cause?: string; number?: number } | undefined;
 
 export const templatesOfRevisions =
   ({ stores }: Pick<Ports, 'stores'>): FindTemplate =>
   (ref) => {
     const revision = stores.controllerRevisions.get(ref);
-    return revision && { template: templateOf(revision) ?? undefined, cause: readChangeCause(revision) };
+    return (
+      revision && {
+        template: templateOf(revision) ?? undefined,
+        cause: readChangeCause(revision),
+        number: revision.revision,
+      }
+    );
   };
 
 export const templatesOfReplicaSets =
   (store: StoreReader<ReplicaSet>): FindTemplate =>
   (ref) => {
     const set = store.get(ref);
-    return set?.spec && { template: withoutHash(set.spec.template), cause: readChangeCause(set) };
+    return (
+      set?.spec && {
+        template: withoutHash(set.spec.template),
+        cause: readChangeCause(set),
+        number: Number(revisionOf(set)),
+      }
+    );
   };
 
 /** A ConfigMap that cannot be read costs only its keys or its editors. */
@@ -75,9 +90,10 @@ export const createChangeReader =
         const { namespace } = key;
         const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
         // A Deployment's rollout starts before its ReplicaSet exists.
-        const after = findTemplate({ namespace, name: afterRevision })?.template ?? revisionTemplateOf(live);
+        const target = findTemplate({ namespace, name: afterRevision });
+        const after = target?.template ?? revisionTemplateOf(live);
         const configMaps = before?.template && (await readConfigEdits(client, namespace, before.template, after));
-        return findChange({
+        const change = findChange({
           live,
           before: before?.template,
           beforeCause: before?.cause,
@@ -85,6 +101,10 @@ export const createChangeReader =
           configMaps,
           nowMs: nowMs(),
         });
+        // The cache may still have the target's old number.
+        const number = Math.max(target?.number ?? Number.NaN, (before?.number ?? Number.NaN) + 1);
+        const rollbackRequest = readRollbackRequest(live, { uid: live.metadata.uid, revision: afterRevision, number });
+        return { ...change, rollbackRequest };
       } catch (err) {
         log.warn({ err, workload: key }, 'failed to read what the rollout changes');
         return undefined;

@@ -75,7 +75,7 @@ export async function startRollout(
       const { number, restarted } = choice;
       const finishRead = begun ?? runs.beginChangeRead(key);
       const change = await finishRead(findRevisionBefore(request, newest), revision);
-      const started = await runs.start({ ...request, number }, change);
+      const started = await runs.start({ ...request, number, rollbackRequest: change?.rollbackRequest }, change);
       if (started === null) continue;
       if (restarted && newest === null) runs.reportLostHistory(key);
       return { number, restarted, isOver: false, isNew: true, ...started };

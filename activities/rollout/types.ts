@@ -4,6 +4,7 @@ import type { EvidenceRequest } from '../../core/rollout/evidence.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
 import type { Evidence, Finished } from '../../core/rollout/messages.ts';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
+import type { RollbackRequest } from '../../core/rollout/rollback-request.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { ResumePoint, RolloutResult, SkipReason } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';
@@ -95,6 +96,8 @@ export interface StartRolloutRequest {
     'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds' | 'safeguards' | 'changeCause'
   >;
   skipReason?: SkipReason;
+  /** Added by `startRollout`. */
+  rollbackRequest?: RollbackRequest;
   followsAbort?: true;
   hasPodsToReturn?: true;
   /** For the run that this one supersedes: what was done to pods since it was last told. */

@@ -3,6 +3,7 @@
 import type { ConfigChange } from '../../core/config-maps/changes.ts';
 import { revisionTemplateOf, toWrittenTemplate } from '../../core/config-maps/template.ts';
 import { findFleetChange } from '../../core/pods/declared-values.ts';
+import { describeRollbackRequest } from '../../core/rollout/rollback-request.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { AppliedCommand } from '../client/commands/applied.ts';
 import { hasInvalidTemplate } from '../client/overview/rollout.ts';
@@ -46,7 +47,10 @@ export function renderHistory(
     commands: commands.filter(({ revision }) => revision === entry.name),
   }));
   const verified = renderAppliedCommands(commands, nowMs, Number.POSITIVE_INFINITY);
-  return { text: verified === '' ? text : `${text}\n\n${verified}`, data };
+  const requests = entries.flatMap(({ number, rollbackRequest }) =>
+    rollbackRequest ? `Revision ${number}: ${describeRollbackRequest(rollbackRequest)}` : [],
+  );
+  return { text: [text, requests.join('\n'), verified].filter(Boolean).join('\n\n'), data };
 }
 
 /** The status names a workload's first revision as the stable one, even if no pod can be created from it. */
@@ -99,7 +103,23 @@ function toOutputData(history: History, entry: HistoryEntry): object {
   const { images, config } = summarizeRevision(history.entries, entry);
   const roles = getRevisionRoles(history, entry);
   const counts = { pods, ready, free, claimed };
-  return { revision: number, name, createdAt, ...counts, roles, outcome, rollout: result, images, config, changeCause };
+  const rollbackRequest = entry.rollbackRequest && {
+    by: entry.rollbackRequest.by,
+    reason: entry.rollbackRequest.reason,
+  };
+  return {
+    revision: number,
+    name,
+    createdAt,
+    ...counts,
+    roles,
+    outcome,
+    rollout: result,
+    images,
+    config,
+    changeCause,
+    rollbackRequest,
+  };
 }
 
 /**

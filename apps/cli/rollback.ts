@@ -17,7 +17,7 @@ interface RollbackFlags extends ReleaseRollbackFlags {
 
 const EXAMPLES = `
 Examples:
-  holdfast rollback gd/lobby                       undo the current or most recent rollout
+  holdfast rollback gd/lobby --reason "lag"        undo the current or most recent rollout
   holdfast rollback gsts/arena --to-revision 2     restore a revision listed by \`holdfast history gsts/arena\`
   holdfast rollback gd/lobby --dry-run             show the change without saving it
   holdfast rollback release/shards --dry-run       list what undoing the current version would restart
@@ -30,7 +30,7 @@ export function addRollbackCommand(program: Command): void {
     )
     .option(
       '--to-revision <n>',
-      'revision to restore, by number or name (default: the stable revision during a rollout, otherwise the last one that completed before it)',
+      'revision to restore, by number or name (default: the stable revision during a rollout, otherwise the one that was stable before it)',
     )
     .option('--version <version>', 'for a Release: the version to undo; refused if another one has replaced it')
     .option(
@@ -44,6 +44,7 @@ export function addRollbackCommand(program: Command): void {
       (name: string, earlier: string[] = []) => [...earlier, name],
     )
     .option('--gitops-suspended', 'for a Release: also edit objects of Flux or Argo CD, whose sync you have suspended')
+    .option('--reason <text>', 'reason to record with the rollback')
     .option('--dry-run', 'validate the change with a server-side dry run and print it, without saving it')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(command)).action(
@@ -67,7 +68,7 @@ async function rollback(args: string[], { toRevision, dryRun = false, ...flags }
     const { history, target, effects, notes, diff, warnings } = await rollBack(
       client,
       { kind, name, namespace },
-      { toRevision, dryRun },
+      { toRevision, reason: flags.reason, dryRun },
     );
     const action = dryRun ? 'would roll back' : 'rolls back';
     const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, target)}.`;

@@ -282,3 +282,13 @@ describe.each(['Waiting', 'Updated'] as const)('a member of a Release at the gat
     expect(page).not.toContain('▶');
   });
 });
+
+test('after the abort of a rollback, no advice leads to the revision that it was leaving', () => {
+  const aborted: RolloutReport = { ...report, view: { ...report.view, phase: 'Aborted', pause: undefined } };
+  const page = renderRollout(
+    overview({ from: 'run', report: aborted, startedAt: '' }, { previousRevisions: ['r2'] }),
+    NOW,
+  );
+  expect(page).toContain('To go on with the rollback:');
+  expect(page).not.toContain('holdfast rollback');
+});

@@ -6,6 +6,7 @@ import { findWait } from '../../core/outcome/waiting.ts';
 import { describePulls } from '../../core/prewarm/progress.ts';
 import { factsOf, isAborted } from '../../core/reasons.ts';
 import { isBackgroundEntry } from '../../core/rollout/background-hook.ts';
+import { SKIP_REASONS } from '../../core/rollout/initial-state.ts';
 import { hasOpenRollout, isGateEntry } from '../../core/rollout/release-gate.ts';
 import { changesCanary, describeChange } from '../../core/rollout/step-parts.ts';
 import { toSteps } from '../../core/rollout/steps-hash.ts';
@@ -119,7 +120,7 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
       ];
       if (view.backgroundHook?.status === 'running')
         lines.push(`Background hook: HookRun ${view.backgroundHook.hookRun} is running`);
-      if (view.skipReason) lines.push(`The steps are skipped because of ${view.skipReason}`);
+      if (view.skipReason) lines.push(`The steps are skipped, because ${SKIP_REASONS[view.skipReason]}`);
       // The rollout keeps the first message of a blocker, so a condition with the same reason is more recent.
       if (blocked && blocked.reason !== 'Prewarming' && !conditions.some(({ reason }) => reason === blocked.reason))
         lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);

@@ -83,8 +83,10 @@ export function abortMembers(draft: Draft): Wait {
   const stages = draft.stages.filter((each) => each === stage || each.status.superseded !== undefined);
   const members = membersOf(stages).filter((member) => hasVersion(draft, member));
   const waiting = abort.delivered ? [] : members;
-  // Its stable revision is the one that it is to leave.
-  const isLeaving = (member: Member): boolean => isReverted(draft, member) && member.template !== member.stable;
+  // Its stable revision is the one that it is to leave. Only a user's abort undoes a member's own rollback.
+  const isLeaving = (member: Member): boolean =>
+    (isReverted(draft, member) || (member.isRollingBack === true && !abort.requested)) &&
+    member.template !== member.stable;
   const open = [
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
     ...draft.stages.flatMap((each) => each.allMembers).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),

@@ -144,3 +144,22 @@ describe('a rollback', () => {
     expect([release.position, release.named('Failed')]).toEqual(['a ReleaseAborted', ['a-1']]);
   });
 });
+
+describe('a member that rolls back in a version that takes others forward', () => {
+  function start() {
+    const stages = [stageOf('a', { onFailure: 'abort', maxConcurrent: 2 })];
+    return new ReleaseScenario(stages, ['a-1', 'a-2']).set('a-1', { isRollingBack: true }).settle();
+  }
+  const listAborts = ({ sent }: ReleaseScenario) => sent.filter((command) => command.startsWith('abort'));
+
+  test('is left alone by an automatic abort', () => {
+    const release = start().set('a-2', { state: 'Failed', cause: 'HookFailed' }).settle();
+    expect([release.status.phase, listAborts(release)]).toEqual(['Aborted', ['abort a-2']]);
+  });
+
+  test("is aborted by a user's", () => {
+    const release = start();
+    release.send('abort');
+    expect(listAborts(release)).toEqual(['abort a-1', 'abort a-2']);
+  });
+});

@@ -1,4 +1,5 @@
 /** Judges a member from its status, as `holdfast status` does. */
+
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -14,6 +15,7 @@ import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { isFailure, readAttention } from '../outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
 import { hasOpenRollout } from '../rollout/release-gate.ts';
+import { isGoingBack } from '../rollout/skip-steps.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
@@ -82,6 +84,7 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     ...judgment,
     ...(release?.withdrawn && { gate: 'Admitted' }),
     waitsForPlayers: release?.waitsForPlayers === true && judgment.cause === undefined,
+    ...(isGoingBack(status) && judgment.step === undefined && { isRollingBack: true }),
     hasUpdatedPods: status.updatedReplicas !== 0,
     sequence: status.sequences?.rollout,
   };
@@ -107,6 +110,7 @@ function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgm
     names: [target?.metadata.name, record?.from ?? stableSet?.metadata.name],
     step: stepIndex < stepCount ? stepIndex : undefined,
   });
+  if (record?.last?.view.skipReason === 'rollback') judgment.isRollingBack = true;
   // Its steps wait for pods, which may never come.
   return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
 }

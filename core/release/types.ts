@@ -72,6 +72,8 @@ export interface Judgment {
   stable?: string;
   /** The index of its canary step. Absent after the last one. */
   step?: number;
+  /** Its rollout returns to a revision that was stable earlier, without steps. */
+  isRollingBack?: boolean;
   /** It has an available pod, or is a VM that is ready. */
   isServing: boolean;
   /** It has the pods that it needs, which may be none. */

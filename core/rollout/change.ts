@@ -14,7 +14,8 @@ import { truncateList, truncateText } from '../util/truncate.ts';
 import { CHANGE_CAUSE_ANNOTATION, CLI_FIELD_MANAGER } from '../well-known-keys.ts';
 import { type ConfigEdit, describeConfigEdits } from './config-edits.ts';
 import { SKIP_REASONS } from './initial-state.ts';
-import type { RolloutStart } from './state.ts';
+import { describeRollbackRequest, type RollbackRequest } from './rollback-request.ts';
+import { isRollback, type RolloutStart } from './state.ts';
 
 /** The details are part of every rollout's history, and are stored again when a run is replaced. */
 const MAX_IMAGES = 5;
@@ -39,6 +40,7 @@ export interface Change {
   /** An annotation that nobody updates passes to every later revision. */
   isOldCause?: boolean;
   editors: string[];
+  rollbackRequest?: RollbackRequest;
 }
 
 export interface ChangeSources {
@@ -103,17 +105,21 @@ function findTemplateEditors({ live, configMaps = [], nowMs }: ChangeSources, ch
   return timeOf(CLI_FIELD_MANAGER) >= Math.max(1, othersMs) ? [CLI_FIELD_MANAGER] : editors;
 }
 
-type Start = Pick<RolloutStart, 'workload' | 'number' | 'fromRevision' | 'toRevision'>;
+type Start = Pick<RolloutStart, 'workload' | 'number' | 'fromRevision' | 'toRevision' | 'rolledBack' | 'skipReason'>;
 
-export function summarizeRollout({ workload, number, fromRevision, toRevision }: Start): string {
-  return toSummary(`${workload}: ${fromRevision} → ${toRevision}, rollout ${number}`);
+export function summarizeRollout(start: Start): string {
+  const { workload, number, fromRevision, toRevision } = start;
+  return toSummary(
+    `${workload}: ${fromRevision} → ${toRevision}, rollout ${number}${isRollback(start) ? ', a rollback' : ''}`,
+  );
 }
 
 /** A Markdown list with one fact on each line. `change` is undefined if the templates could not be read. */
 export function describeStart(start: RolloutStart, change: Change | undefined): string {
-  const { rolledBack, skipReason, resumeAt, safeguards, workload } = start;
+  const { rolledBack, skipReason, resumeAt, safeguards, workload, rollbackRequest } = start;
   const lines = [
     ...(change ? describeChange(change) : ['What changed is unknown, because the templates could not be read']),
+    rollbackRequest && `Requested as a ${describeRollbackRequest(rollbackRequest)}`,
     rolledBack && 'The template is the stable one again, so there are no steps',
     skipReason && `The steps are skipped, because ${SKIP_REASONS[skipReason]}`,
     safeguards?.release && `Member of the Release ${quote(safeguards.release)}`,

@@ -4,7 +4,7 @@ import { quote } from '../audit/text.ts';
 import { rolloutSignal } from './command-text.ts';
 import { describePods } from './notes.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isoSeconds, type RolloutState } from './state.ts';
+import { currentStep, isoSeconds, isRollback, type RolloutState } from './state.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import type { Step, StepLogEntry } from './types.ts';
 import { phaseOf } from './view.ts';
@@ -49,7 +49,7 @@ function commandLines(state: RolloutState): string[] {
     return [`To run the hook again: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
   if (state.hold || state.pause) return [`To resume: ${commandFor('resume')}`];
   if (isAtGate(state)) return [`To go on without the Release: ${commandFor('skip')}`];
-  return [`To pause: ${commandFor('pause')}`, `To abort: ${commandFor('abort')}`];
+  return [`To pause: ${commandFor('pause')}`, ...(isRollback(state) ? [] : [`To abort: ${commandFor('abort')}`])];
 }
 
 function listSteps(state: RolloutState): string {

@@ -11,6 +11,7 @@ import {
 import { nonDefaultNamespace } from './command-text.ts';
 import { limitMsOf } from './progress-deadline.ts';
 import { openGate } from './release-gate.ts';
+import { ROLLBACK_ENTRY, type RollbackRequest } from './rollback-request.ts';
 import { currentStep, isVersion11, type RolloutStart, type RolloutState, skipsSteps } from './state.ts';
 import { closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { changesCanary } from './step-parts.ts';
@@ -25,6 +26,7 @@ export function createRolloutState(start: RolloutStart, nowMs: number): RolloutS
   const state = emptyState(start, nowMs);
   openGate(state, start, nowMs);
   state.allowance = allowanceOf(state);
+  if (start.rollbackRequest) logRollbackRequest(state, start.rollbackRequest, nowMs);
   if (state.skipReason) logSkippedSteps(state, state.skipReason, nowMs);
   if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);
   advance(state, nowMs);
@@ -38,6 +40,11 @@ export const SKIP_REASONS: Record<SkipReason, string> = {
   rollbackWindow: 'the revision completed recently',
   skipStepsOnRestart: 'the template differs only in the restart annotation',
 };
+
+function logRollbackRequest(state: RolloutState, request: RollbackRequest, nowMs: number): void {
+  openEntry(state, ROLLBACK_ENTRY, nowMs, request);
+  closeEntry(state, ROLLBACK_ENTRY, 'done', nowMs);
+}
 
 function logSkippedSteps(state: RolloutState, by: SkipReason, nowMs: number): void {
   openEntry(state, 'all steps', nowMs);

@@ -1,5 +1,7 @@
 /** Decides whether a new rollout is a rollback or a restart, and so skips its steps. */
+
 import type { Canary } from '../../crds/canary.ts';
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../pods/in-place/diff.ts';
 import type { RolloutView, SkipReason } from './types.ts';
@@ -36,6 +38,10 @@ export const isRollbackUnderWay = (view: RolloutView | null | undefined): boolea
   view?.skipReason === 'rollback' &&
   view.phase !== 'Aborted' &&
   (view.release?.gate !== 'Waiting' || view.release.isWithdrawn === true);
+
+/** The spec names a revision that was stable earlier. An abort or another rollback leads to the one that it is leaving. */
+export const isGoingBack = (status: Pick<GameWorkloadStatus, 'updateRevision' | 'previousRevisions'> = {}): boolean =>
+  status.previousRevisions?.includes(status.updateRevision ?? '') === true;
 
 /** A revert in Git keeps the annotation of a restart in between, so its template is that of no earlier revision. */
 function findPrevious(history: StableHistory, target: string): number {

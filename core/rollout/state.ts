@@ -5,6 +5,7 @@ import type { SentCommand } from '../audit/sender.ts';
 import type { Crash } from '../pods/crash.ts';
 import type { Finished } from './messages.ts';
 import type { PodChange } from './pod-changes.ts';
+import type { RollbackRequest } from './rollback-request.ts';
 import type {
   Allowance,
   BackgroundRunView,
@@ -99,6 +100,7 @@ export interface RolloutStart {
   safeguards?: Safeguards;
   changeCause?: string;
   skipReason?: SkipReason;
+  rollbackRequest?: RollbackRequest;
   /** A member's rollout supersedes an aborted one, whose pods must not stay while it waits for admission. */
   followsAbort?: true;
   /** A member returns to its stable revision, and has pods of another one. */

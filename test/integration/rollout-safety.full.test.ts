@@ -54,7 +54,7 @@ async function create(kind: RolloutKind, purpose: string, canary: Canary, fields
     );
   const workload = {
     listPods,
-    send: (command: string) => operator.holdfast(command, target),
+    send: (command: string, ...flags: string[]) => operator.holdfast(command, target, ...flags),
     setImage: (image: string) => operator.setImage(target, image),
     patchTemplate: (template: object) =>
       operator.kubectl('patch', target, '--type=merge', '-p', JSON.stringify({ spec: { template } })),
@@ -168,19 +168,59 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     expect(Date.now() - retriedAtMs).toBeGreaterThan(15_000);
   });
 
-  test('a restart and a rollback within the window skip the steps', async () => {
-    const web = await create(kind, 'skip', {
-      steps: PAUSE,
-      rollbackWindow: { revisions: 1 },
-      skipStepsOnRestart: true,
+  /** Only `promote` gets a version past these. */
+  const FAILING = [...PAUSE, { hook: { templateName: 'missing' }, onFailure: 'abort' as const }];
+
+  async function shipBadVersion(purpose: string, fields?: object) {
+    const web = await create(kind, purpose, { steps: FAILING }, fields);
+    await web.setImage('web:2');
+    await web.reports('PausedByCanaryPauseStep');
+    await web.send('promote');
+    await web.isDone();
+    return web;
+  }
+
+  test('a rollback runs no check, is recorded with its user, and the version that it left runs its steps', async () => {
+    const web = await shipBadVersion('back');
+    expect(await web.send('rollback', '--reason', 'errors *everywhere*')).toContain('roll back without steps');
+    await web.isDone();
+    await web.hasPods('web:1', 'web:1', 'web:1');
+    const request = /rollback by `[^`]+` \(not verified\): `errors \*everywhere\*`/;
+    await expect.poll(() => web.send('history'), { timeout: 20_000 }).toMatch(request);
+    await expect(web.send('rollback')).rejects.toThrow('that completed and was not rolled back');
+
+    await web.setImage('web:2');
+    await web.reports('PausedByCanaryPauseStep');
+    await web.send('promote');
+    await web.isDone();
+    await web.setImage('web:1');
+    await web.isDone();
+    const audit = await web.send('audit');
+    expect([audit.match(/, a rollback/g)?.length, audit.match(/Requested as a rollback/g)?.length]).toEqual([2, 1]);
+  });
+
+  // Only these kinds have `minReadySeconds`, which keeps the rollback half done.
+  if (kind !== 'GameStatefulSet')
+    test('the abort of an edit that interrupts a rollback finishes it', async () => {
+      const web = await shipBadVersion('half', { minReadySeconds: 8 });
+      await web.send('rollback');
+      await web.hasPods('web:1', 'web:2', 'web:2');
+      await web.setImage('web:3');
+      await web.reports('PausedByCanaryPauseStep');
+      await web.send('resume');
+      await web.reports('RolloutAborted');
+      await web.hasPods('web:1', 'web:1', 'web:1');
     });
+
+  test('a restart and a revert skip the steps', async () => {
+    const web = await create(kind, 'skip', { steps: PAUSE, skipStepsOnRestart: true });
     await web.setImage('web:2');
     await web.reports('PausedByCanaryPauseStep');
     await web.send('resume');
     await web.isDone();
     await web.setImage('web:1');
     await web.isDone();
-    expect(await web.send('get')).toMatch(/all steps +skipped .* rollbackWindow/);
+    expect(await web.send('get')).toMatch(/all steps +skipped .* rollback/);
     await web.send('restart');
     await web.isDone();
     expect(await web.send('get')).toMatch(/all steps +skipped .* skipStepsOnRestart/);

@@ -33,6 +33,7 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
       safeguards,
       changeCause,
       skipReason,
+      rollbackRequest: request.rollbackRequest,
       followsAbort,
       hasPodsToReturn,
       resumeAt,

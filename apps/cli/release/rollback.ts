@@ -16,6 +16,7 @@ export interface ReleaseRollbackFlags extends NamespaceFlags {
   clusterContext?: ClusterContext[];
   exclude?: string[];
   gitopsSuspended?: boolean;
+  reason?: string;
   dryRun?: boolean;
 }
 
@@ -35,7 +36,7 @@ export async function rollBackRelease(name: string, flags: ReleaseRollbackFlags)
       process.stdout.write(`${formatRollback(plan, dryRun)}\n`);
       printWarnings(plan.warnings);
       if (dryRun) return;
-      printWarnings(await applyRollback(client, plan));
+      printWarnings(await applyRollback(client, plan, flags.reason));
       process.stdout.write(`Follow it with \`${boundCommand('status', plan.release, { revision: plan.to })}\`.\n`);
     }),
   );

@@ -67,12 +67,6 @@ test('gives no all-clear for an Application whose workloads are in another clust
   expect(linesOf(await checkArgoCdSync(context))).toEqual([expect.stringMatching(/^skipped: .*application\/shop/)]);
 });
 
-test('a canary that is ahead of another needs a rollbackWindow', async () => {
-  expect(await check([[web({ steps: STEPS })], [LOBBY]])).toEqual(warns('deployment/web .* wave 1 .*rollbackWindow'));
-  expect(await check([[web({ steps: STEPS, rollbackWindow: { revisions: 1 } })], [LOBBY]])).toEqual(OK);
-  expect(await check([[web({ steps: STEPS }), LOBBY], [game('plain')]])).toEqual(OK);
-});
-
 test('has no finding for a user who may not list Applications', async () => {
   expect(await checkArgoCdSync(doctorContext([LOBBY], { isRestricted: true }))).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import type { Application } from '../../../core/argocd/application.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { deployments, releases, routeTypes } from '../../../kubernetes/resource-types.ts';
-import { canaryOf, hasSteps, releaseOf } from '../plan/canaries.ts';
+import { canaryOf, releaseOf } from '../plan/canaries.ts';
 import { keyOf, refOf } from '../plan/drafts.ts';
 import { MEMBER_TYPES } from '../plan/kinds.ts';
 import { applications, keyOfResource, syncOptionsOf } from './applications.ts';
@@ -37,7 +37,7 @@ export async function checkArgoCdSync({ client }: DoctorContext): Promise<Findin
     });
   const judged = withRollouts.map((application) => ({ application, placed: place(application) }));
   const warnings = judged.flatMap(({ application, placed }) =>
-    [judgeOptions, judgeReleaseWaves, judgeCanaryWaves].flatMap((judge) => judge(application, placed)),
+    [judgeOptions, judgeReleaseWaves].flatMap((judge) => judge(application, placed)),
   );
   // A central Argo CD has the Applications of other clusters.
   const unseen = judged.filter(({ placed }) => placed.length === 0).map(({ application }) => argsOf(application));
@@ -78,23 +78,6 @@ function judgeReleaseWaves(application: Application, placed: Placed[]): Finding[
       `In Git, give these members the annotation ${WAVE_ANNOTATION}: "${syncWave}".`,
     );
   });
-}
-
-/** A revert starts at the first wave, and reaches a later one only when the earlier rollouts have completed. */
-function judgeCanaryWaves(application: Application, placed: Placed[]): Finding[] {
-  const canaries = placed.filter(({ object }) => hasSteps(object));
-  const lastWave = Math.max(...canaries.map(({ wave }) => wave));
-  // The waves of members are judged with their Release.
-  const slow = canaries.filter(
-    ({ object, wave }) => wave < lastWave && !canaryOf(object)?.rollbackWindow && releaseOf(object) === undefined,
-  );
-  if (slow.length === 0) return [];
-  return [
-    warning(
-      `In ${argsOf(application)}, a revert runs all steps of ${namesOf(slow)} before it stops the canary in sync wave ${lastWave}`,
-      'In Git, add rollbackWindow: {revisions: 1} beside the steps of these workloads.',
-    ),
-  ];
 }
 
 const namesOf = (placed: Placed[]): string => listSome(placed.map(({ object }) => refOf(object)));

@@ -7,7 +7,6 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 
 interface CanarySummary {
   steps?: readonly CanaryStep[];
-  rollbackWindow?: object;
   traffic?: object;
   backgroundHook?: { fromStep?: number };
 }

@@ -29,6 +29,8 @@ export interface RollbackScope {
 interface Return extends Partial<Restoration> {
   /** Absent if it has the right one. */
   template?: PodTemplateSpec;
+  /** The name of that template's revision. */
+  revision?: string;
   /** The pods that run another revision. A VM counts as one. */
   pods: number;
 }
@@ -146,7 +148,9 @@ function findReturn(
   if (isLater && !isRestoredByUser)
     return `its recorded revision is newer than version ${to}: restore its template and version annotation first`;
   const restoration = template && restoreRevision(object, entry, { entries, live });
-  return typeof restoration === 'string' ? restoration : { template, pods, ...restoration };
+  return typeof restoration === 'string'
+    ? restoration
+    : { template, pods, ...(restoration && { ...restoration, revision: entry.name }) };
 }
 
 export const needsEdit = ({ to }: VersionChoice, { template, member }: MemberReturn): boolean =>

@@ -2,10 +2,12 @@
  * Undoes the version of a Release as a revert in Git would: it edits the members and `spec.version` with the user's
  * credentials. The controller then takes the members back in stages.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import type { MemberObject, ReleaseKey } from '../../../core/release/types.ts';
+import type { RollbackRequest } from '../../../core/rollout/rollback-request.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -17,6 +19,7 @@ import { COMMAND_TARGETS } from '../../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
 import { OperationError } from '../errors.ts';
 import { removeChangeCause } from '../revisions/change-cause.ts';
+import { requestRollback, toRollbackAnnotation } from '../revisions/rollback-request.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 import { readMemberHistories } from './member-histories.ts';
 import { readRelease } from './read.ts';
@@ -78,15 +81,15 @@ export async function prepareRollback(
     }),
   );
   const plan = planRollback(release, choice, histories.flat(), options);
-  const { problems } = await writeAll(orderEdits(client, plan).flat(), true);
+  const { problems } = await writeAll(orderEdits(client, plan, {}).flat(), true);
   if (problems.length > 0) throw toRefusal(release, problems);
   return plan;
 }
 
 /** Returns warnings. @throws UserFacingError if a write fails. */
-export async function applyRollback(client: KubernetesClient, plan: RollbackPlan): Promise<string[]> {
+export async function applyRollback(client: KubernetesClient, plan: RollbackPlan, reason?: string): Promise<string[]> {
   const all: string[] = [];
-  for (const edits of orderEdits(client, plan)) {
+  for (const edits of orderEdits(client, plan, await requestRollback(client, reason))) {
     const { problems, warnings } = await writeAll(edits, false);
     if (problems.length > 0)
       throw new UserFacingError(
@@ -101,13 +104,16 @@ export async function applyRollback(client: KubernetesClient, plan: RollbackPlan
  * Each group must succeed before the next. The edit of `spec.version` ends all admissions of the bad version in one
  * write. Only members that have the earlier annotation with a wrong template precede it, because it would admit them.
  */
-function orderEdits(client: KubernetesClient, plan: RollbackPlan): Edit[][] {
+function orderEdits(client: KubernetesClient, plan: RollbackPlan, request: RollbackRequest): Edit[][] {
   const { release, from, to } = plan;
   const toEdit = (each: MemberReturn): Edit => ({
     id: each.member.id,
     client: each.client,
     object: each.object,
-    annotations: { [MEMBER_VERSION_ANNOTATION]: to },
+    annotations: {
+      [MEMBER_VERSION_ANNOTATION]: to,
+      ...(each.revision && toRollbackAnnotation(request, each.object, each.revision, each.entries)),
+    },
     operations: each.operations ?? [],
   });
   const version: Edit = {

@@ -32,6 +32,26 @@ describe('rollback target', () => {
   });
 });
 
+describe('a second rollback', () => {
+  const toFirst = { template: templateOf('game:1') };
+
+  test('is refused while the first is under way or aborted', () => {
+    const status = { currentRevision: 'lobby-b', updateRevision: 'lobby-a', previousRevisions: ['lobby-a'] };
+    expect(() => chosen(aHistory({ spec: toFirst, status }))).toThrow('is already rolling back to revision 1');
+  });
+
+  test('does not go to the revision that the first has left', () => {
+    const status = { currentRevision: 'lobby-a', updateRevision: 'lobby-a', previousRevisions: [] };
+    const history = aHistory({ spec: toFirst, status, pods: { 'lobby-a': 3 } });
+    history.entries.pop();
+    expect(() => chosen(history)).toThrow('has no earlier revision that completed and was not rolled back');
+  });
+
+  test('skips a completed revision that was left earlier', () => {
+    expect(chosen(aHistory({ status: { previousRevisions: ['lobby-a'] } }))).toBe(1);
+  });
+});
+
 describe('outcomes', () => {
   type Ending = [outcome: RolloutResult['outcome'], fromRevision?: string] | [];
   /** At rest at revision 3. The arguments are the endings of the rollouts to revisions 1, 2 and 3. */
@@ -77,7 +97,7 @@ describe('outcomes', () => {
 
   test('there is no default if no earlier revision completed', () => {
     expect(() => chosen(withEndings(['Superseded'], ['Aborted']))).toThrow(
-      'gamedeployment/lobby has no earlier revision that completed (1: Superseded, 2: Aborted)',
+      'gamedeployment/lobby has no earlier revision that completed and was not rolled back (1: Superseded, 2: Aborted)',
     );
   });
 });
@@ -133,11 +153,14 @@ describe('rollback description', () => {
     ]);
   });
 
-  test('says that rollbackWindow can skip the steps for a completed revision', () => {
-    const canary = { steps: [{ partition: 2 }, { pause: {} }], rollbackWindow: { revisions: 1 } };
-    expect(describeEffects(aHistory({ spec: { updateStrategy: { canary } } }))[0]).toBe(
-      'A new rollout to this revision starts, with 2 steps unless it is within rollbackWindow.',
-    );
+  test('skips them for the previous revision, and for an earlier one only within rollbackWindow', () => {
+    const summaryOf = (wanted: string, rollbackWindow?: object) => {
+      const spec = { updateStrategy: { canary: { steps: [{ pause: {} }], rollbackWindow } } };
+      return describeEffects(aHistory({ spec, status: { previousRevisions: ['lobby-b', 'lobby-a'] } }), wanted)[0];
+    };
+    expect(summaryOf('2')).toContain('all pods roll back without steps');
+    expect(summaryOf('1')).toBe('A new rollout to this revision starts, with 1 steps.');
+    expect(summaryOf('1', { revisions: 2 })).toContain('all pods roll back without steps');
   });
 
   test('keeps pods that cannot be updated in place if the fallback is Fail', () => {

@@ -9,6 +9,7 @@ import { diffRevisions, type RevisionDiff, resizeOf } from '../../../core/pods/i
 import { equalTemplates } from '../../../core/pods/normalize-template.ts';
 import { isAborted } from '../../../core/reasons.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
+import { findSkipReason, previousAfter, type StableHistory } from '../../../core/rollout/skip-steps.ts';
 import { stepsOf } from '../../../core/rollout/steps-hash.ts';
 import { isSuspended } from '../../../core/suspension.ts';
 import { SUSPEND_ANNOTATION } from '../../../core/well-known-keys.ts';
@@ -23,7 +24,7 @@ import { findEntry, formatHistoryEntry, type History } from './history.ts';
 
 /**
  * Returns the requested revision. The default is the stable revision if the spec differs from it, and otherwise the
- * last one that completed.
+ * one that was stable before it.
  * @throws UserFacingError if there is no revision to roll back to.
  */
 export function chooseRollbackTarget(history: History, wanted: string | undefined): HistoryEntry {
@@ -38,27 +39,46 @@ export function chooseRollbackTarget(history: History, wanted: string | undefine
 const matchesSpec = ({ workload }: History, { template }: HistoryEntry): boolean =>
   equalTemplates(revisionTemplateOf(workload), template);
 
+const toStableHistory = ({ workload, entries, stable }: History): StableHistory => ({
+  stable: stable?.name ?? '',
+  previous: workload.status?.previousRevisions ?? [],
+  templates: new Map(entries.map(({ name, template }) => [name, template])),
+  isEqual: equalTemplates,
+});
+
+function findOpenRollback(history: History): HistoryEntry | undefined {
+  const { stable, update } = history;
+  if (stable === undefined) return undefined;
+  if (matchesSpec(history, stable)) return isInProgress(history) ? stable : undefined;
+  return update && !previousAfter(toStableHistory(history), update.name).includes(stable.name) ? update : undefined;
+}
+
 function getDefaultTarget(history: History): HistoryEntry {
-  const { stable, entries } = history;
-  const isOther = (entry: HistoryEntry): boolean => !matchesSpec(history, entry) && !findUnusable(entry.template);
-  if (stable !== undefined && isOther(stable)) return stable;
-  const name = formatWorkloadName(history.workload);
-  // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
-  if (stable !== undefined && matchesSpec(history, stable) && isInProgress(history)) {
+  const { stable, entries, workload } = history;
+  const name = formatWorkloadName(workload);
+  // Any default would be the revision that the rollback is leaving, or go back further than the user has asked.
+  const open = findOpenRollback(history);
+  if (open !== undefined)
     throw new OperationError(
       'AlreadyRollingBack',
-      `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}`,
+      `${name} is already rolling back to revision ${formatHistoryEntry(history, open)}`,
     );
-  }
+  const isOther = (entry: HistoryEntry): boolean => !matchesSpec(history, entry) && !findUnusable(entry.template);
+  if (stable !== undefined && isOther(stable)) return stable;
   const earlier = entries.filter((entry) => entry.terminating === undefined && isOther(entry));
-  // A revision that another controller rolled out has no outcome.
+  // Without a record, as from another controller, a newer revision than the stable one may have been rolled back.
+  const older = earlier.filter(({ createdAt }) => !(stable && createdAt > stable.createdAt));
+  const previous = workload.status?.previousRevisions?.flatMap((each) => earlier.filter(({ name }) => name === each));
   const target =
-    earlier.findLast((entry) => hasCompleted(history, entry)) ??
-    earlier.findLast(({ outcome }) => outcome === undefined);
+    (previous ? previous[0] : older.findLast((entry) => hasCompleted(history, entry))) ??
+    older.findLast(({ outcome }) => outcome === undefined);
   if (target !== undefined) return target;
   if (earlier.length > 0) {
-    const outcomes = earlier.map(({ number, outcome }) => `${number}: ${outcome}`).join(', ');
-    throw new OperationError('NoCompletedRevision', `${name} has no earlier revision that completed (${outcomes})`);
+    const outcomes = earlier.map(({ number, outcome }) => `${number}: ${outcome ?? 'no outcome'}`).join(', ');
+    throw new OperationError(
+      'NoCompletedRevision',
+      `${name} has no earlier revision that completed and was not rolled back (${outcomes})`,
+    );
   }
   const available = entries.length === 0 ? 'no revision' : 'no revision other than the current one';
   throw new UserFacingError(`${name} has ${available}: nothing to roll back to`);
@@ -102,12 +122,14 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
   const { workload, stable } = history;
   const { updateStrategy } = workload.spec;
   const steps = stepsOf(workload.spec).length;
-  const mayBeSkipped = updateStrategy?.canary?.rollbackWindow !== undefined && hasCompleted(history, entry);
-  const withSteps = `, with ${steps} steps${mayBeSkipped ? ' unless it is within rollbackWindow' : ''}`;
+  const isRollback = findSkipReason(updateStrategy?.canary ?? {}, toStableHistory(history), entry.name) === 'rollback';
+  const rollout = isRollback
+    ? 'This revision was stable before: all pods roll back without steps, and nothing aborts that automatically.'
+    : `A new rollout to this revision starts${steps === 0 ? '' : `, with ${steps} steps`}.`;
   const summary =
     entry.name === stable?.name
       ? 'This is the stable revision: all pods roll back without steps, and pending hooks and pauses of the rollout are canceled.'
-      : `A new rollout to this revision starts${steps === 0 ? '' : withSteps}.`;
+      : rollout;
   return [
     switchesBack(history, entry) ? SWITCHES_BACK : summary,
     describeChange(history, entry),

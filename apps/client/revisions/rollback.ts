@@ -1,6 +1,6 @@
 /**
  * Copies the template of an earlier revision into the spec. The write uses the user's credentials, because the controller
- * never writes templates. The controller then rolls it out like any other edit.
+ * never writes templates. The controller decides from its own history whether that is a rollback.
  */
 
 import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
@@ -18,11 +18,13 @@ import { removeChangeCause } from './change-cause.ts';
 import { type History, readLiveHistory } from './history.ts';
 import { restoreRevision } from './restore.ts';
 import { chooseRollbackTarget, describeRollback, warnAboutTarget } from './rollback-choice.ts';
+import { requestRollback, toRollbackAnnotation } from './rollback-request.ts';
 import { readTemplateDiff } from './template-diff.ts';
 
 export interface RollbackOptions {
   /** A revision number or name. See `chooseRollbackTarget` for the default. */
   toRevision?: string;
+  reason?: string;
   dryRun: boolean;
   /** Sees what is about to be written, and can throw to prevent that. */
   beforeWrite?: (planned: RollbackResult) => void;
@@ -45,7 +47,7 @@ export interface RollbackResult {
 export async function rollBack(
   client: KubernetesClient,
   key: WorkloadKey,
-  { toRevision, dryRun, beforeWrite }: RollbackOptions,
+  { toRevision, reason, dryRun, beforeWrite }: RollbackOptions,
 ): Promise<RollbackResult> {
   const history = await readLiveHistory(client, key);
   const refuse = (cause: string): Error =>
@@ -59,12 +61,33 @@ export async function rollBack(
   const comparison = { workload: history.workload, from: revisionTemplateOf(history.workload), to: target.template };
   const diff = dryRun ? await readTemplateDiff(client, comparison) : undefined;
   beforeWrite?.({ history, target, effects, notes, diff, warnings: warnAboutTarget(history, target) });
-  const after = await patchTemplate(client, key, history, operations, dryRun);
+  const request = toRollbackAnnotation(
+    await requestRollback(client, reason),
+    history.workload,
+    target.name,
+    history.entries,
+  );
+  const after = await patchTemplate(
+    client,
+    key,
+    history,
+    [...operations, ...annotate(history.workload, request)],
+    dryRun,
+  );
   const conflicts = dryRun
     ? []
     : await releaseFields(client, adapterOf(key.kind).type, { before: history.workload, after });
   return { history, target, effects, notes, diff, warnings: [...warnAboutTarget(history, target), ...conflicts] };
 }
+
+const annotate = ({ metadata }: KubernetesObject, annotations: Record<string, string>): JsonPatchOperation[] =>
+  metadata.annotations === undefined
+    ? [{ op: 'add', path: '/metadata/annotations', value: annotations }]
+    : Object.entries(annotations).map(([key, value]) => ({
+        op: 'add',
+        path: `/metadata/annotations/${key.replace('/', '~1')}`,
+        value,
+      }));
 
 /** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */
 async function patchTemplate(

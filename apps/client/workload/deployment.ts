@@ -4,9 +4,11 @@ import { isPausedByUser } from '../../../core/deployment/forms.ts';
 import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../../core/deployment/outcome.ts';
 import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../../core/deployment/rollout-record.ts';
+import { readDeploymentHistory } from '../../../core/deployment/skip-steps.ts';
 import { readDeploymentWaiting } from '../../../core/deployment/waiting.ts';
 import { listImages } from '../../../core/pods/images.ts';
 import { toReleaseStatus } from '../../../core/rollout/release-gate.ts';
+import { readRollbackRequest } from '../../../core/rollout/rollback-request.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../crds/deployment.ts';
 import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -52,6 +54,12 @@ export const toHistoryEntry = (set: ReplicaSet): HistoryEntry => ({
   ready: set.status?.readyReplicas ?? 0,
   changeCause: readChangeCause(set),
   outcome: outcomeOf(set),
+  // A ReplicaSet gets a copy of the Deployment's annotations.
+  rollbackRequest: readRollbackRequest(set, {
+    uid: set.metadata.ownerReferences?.find(({ controller }) => controller)?.uid,
+    revision: set.metadata.name,
+    number: Number(revisionOf(set)),
+  }),
 });
 
 export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[]): Promise<WorkloadView> {
@@ -62,6 +70,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
   const record = readRecord(deployment);
   const { phase, stepIndex, pause, release } = record?.last?.view ?? {};
   const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
+  const currentRevision = (phase === 'Completed' ? record?.to : record?.from) ?? findStableSet(sets)?.metadata.name;
   const { waiting, commands } = readDeploymentWaiting(deployment);
   const images = listImages(sets.filter((set) => set.status?.replicas).map((set) => set.spec.template));
   const updateStrategy = {
@@ -80,7 +89,8 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
       ...status,
       updatedReplicas: status.updatedReplicas ?? 0,
       conditions: listConditions(deployment, sets),
-      currentRevision: (phase === 'Completed' ? record?.to : record?.from) ?? findStableSet(sets)?.metadata.name,
+      currentRevision,
+      previousRevisions: [...readDeploymentHistory(deployment, sets, currentRevision ?? '').previous],
       updateRevision,
       images: images.length > 0 ? images : undefined,
       waiting: waiting.length > 0 ? waiting : undefined,

@@ -8,6 +8,7 @@ import { mayHavePlayers } from '../../../core/pods/player-state.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { toRevisions } from '../../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../../core/rollout/bare-pauses.ts';
+import { ROLLBACK_ENTRY } from '../../../core/rollout/rollback-request.ts';
 import type { RolloutResult } from '../../../core/rollout/types.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
 import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../../../core/well-known-keys.ts';
@@ -90,6 +91,7 @@ export function toHistoryEntries(
       ...revision,
       ...count,
       changeCause,
+      rollbackRequest: result?.steps?.find(({ what }) => what === ROLLBACK_ENTRY),
       playersQuery: queries.get(revision.name),
       ...(occupied.has(revision.name) && { isOccupied: true }),
       ...(result === undefined ? {} : { outcome: result.outcome, result }),

@@ -2,6 +2,7 @@
 
 import type { PlayerState } from '../../../core/pods/player-state.ts';
 import type { RecordedRevision } from '../../../core/revisions/revisions.ts';
+import type { RollbackRequest } from '../../../core/rollout/rollback-request.ts';
 import type { RolloutKind } from '../../../core/rollout/target.ts';
 import type { RolloutResult } from '../../../core/rollout/types.ts';
 import type { FleetStatus } from '../../../crds/fleet.ts';
@@ -34,6 +35,7 @@ type StatusField =
   | 'readyReplicas'
   | 'updatedReplicas'
   | 'currentRevision'
+  | 'previousRevisions'
   | 'updateRevision'
   | 'currentStepIndex'
   | 'pauseConditions'
@@ -88,6 +90,8 @@ export interface HistoryEntry extends RecordedRevision, RevisionCount {
   outcome?: RolloutResult['outcome'];
   /** The details of that rollout. Deployments do not store them. */
   result?: RolloutResult;
+  /** Set if `holdfast rollback` or the dashboard started that rollout. */
+  rollbackRequest?: RollbackRequest;
   /** The query of `spec.players` that its pods have last answered, as JSON. */
   playersQuery?: string;
   /** One of its pods may have players. */

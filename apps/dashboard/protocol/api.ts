@@ -38,6 +38,7 @@ export interface Reply {
 export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit, 'verb' | 'toRevision'> {
   /** That of the preview which the user has confirmed. Without it, nothing is written and the reply has the preview. */
   fingerprint?: string;
+  reason?: string;
 }
 
 export interface EditPreview {

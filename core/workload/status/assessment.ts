@@ -13,6 +13,7 @@ import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
+import { isRollback } from '../../rollout/state.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
 import { describeRetry } from '../../rollout/view.ts';
 import { isSuspended } from '../../suspension.ts';
@@ -143,13 +144,13 @@ function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Fi
 /** An exceeded progress deadline does not stop the rollout. The user decides whether to keep waiting. */
 function describeExceededDeadline(
   { workload, updateRevision: revision }: PlanInput<GameWorkload>,
-  { blocked, stepIndex: step, temporalNamespace }: RolloutView,
+  { blocked, stepIndex: step, temporalNamespace, skipReason }: RolloutView,
 ): Finding | null {
   if (blocked === undefined) return null;
   const cause = blocked.message.replace(/[.\s]+$/, '');
   const abort = boundCommand('abort', workload, { revision, step }, ...temporalNamespaceFlags(temporalNamespace));
-  const rollbackHint = `roll back with \`${abort}\``;
-  const message = `${cause}; the rollout keeps trying: change the template, or ${rollbackHint}`;
+  const rollbackHint = isRollback({ skipReason }) ? '' : `, or roll back with \`${abort}\``;
+  const message = `${cause}; the rollout keeps trying: change the template${rollbackHint}`;
   return { ...blocked, ...describeBlocker({ ...blocked, message }) };
 }
 

@@ -117,10 +117,10 @@ function testWaits(argo: ArgoCdFixture, startCanary: StartCanary) {
 }
 
 function testWaves(argo: ArgoCdFixture) {
-  test('a canary behind an earlier wave that has completed, and has a rollbackWindow', async () => {
+  test('a canary behind an earlier wave that has completed', async () => {
     const app = await createApplication(argo, 'two-canaries');
     const manifests = (version: string) => [
-      aWeb(version, { steps: PAUSED_CANARY, rollbackWindow: { revisions: 1 } }),
+      aWeb(version, { steps: PAUSED_CANARY }),
       inWave(1, aLobby(version, TIMED)),
       aPostSyncHook(version),
     ];

@@ -160,13 +160,12 @@ export function testReverts(flux: Flux): void {
       // Stands for the end of a timed pause.
       await app.holdfast('resume', refOf(kind));
 
-      await app.untilReady(delivery.kind, revert, 'Unknown');
-      await untilVersions(app, '1,2');
-      await untilStatus(app, 3, [kind]);
-      // Version 2 has become the stable revision, and the revert is its canary.
-      const { status } = await app.get(refOf(kind));
-      const stable = await app.get(`controllerrevision/${status.currentRevision}`);
-      expect(JSON.stringify(stable.data)).toContain('game:2');
+      await app.untilReady(delivery.kind, revert);
+      await untilVersions(app, '1,1');
+      // Version 2 had reached every pod, and the revert was a rollback.
+      expect(await app.holdfast('history', refOf(kind))).toMatch(
+        / Completed .*game:2\n.* Completed +rollback .*game:1/,
+      );
     });
   }
 }

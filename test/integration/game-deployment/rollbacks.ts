@@ -29,7 +29,7 @@ const generationOf = async (ns: GameNamespace) => (await ns.workload('lobby')).m
 /** Returns the rows of `holdfast history` without name, age and image: revision, pods, ready, role, outcome and user. */
 async function getHistoryRows(ns: GameNamespace): Promise<string[]> {
   const text = await expectSuccess(ns, 'history', 'gd/lobby');
-  const rows = text.trimEnd().split('\n').slice(1);
+  const rows = text.trimEnd().split('\n\n')[0]!.split('\n').slice(1);
   return rows.map((row) => row.replace(/^(\d+) +\S+ +\S+ +(.*?) +game:\d$/, '$1 $2').replaceAll(/ {2,}/g, ' | '));
 }
 
@@ -101,7 +101,7 @@ export const rollbacks: WorkloadScenarios = {
       roles: ['stable', 'update'],
       rollout: { outcome: 'Completed' },
     });
-    expect(await expectSuccess(ns, 'rollback', 'gd/lobby')).toMatch(/rolls back to revision 3 /);
+    expect(await expectFailure(ns, 'rollback', 'gd/lobby')).toContain('that completed and was not rolled back');
   },
 
   'does not overwrite a concurrent edit': async (fixture) => {

@@ -14,6 +14,8 @@ export type Check = (object: KubernetesObject, planned: PlannedEdit) => void;
 export interface EditOptions {
   check: Check;
   dryRun: boolean;
+  /** Only for a rollback. */
+  reason?: string;
 }
 
 export const toSentences = (...texts: string[]): string => texts.map((text) => text.replace(/\.?$/, '.')).join(' ');

@@ -25,7 +25,7 @@ const REMEDIES: Partial<Record<OperationError['reason'], [advice: string, flag: 
 export async function rollBackRelease(
   client: KubernetesClient,
   { kind, namespace, name }: TargetKey,
-  { check, dryRun }: EditOptions,
+  { check, dryRun, reason }: EditOptions,
 ): Promise<string> {
   const commandWith = (...flags: string[]): string =>
     holdfastCommand('rollback', { kind, metadata: { namespace, name } }, ...flags);
@@ -53,7 +53,7 @@ export async function rollBackRelease(
     warnings,
     command: commandWith(),
   });
-  const conflicts = dryRun ? [] : await applyRollback(client, plan);
+  const conflicts = dryRun ? [] : await applyRollback(client, plan, reason);
   return toSentences(`The Release and its members are set back to version ${to}`, ...conflicts);
 }
 

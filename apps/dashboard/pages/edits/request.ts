@@ -18,12 +18,13 @@ const bodySchema = z.strictObject({
   uid: z.string().max(64),
   verb: z.enum(['rollback', 'restart']),
   toRevision: z.string().max(253).optional(),
+  reason: z.string().max(1024).optional(),
   fingerprint: z.string().max(64).optional(),
 });
 
 /** @throws UserFacingError if the body is invalid or the edit is refused, or ApiError. */
 export async function sendEdit(client: KubernetesClient, body: unknown): Promise<EditReply> {
-  const { target, uid, verb, toRevision, fingerprint: confirmed } = parseBody(bodySchema, body);
+  const { target, uid, verb, toRevision, reason, fingerprint: confirmed } = parseBody(bodySchema, body);
   const key = parseTarget(target);
   const { kind } = key;
   let preview: EditPreview | undefined;
@@ -35,7 +36,7 @@ export async function sendEdit(client: KubernetesClient, body: unknown): Promise
       throw new UserFacingError(`The ${kind} has changed since the preview, so nothing was written. Now: ${now}`);
     preview = { ...shown, fingerprint };
   };
-  const options = { check, dryRun: confirmed === undefined };
+  const options = { check, reason, dryRun: confirmed === undefined };
   let message: string;
   if (kind === 'ComputeNode' || kind === 'PlayerGuard' || (kind === 'Release' && verb === 'restart'))
     throw new UserFacingError(`verb ${verb} does not apply to a ${kind}`);

@@ -36,15 +36,16 @@ export async function rollBackWorkload(
   client: KubernetesClient,
   key: WorkloadKey,
   toRevision: string | undefined,
-  { check, dryRun }: EditOptions,
+  { check, dryRun, reason }: EditOptions,
 ): Promise<string> {
   const { target, warnings } = await rollBack(client, key, {
     toRevision,
+    reason,
     dryRun,
     beforeWrite: ({ history: { workload, stable, update, entries }, target, effects, notes, diff, warnings }) =>
       check(workload, {
-        // Only a return to the stable revision goes without steps.
-        basis: [revisionTemplateOf(workload), target.template, target.name === stable?.name],
+        // The stable revision decides whether steps run.
+        basis: [revisionTemplateOf(workload), target.template, stable?.name],
         now: describeOrigin(workload, update),
         facts: [
           { label: 'From', value: describeOrigin(workload, update) },

@@ -20,7 +20,7 @@ export function toStepRows(rollout: Rollout, commands: readonly Command[], runs:
   const current = hasBegun ? (open.step ?? steps.length) : -1;
   const sent = listOwnCommands(rollout, commands);
   const judgePast = (index: number): StepRow['state'] => {
-    // `promote` and `rollbackWindow` go straight to the end, and the status does not tell which steps ran.
+    // `promote` and a rollback go straight to the end, and the status does not tell which steps ran.
     if (current >= steps.length) return 'past';
     if (steps[index]?.hook === undefined) return 'done';
     const phase = findLastRun(runs, open?.revision ?? '', index)?.status?.phase;

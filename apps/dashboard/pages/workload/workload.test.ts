@@ -186,3 +186,14 @@ test.each<[string, string | undefined, object]>([
   const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, nowMs: NOW });
   expect(pods.map(({ state, players, claim }) => ({ state, players, claim }))).toEqual([expected]);
 });
+
+test('a rollback has no button that leads to the revision that it is leaving', () => {
+  const labelsOf = (view: StatusInput['view']): string[] => {
+    const rollout = rolloutOf(view);
+    const { status } = rollout.workload;
+    status!.previousRevisions = [status!.updateRevision!];
+    return listActions(rollout).map(({ label }) => label);
+  };
+  expect(labelsOf(makeView({ stepIndex: 3 }))).toEqual(['Pause']);
+  expect(labelsOf(makeView({ phase: 'Aborted' }))).toEqual(['Continue the rollback']);
+});

@@ -5,7 +5,7 @@ import { COMMANDS_PATH, type CommandBody, EDITS_PATH, type EditBody } from '../.
 import type { Action, Edit, ObjectPage } from '../../protocol/pages.ts';
 import { Facts } from '../parts/facts.tsx';
 import { Message } from '../parts/message.tsx';
-import { Dialog } from './dialog.tsx';
+import { Dialog, ReasonField } from './dialog.tsx';
 import { EditDialog } from './edit-dialog.tsx';
 import { post } from './post.ts';
 import { type Report, Toast } from './toast.tsx';
@@ -114,10 +114,7 @@ function Confirmation({ action, page, isLive, onConfirm, onCancel }: Confirmatio
         <Message text={consequence ?? ''} />
       </p>
       {subject.length > 0 && <Facts facts={subject} />}
-      <label class="field">
-        <span>Reason (optional)</span>
-        <input ref={reason} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />
-      </label>
+      <ReasonField input={reason} />
     </Dialog>
   );
 }

@@ -1,4 +1,4 @@
-import type { ComponentChildren, JSX } from 'preact';
+import type { ComponentChildren, JSX, Ref } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { TargetKey } from '../../protocol/pages.ts';
 
@@ -57,3 +57,10 @@ export function Dialog(props: DialogProps): JSX.Element {
     </dialog>
   );
 }
+
+export const ReasonField = ({ input }: { input: Ref<HTMLInputElement> }): JSX.Element => (
+  <label class="field">
+    <span>Reason (optional)</span>
+    <input ref={input} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />
+  </label>
+);

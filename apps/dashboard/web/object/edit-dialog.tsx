@@ -1,6 +1,6 @@
 /** Shows the dry run of Roll back or Restart. The confirmation is bound to that preview. */
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { EDITS_PATH, type EditBody, type EditPreview } from '../../protocol/api.ts';
 import type { Edit, ObjectPage } from '../../protocol/pages.ts';
 import { DiffLines } from '../parts/diff.tsx';
@@ -8,7 +8,7 @@ import { Loading } from '../parts/empty.tsx';
 import { Facts } from '../parts/facts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
-import { Dialog } from './dialog.tsx';
+import { Dialog, ReasonField } from './dialog.tsx';
 import { post, type Result } from './post.ts';
 
 interface EditDialogProps {
@@ -25,17 +25,22 @@ export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDial
   const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision };
   const [result, setResult] = useState<Result>();
   useEffect(() => void post(EDITS_PATH, body).then(setResult), []);
+  const reason = useRef<HTMLInputElement>(null);
   const preview = result?.preview;
   return (
     <Dialog
       {...{ title: `${label} ${name}?`, target: page, onCancel, isWide: true }}
       confirm={{ label, isOff: !isLive || preview === undefined }}
-      onConfirm={() => preview && onConfirm({ ...body, fingerprint: preview.fingerprint })}
+      onConfirm={() =>
+        preview &&
+        onConfirm({ ...body, fingerprint: preview.fingerprint, reason: reason.current?.value.trim() || undefined })
+      }
     >
       <div id="dialog-text" class="stack" aria-live="polite">
         {result === undefined && <Loading />}
         {result && (preview ? <Preview preview={preview} /> : <Notice tone="failed" text={result.message} />)}
       </div>
+      {verb === 'rollback' && preview && <ReasonField input={reason} />}
     </Dialog>
   );
 }
