@@ -117,7 +117,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await web.isDone();
     await web.hasRun(2, 'Terminated');
     const query = `metric \`errors\` query: \`${operator.stack.env.PROMETHEUS_URL} max(error_rate{workload="default/${web.name}",revision="${canary}"})`;
-    await expect.poll(() => web.send('audit')).toContain(query);
+    await eventually('the audit has the query', () => web.send('audit'), { until: (text) => text.includes(query) });
   });
 
   test('a background hook that fails after the last step stops the updates', async () => {
