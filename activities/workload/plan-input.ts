@@ -216,7 +216,7 @@ function buildObservedState(
   const update = findUpdateRevision(revisions, workload, namesInUse);
   const updateRevision = update?.name ?? '';
   // A sample of the pods cannot show that a revision has reached all.
-  const passed = sources.omitted ? undefined : context.passed;
+  const passed = sources.omitted && context.passed?.pass !== 'rollback' ? undefined : context.passed;
   const stableRevision =
     context.stableRevision === undefined
       ? recoverStable(workload, pods, revisions, updateRevision, asOfMs)

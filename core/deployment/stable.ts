@@ -3,7 +3,6 @@
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { becomesStable, findPass } from '../rollout/passed.ts';
 import { isUndoing } from '../rollout/release-gate.ts';
-import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
 import { findHeldStable, isHeldAs } from './held.ts';
 import { availableOf, isActive, isObserved, lowestRevisionFirst, revisionOf, sumOf } from './replica-sets.ts';
 import type { RolloutRecord } from './rollout-record.ts';
@@ -59,11 +58,11 @@ const findOldestActive = (sets: ReplicaSet[]): ReplicaSet | undefined =>
 
 function findStable({ sets, newSet }: ReplicaSets, previous: RolloutRecord | undefined): ReplicaSet | undefined {
   const [from, to] = [previous?.from, previous?.to].map((name) => sets.find(({ metadata }) => metadata.name === name));
-  if (isRollbackUnderWay(previous?.last?.view) && to !== undefined) return to;
-  if (to === undefined || from === newSet) return from;
+  const pass = findPass(previous?.last?.view);
+  if (to === undefined || (from === newSet && pass !== 'rollback')) return from;
   const hasPods = (set: ReplicaSet): boolean => isActive(set) && !(isObserved(set) && set.status?.replicas === 0);
   const pods = { hasAll: sets.every((set) => hasPods(set) === (set === to)), hasAvailable: availableOf(to) > 0 };
-  return becomesStable(findPass(previous?.last?.view), pods) ? to : from;
+  return becomesStable(pass, pods) ? to : from;
 }
 
 /** The stable ReplicaSet while there is no rollout. Undefined until a revision has served, or needs no pods. */

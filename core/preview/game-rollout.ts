@@ -82,7 +82,10 @@ function describeRollout(
       : { state: 'continues', ...revisions, backgroundHook };
   }
   if (fromRevision === toRevision) return { state: 'rollsBack', ...revisions, supersedes: open };
-  const skipReason = findWorkloadSkipReason(input);
+  const skipReason = findWorkloadSkipReason({
+    ...input,
+    workload: { ...workload, status: live?.status } as GameWorkload,
+  });
   return { state: 'starts', ...revisions, supersedes: open, ...(skipReason ? { skipReason } : { backgroundHook }) };
 }
 

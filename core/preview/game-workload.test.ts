@@ -411,3 +411,25 @@ describe('spec.players', () => {
     }
   });
 });
+
+test.each([
+  [['r0'], 'rollback', [undefined]],
+  [[], undefined, [0, undefined]],
+])('a revert with the previous revisions %j is previewed as %s', (previousRevisions, skipReason, indexes) => {
+  const spec = { updateStrategy: { canary: { steps: [{ partition: 3, pause: {} }] } } };
+  const [old, current] = ['game:0', 'game:1'].map((image) =>
+    aWorkload({ replicas: 4, template: templateOf(image), ...spec }),
+  );
+  const live = { ...current!, status: { currentRevision: 'r1', updateRevision: 'r1', previousRevisions } };
+  const controllerRevisions = [newControllerRevision(old!, 1, 'r0'), newControllerRevision(live, 2, 'r1')];
+  const { rollout, steps } = preview({
+    spec,
+    edit: { template: old!.spec.template },
+    state: { live, controllerRevisions },
+  });
+  expect([rollout?.toRevision, rollout?.skipReason, steps.map(({ index }) => index)]).toEqual([
+    'r0',
+    skipReason,
+    indexes,
+  ]);
+});

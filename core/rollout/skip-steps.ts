@@ -33,8 +33,10 @@ export function previousAfter(history: StableHistory, next: string): string[] {
   return index < 0 ? [stable, ...previous] : previous.slice(index + 1);
 }
 
-/** If another template interrupts such a rollback, its target becomes stable. No later abort then undoes it. */
-export const isRollbackUnderWay = (view: RolloutView | null | undefined): boolean =>
+/** To a revision before the stable one, neither aborted by a user nor waiting for its first admission. */
+export const isRollbackUnderWay = (
+  view: Pick<RolloutView, 'skipReason' | 'phase' | 'release'> | null | undefined,
+): boolean =>
   view?.skipReason === 'rollback' &&
   view.phase !== 'Aborted' &&
   (view.release?.gate !== 'Waiting' || view.release.isWithdrawn === true);

@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { aWorkload } from '../../test/support/fixtures/pods.ts';
-import type { RolloutView } from '../rollout/types.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import {
   canSkipRollout,
   isFirstCreation,
   isRejectionOutdated,
-  keepInterruptedRollback,
   markRevisionStable,
   needsDryRun,
 } from './rollout-choice.ts';
@@ -136,29 +134,5 @@ describe('a template that becomes stable without a rollout', () => {
     expect(canSkipRollout(given, first)).toBe(want);
     if (want) markRevisionStable(given, first);
     expect(given.rejectedStable).toBe(want ? 'r2' : undefined);
-  });
-});
-
-describe('another template in the middle of a rollback from v2 to v1', () => {
-  function stableAfter(updateRevision: string, view: Partial<RolloutView> = {}, kept?: string): string {
-    const state = { ...newWorkloadState(), stableRevision: 'v2' };
-    state.sent.kept = kept;
-    state.rollout = {
-      ...{ number: 2, fromRevision: 'v2', toRevision: 'v1', rolledBack: false, isOpen: true, sequence: 1 },
-      allowance: null,
-      view: { phase: 'Progressing', skipReason: 'rollback', ...view } as RolloutView,
-    };
-    keepInterruptedRollback(state, { updateRevision });
-    return state.stableRevision;
-  }
-
-  it('starts from v1, even if it is v2', () => {
-    expect([stableAfter('v3'), stableAfter('v2')]).toEqual(['v1', 'v1']);
-  });
-
-  it('starts from v2 if the rollback was aborted, not admitted, or held by a partition', () => {
-    expect(stableAfter('v3', { phase: 'Aborted' })).toBe('v2');
-    expect(stableAfter('v3', { release: { name: 'shards', gate: 'Waiting' } })).toBe('v2');
-    expect(stableAfter('v3', {}, 'v1 2')).toBe('v2');
   });
 });

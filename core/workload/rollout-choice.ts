@@ -3,7 +3,6 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
-import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
 import { findPassedRevision } from './stable-revision.ts';
@@ -67,19 +66,6 @@ export function markRevisionStable(state: WorkloadState, observation: { updateRe
   if (isNew === true || state.stableRevision !== updateRevision) state.hasNeverServed = true;
   state.stableRevision = updateRevision;
   if (state.invalid?.revision === updateRevision) state.rejectedStable = updateRevision;
-}
-
-/**
- * Makes the target of a rollback stable if another template interrupts it, unless the spec's partition held it back.
- * Returns true if it did, and so outdated the observation.
- */
-export function keepInterruptedRollback(state: WorkloadState, { updateRevision }: { updateRevision: string }): boolean {
-  const { rollout, stableRevision, invalid, sent } = state;
-  if (rollout?.isOpen !== true || !isRollbackUnderWay(rollout.view) || sent.kept !== undefined) return false;
-  if ([updateRevision, stableRevision].includes(rollout.toRevision) || updateRevision === invalid?.revision)
-    return false;
-  state.stableRevision = rollout.toRevision;
-  return true;
 }
 
 /**

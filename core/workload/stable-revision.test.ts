@@ -1,7 +1,10 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { aPod } from '../../test/support/fixtures/pods.ts';
 import type { Revision } from '../pods/new-pod.ts';
-import { recoverStable } from './stable-revision.ts';
+import type { RolloutView } from '../rollout/types.ts';
+import { advanceStable, findPassedRevision, recoverStable } from './stable-revision.ts';
+import { newWorkloadState } from './state.ts';
 
 const REVISIONS = [{ name: 'r1' }, { name: 'r2' }] as Revision[];
 
@@ -13,4 +16,36 @@ test.each([
   const status = { currentRevision: 'r1', updateRevision: 'r2', ...fields };
   const workload = { metadata: {}, spec: { replicas: 1 }, status } as GameWorkload;
   expect(recoverStable(workload, [], REVISIONS, 'r2', 0)).toBe(expected);
+});
+
+describe('another template in the middle of a rollback from r2 to r1', () => {
+  const pods = [aPod('r1').build(), aPod('r2').build()];
+
+  function stableFor(updateRevision: string, view: Partial<RolloutView> = {}, kept?: string): string {
+    const state = newWorkloadState();
+    state.sent.kept = kept;
+    state.rollout = {
+      ...{ number: 2, fromRevision: 'r2', toRevision: 'r1', rolledBack: false, isOpen: true, sequence: 1 },
+      allowance: null,
+      view: { phase: 'Progressing', stepIndex: 0, stepCount: 0, skipReason: 'rollback', ...view } as RolloutView,
+    };
+    return advanceStable('r2', findPassedRevision(state), { pods, updateRevision, nowMs: 0 });
+  }
+
+  test('starts from r1, even if it is r2', () => {
+    expect([stableFor('r3'), stableFor('r2')]).toEqual(['r1', 'r1']);
+  });
+
+  test('starts from r2 if the rollback was aborted, not admitted, or held by a partition', () => {
+    expect(stableFor('r3', { phase: 'Aborted' })).toBe('r2');
+    expect(stableFor('r3', { release: { name: 'shards', gate: 'Waiting' } })).toBe('r2');
+    expect(stableFor('r3', {}, 'r1 2')).toBe('r2');
+  });
+
+  test('starts from r1 after the loss of the workflows', () => {
+    const pauseConditions = [{ reason: 'PausedByLostRun' }];
+    const status = { currentRevision: 'r2', updateRevision: 'r1', previousRevisions: ['r1'], pauseConditions };
+    const workload = { metadata: {}, spec: { replicas: 2 }, status } as GameWorkload;
+    expect(recoverStable(workload, pods, REVISIONS, 'r3', 0)).toBe('r1');
+  });
 });

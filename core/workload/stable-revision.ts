@@ -8,6 +8,7 @@ import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { oldestLiveRevision } from '../revisions/revisions.ts';
 import { becomesStable, findPass, type Pass } from '../rollout/passed.ts';
+import { isGoingBack } from '../rollout/skip-steps.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
@@ -24,16 +25,24 @@ export interface PassedRevision {
   pass: Pass;
 }
 
-export function findPassedRevision({ rollout }: Pick<WorkloadState, 'rollout'>): PassedRevision | undefined {
-  const pass = rollout?.isOpen ? findPass(rollout.view) : undefined;
-  return rollout && pass ? { revision: rollout.toRevision, pass } : undefined;
+export function findPassedRevision({
+  rollout,
+  sent,
+}: Pick<WorkloadState, 'rollout' | 'sent'>): PassedRevision | undefined {
+  if (rollout?.isOpen !== true) return undefined;
+  // A rollback that the spec's partition has held back is a manual canary.
+  const view = rollout.view && sent.kept !== undefined ? { ...rollout.view, skipReason: undefined } : rollout.view;
+  const pass = findPass(view);
+  return pass && { revision: rollout.toRevision, pass };
 }
 
 /** The same from the status, where no workflow's state is at hand. It does not say which hook or pause has stopped the rollout. */
 function recoverPassedRevision({ spec, status = {} }: GameWorkload): PassedRevision | undefined {
   const { updateRevision: revision, currentStepIndex: stepIndex = 0, canary, release, pauseConditions = [] } = status;
+  const isRollback = isGoingBack(status) && stepIndex >= stepsOf(spec).length && !status.updateStrategy?.partition;
   const pass = findPass({
-    phase: isAborted(status) || pauseConditions.length > 0 ? 'Aborted' : 'Progressing',
+    skipReason: isRollback ? 'rollback' : undefined,
+    phase: isAborted(status) || (pauseConditions.length > 0 && !isRollback) ? 'Aborted' : 'Progressing',
     stepIndex,
     stepCount: stepsOf(spec).length,
     release: release && { name: release.name, gate: release.gate },
@@ -42,13 +51,17 @@ function recoverPassedRevision({ spec, status = {} }: GameWorkload): PassedRevis
   return revision !== undefined && pass !== undefined ? { revision, pass } : undefined;
 }
 
-/** The stable revision for `updateRevision`. A return to `stable` keeps it. Matches can outlast a rollout, so claimed pods do not count. */
+/**
+ * The stable revision for `updateRevision`. A return to `stable` keeps it, unless a rollback was leaving it.
+ * Matches can outlast a rollout, so claimed pods do not count.
+ */
 export function advanceStable(
   stable: string,
   passed: PassedRevision | undefined,
   { pods, updateRevision, nowMs }: Pick<PlanInput, 'pods' | 'updateRevision' | 'nowMs'>,
 ): string {
-  if (passed === undefined || [passed.revision, stable].includes(updateRevision)) return stable;
+  if (passed === undefined || passed.revision === updateRevision) return stable;
+  if (stable === updateRevision && passed.pass !== 'rollback') return stable;
   const replicas = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
   const hasAll = replicas.length > 0 && replicas.every((pod) => revisionOf(pod) === passed.revision);
   const hasAvailable = replicas.some((pod) => isReady(pod) && !isPatchPending(pod, nowMs));

@@ -13,7 +13,6 @@ import {
   canSkipRollout,
   chooseRollout,
   isRejectionOutdated,
-  keepInterruptedRollback,
   markRevisionStable,
   needsDryRun,
 } from '../../core/workload/rollout-choice.ts';
@@ -163,7 +162,6 @@ class Reconciler {
       const isUsable = next?.uid === this.#state.uid && !next.gone && !next.deleting && this.#hasCheckedRevision(next);
       return isUsable ? await this.#plan(basis, next) : undefined;
     }
-    if (keepInterruptedRollback(this.#state, observation)) return undefined;
     const hasNewAllowance = await this.#syncRollout(this.#recordSpec(observation));
     if (hasNewAllowance) {
       this.#status.defer();

@@ -170,9 +170,13 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
     await untilText(dialog, /- .*game:3.*\+ .*game:1/);
     // An autoscaler must not keep anyone from rolling back.
     await cluster.kubectl('scale', 'gd/lobby', '--replicas=3');
+    await dialog.getByLabel('Reason (optional)').fill('players are stuck');
     await button(dialog, 'Roll back').click();
     await untilText(state, /^Healthy .*3 of 3 ready/);
     expect([await readImage(), (await readImages(cluster)).lobby]).toEqual(['game:1', 'game:1']);
+    await expect
+      .poll(() => cluster.holdfast('history', 'gd/lobby'), { timeout: 20_000 })
+      .toContain('(not verified): `players are stuck`');
   });
 
   if (IS_FULL)

@@ -137,7 +137,7 @@ describe('the annotation form', () => {
     expect(status?.conditions).toContainEqual(expect.objectContaining({ type: 'Available', status: 'True' }));
   });
 
-  test.concurrent('holds kubectl rollout undo like any other change, also without a surge', async () => {
+  test.concurrent('holds kubectl rollout undo to a revision whose outcome is unknown, also without a surge', async () => {
     const app = observe(cluster.cluster, 'undone', cluster.namespace);
     await cluster.apply(aDeployment('undone', 'web:1', { replicas: 5, ...rolling(0, 3) }));
     await app.isDone();
