@@ -1,0 +1,112 @@
+/** A game workload, with the product's planner, patches and status, in the order in which its workflow uses them. */
+import { buildMovePatch } from '../../../activities/pods/patches.ts';
+import { planByKind } from '../../../activities/workload/kinds.ts';
+import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
+import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
+import { deadlineSecondsOf } from '../../../core/rollout/progress-deadline.ts';
+import { toSafeguards } from '../../../core/rollout/safeguards.ts';
+import { toSteps } from '../../../core/rollout/steps-hash.ts';
+import { READINESS_GATE } from '../../../core/well-known-keys.ts';
+import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
+import { chooseRollout } from '../../../core/workload/rollout-choice.ts';
+import { collectRolloutSignals, currentBasis } from '../../../core/workload/rollout-notifications.ts';
+import { findWorkloadSkipReason } from '../../../core/workload/skip-steps.ts';
+import { advanceStable, findPassedRevision } from '../../../core/workload/stable-revision.ts';
+import { allowanceInForce, newWorkloadState } from '../../../core/workload/state.ts';
+import { recordAllowance } from '../../../core/workload/state-updates.ts';
+import { computeStatus } from '../../../core/workload/status/status.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { aWorkload, planInput, revision } from '../../support/fixtures/pods.ts';
+import { conditionAt, withCondition } from '../api-server.ts';
+import { applyPatch } from '../writes.ts';
+import { type Draw, imageOf, type Version } from './draw.ts';
+import type { Nodes } from './nodes.ts';
+import { Rollouts } from './rollouts.ts';
+
+export class ModelGameWorkload {
+  readonly rollouts: Rollouts;
+  readonly #nodes: Nodes;
+  readonly #revisions: Revision[] = [];
+  readonly #state = { ...newWorkloadState(), uid: 'lobby', stableRevision: 'r1' };
+  #workload: GameWorkload;
+  #template = 'r1';
+
+  constructor(draw: Draw, nodes: Nodes) {
+    const { kind, replicas, canary, isInPlace } = draw;
+    const type = isInPlace ? 'InplaceUpdate' : 'RollingUpdate';
+    const own =
+      kind === 'GameStatefulSet'
+        ? { podManagementPolicy: 'Parallel', updateStrategy: { type, canary, rollingUpdate: { maxUnavailable: 2 } } }
+        : { updateStrategy: { type, canary, maxUnavailable: 2 } };
+    this.#workload = {
+      ...aWorkload({ replicas, progressDeadlineSeconds: 40, ...(own as object) }),
+      kind,
+    } as GameWorkload;
+    this.#nodes = nodes;
+    this.rollouts = new Rollouts(draw, nodes, revisionOf);
+  }
+
+  apply(version: Version): void {
+    this.#template = `r${version.number}`;
+    if (!this.#revisions.some(({ name }) => name === this.#template))
+      this.#revisions.push(revision(this.#template, version.number, imageOf(version)));
+  }
+
+  tick(): void {
+    const state = this.#state;
+    this.#deliver();
+    const basis = currentBasis(state);
+    const input = this.#observe();
+    const plan = planByKind(input);
+    const choice = chooseRollout(state, { ...input, firstCreation: false, counts: plan.counts });
+    if (choice !== null) {
+      const { spec } = this.#workload;
+      const skipReason = findWorkloadSkipReason(input);
+      const settings = {
+        progressDeadlineSeconds: deadlineSecondsOf(spec),
+        ...toSafeguards(spec.updateStrategy?.canary),
+      };
+      this.rollouts.start({ ...choice, ...settings, skipReason, steps: toSteps(spec) });
+      const { number } = this.rollouts.current!.state;
+      state.stableRevision = choice.fromRevision;
+      state.rollout = { number, ...choice, isOpen: true, sequence: 0, allowance: null, view: null };
+      return;
+    }
+    const { reached } = collectRolloutSignals(state, basis, { ...plan, ...plan.resolved, asOfMs: input.nowMs });
+    if (reached) this.rollouts.current?.reach(reached.partition, basis.sequence, basis.number);
+    const view = state.rollout?.view ?? null;
+    const status = computeStatus({ planInput: input, plan, view, moving: false, consumedResume: [] });
+    this.#workload = { ...this.#workload, status } as GameWorkload;
+    for (const move of plan.moves) this.#write(move);
+  }
+
+  #deliver(): void {
+    const { current } = this.rollouts;
+    for (const message of current?.sent.splice(0) ?? [])
+      recordAllowance(this.#state, { uid: 'lobby', number: current!.state.number, ...message }, this.#nodes.nowMs);
+  }
+
+  #observe(): PlanInput<GameWorkload> {
+    const [state, { nowMs, pods: all }] = [this.#state, this.#nodes];
+    for (const pod of [...all.values()])
+      if (getReadinessGateState(pod) === 'absent')
+        this.#nodes.put(withCondition(pod, conditionAt(READINESS_GATE, 'True', nowMs)));
+    const observed = { pods: [...all.values()], updateRevision: this.#template, nowMs };
+    const stableRevision = advanceStable(state.stableRevision, findPassedRevision(state), observed);
+    const own = { stableRevision, revisions: this.#revisions, allowance: allowanceInForce(state), seed: `${nowMs}` };
+    return { ...planInput({ ...observed, ...own }), workload: this.#workload };
+  }
+
+  #write(move: Move): void {
+    const nodes = this.#nodes;
+    const pod = nodes.pods.get(move.pod)!;
+    if (move.act === 'create')
+      nodes.put(newPod(this.#workload, this.#revisions.find(({ name }) => name === move.revision)!, move.pod));
+    else if (move.act === 'delete') nodes.delete(pod);
+    else if (move.act === 'end-hook' || move.act === 'resize') throw new Error(`the model does not expect ${move.act}`);
+    else {
+      const context = { workload: this.#workload, revisions: this.#revisions, nowMs: () => nodes.nowMs };
+      nodes.put(applyPatch(pod, buildMovePatch(move, { ...context, newSeed: () => `${nodes.nowMs}` }).body(pod)));
+    }
+  }
+}
