@@ -4,6 +4,7 @@ import { isAborted } from '../../core/reasons.ts';
 import { isPausedByBackgroundHook } from '../../core/rollout/background-hook.ts';
 import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
 import { isGoingBack } from '../../core/rollout/skip-steps.ts';
+import { describeRetry } from '../../core/rollout/view.ts';
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
@@ -50,7 +51,7 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   const get = `holdfast get hookrun/${hookRun} -n ${workload.metadata.namespace}`;
   return [
     ...(hookRun === undefined ? [] : [suggest("To see the hook's query and measurements:", get)]),
-    suggest('To run the hook again:', holdfast('retry')),
+    suggest(`To ${describeRetry(rollout.from === 'run' ? rollout.report.view : {})}:`, holdfast('retry')),
     suggest('To continue without it:', holdfast('skip')),
     ...(isGoingBack(workload.status) ? [] : [suggest('To roll all pods back:', holdfast('abort'))]),
   ].join('\n');
@@ -68,5 +69,6 @@ function readPosition({ workload, rollout }: RolloutState): { isAborted: boolean
 function findFailedHookRun({ rollout }: RolloutState): string | undefined {
   if (rollout.from !== 'run') return undefined;
   const { view } = rollout.report;
-  return isPausedByBackgroundHook(view) ? view.backgroundHook?.hookRun : view.hookRun;
+  if (isPausedByBackgroundHook(view)) return view.backgroundHook?.hookRun;
+  return view.hasCrashed ? undefined : view.hookRun;
 }

@@ -1,8 +1,10 @@
 /** User-visible GameDeployment behavior on real servers. All scenarios run concurrently against one controller. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_FULL, IS_UNSAMPLED, variants } from '../../support/tier.ts';
 import { backgroundHooks } from './background-hooks.ts';
 import { bcsCanary } from './bcs-canary.ts';
+import { canaryCrashes } from './canary-crashes.ts';
 import { canaryReplicas } from './canary-replicas.ts';
 import { commands } from './commands.ts';
 import { costs } from './costs.ts';
@@ -43,6 +45,7 @@ const FEATURES = {
   updates,
   scaling,
   backgroundHooks,
+  canaryCrashes,
   rollbacks,
   jobHooks,
   hookArguments,
