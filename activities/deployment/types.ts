@@ -27,8 +27,10 @@ export interface DeploymentActivities {
 
 export interface NewPodsRequest extends Pick<PodChange, 'step'> {
   namespace: string;
-  /** The name of a ReplicaSet. */
+  /** The name of a ReplicaSet, or of a ControllerRevision. */
   revision: string;
+  /** Set for a game workload. */
+  workloadUid?: string;
   since: PodCursor;
 }
 

@@ -1,11 +1,11 @@
 /** Temporal entry points of the rollout activities. */
 
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
-import { listNewPods } from '../deployment/new-pods.ts';
 import { storeAllowance } from '../deployment/status.ts';
 import type { NewPodsActivities } from '../deployment/types.ts';
 import { closeRollout } from './close.ts';
 import type { StepHookPorts } from './create-hook-run.ts';
+import { listNewPods } from './list-pods.ts';
 import { readEvidence } from './read-evidence.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
 import { cancelStepHookRun, createBackgroundHookRun, createStepHookRun, readHookResult } from './step-hooks.ts';

@@ -12,7 +12,7 @@ import { endBackgroundHook, recordBackgroundResult } from './background-hook.ts'
 import { abortAtDeadline } from './exit-steps.ts';
 import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './hook-step.ts';
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
-import { addNote, noteNewPods, notePodChanges } from './notes.ts';
+import { addNote, noteLastPods, noteNewPods, notePodChanges } from './notes.ts';
 import { forgetRecoveredFailures, resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
@@ -172,7 +172,7 @@ function findOutcome(
 }
 
 function closeEarly(draft: RolloutState, outcome: RolloutResult['outcome'], reason: string, nowMs: number): void {
-  if (!draft.reached) noteNewPods(draft);
+  noteLastPods(draft);
   addNote(draft, `ended as ${outcome}: ${reason}`);
   closeAllEntries(draft, 'superseded', nowMs, { reason });
   dropHook(draft);

@@ -8,6 +8,8 @@ import type { RolloutState } from './state.ts';
 const textsOf = (state: RolloutState) =>
   state.notes?.map((note) => ('text' in note ? note.text : 'pods' in note ? describePods(state, note.pods) : note));
 
+const listing = (step: number) => ({ newPods: { step, revision: 'lobby-new' } });
+
 const names = (count: number, prefix = 'p') => Array.from({ length: count }, (_, index) => `${prefix}${index}`);
 
 test('a rollout without steps writes its pods only when it closes', () => {
@@ -19,6 +21,8 @@ test('a rollout without steps writes its pods only when it closes', () => {
   expect(hasNotesToWrite(closed)).toBe(true);
   expect(textsOf(closed)).toEqual([
     'the rollout updated 7 pods in place: p0, p1, p2, p3, p4 and 2 more',
+    listing(0),
+    listing(0),
     'ended as Superseded: the workload was deleted',
   ]);
 });
@@ -26,7 +30,9 @@ test('a rollout without steps writes its pods only when it closes', () => {
 test('takes no text for the name of a pod', () => {
   const { state, nowMs } = new RolloutScenario([{ partition: 1 }, { pause: {} }]);
   const pods = [toPodChange(0, 'created', ['[a](b)']), 'nonsense'] as never;
-  expect(applyReached(state, { number: 3, sequence: state.sequence, partition: 1, pods }, nowMs).notes).toBeUndefined();
+  expect(applyReached(state, { number: 3, sequence: state.sequence, partition: 1, pods }, nowMs).notes).toEqual([
+    listing(0),
+  ]);
 });
 
 test("a hook's result cannot add the note of a verified command", () => {
@@ -40,8 +46,19 @@ test("a hook's result cannot add the note of a verified command", () => {
   expect(textsOf(applyFinished(state, finished, nowMs))).toEqual(['step 0 hook `errors` is `Successful`', ...measured]);
 });
 
+test.each([
+  ['hot-patched', 'hot-patched 2 pods: a, b'],
+  ['reloaded', 'reloaded the configuration of 2 pods: a, b'],
+  ['relabeled', 'updated 2 pods without a restart: a, b'],
+] as const)('a pod that is %s twice counts once', (verb, text) => {
+  const [pods] = mergePodChanges([toPodChange(0, verb, ['a']), toPodChange(0, verb, ['a', 'b'])]);
+  expect(describePods({ steps: [] }, pods!)).toBe(`the rollout ${text}`);
+});
+
 test('long names leave room for the count', () => {
-  const [pods] = mergePodChanges([1, 2].map(() => toPodChange('return', 'created', names(4, 'x'.repeat(100)))));
+  const [pods] = mergePodChanges(
+    ['x', 'y'].map((letter) => toPodChange('return', 'created', names(4, letter.repeat(100)))),
+  );
   expect(describePods({ steps: [] }, pods!)).toMatch(/^the return created 8 pods: x+0, x+1 and 6 more$/);
 });
 
@@ -60,9 +77,11 @@ test('notes edits that steer the rollout, and the last reading of a background h
   const rollout = new RolloutScenario([{ partition: 1 }, { pause: {} }], { safeguards }).reach(1);
   rollout.revise({ changeCause: 'TICKET-7' }).revise({ changeCause: 'TICKET-7', resumeToken: 'lobby-new/1' }).reach();
   expect(textsOf(rollout.state)).toEqual([
+    listing(0),
     'the change cause is now `TICKET-7`',
     'resume by an edit of annotation holdfast.dev/resume',
     'step 1: background hook `errors` succeeded in its latest measurements',
+    listing(2),
     'background hook `errors` succeeded in its latest measurements',
     'ended as Completed: all pods are at lobby-new',
   ]);

@@ -31,15 +31,22 @@ export const hasNotesToWrite = ({ notes = [], steps, closed }: RolloutState): bo
 
 /** `changes` come from a game workload, which knows its moves. */
 export function notePodChanges(state: RolloutState, changes: unknown): void {
-  for (const pods of mergePodChanges(itemsOf(changes).filter(isPodChange))) addNote(state, { pods });
+  // During an upgrade, a worker of 0.8.0 may have dropped the verbs that it did not know.
+  for (const pods of mergePodChanges(itemsOf(changes).filter(isPodChange)))
+    if (!isVersion11(state) || ['updated', 'created', 'deleted'].includes(pods.verb)) addNote(state, { pods });
 }
 
-/** A Deployment's pods are created by its ReplicaSets, so they have to be listed. Call it before the allowance changes. */
+/** Has the pods listed: for their images, and for the new pods of a Deployment. Call it before the allowance changes. */
 export function noteNewPods(state: RolloutState): void {
-  if (targetOf(state).reportsPods) return;
+  if (isVersion11(state) && targetOf(state).reportsPods) return;
   const { revision } = state.allowance;
   const step = revision === state.toRevision && !state.aborted ? state.stepIndex : 'return';
   addNote(state, { newPods: { step, revision } });
+}
+
+/** Call when a step is cut short. Even after it has reached its pods, one may have been replaced and pulled its tag again. */
+export function noteLastPods(state: RolloutState): void {
+  if (!state.reached || !isVersion11(state)) noteNewPods(state);
 }
 
 export function describePods({ steps }: Pick<RolloutState, 'steps'>, pods: PodChange): string {

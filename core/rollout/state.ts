@@ -78,7 +78,7 @@ export type PendingNote =
   | { pods: PodChange }
   /** `what` replaces the verb. */
   | { command: SentCommand; what?: string }
-  /** The workflow first lists the pods that this revision has gained. */
+  /** The workflow first lists the pods of this revision. */
   | { newPods: Pick<PodChange, 'step'> & { revision: string } };
 
 export interface RolloutStart {
@@ -196,7 +196,7 @@ export interface RolloutState {
   notices: { atMs: number; text: string }[];
   /** Have yet to be written to the history. */
   notes?: PendingNote[];
-  /** For a Deployment: how far its pods have been noted. */
+  /** How far the pods and their images have been noted. */
   podCursor?: PodCursor;
   /** Signals and updates received by this run. Triggers continue-as-new. */
   messages: number;

@@ -161,6 +161,8 @@ export interface RolloutText {
 export interface PodCursor {
   atMs: number;
   names: string[];
+  /** The images that the notes have named, with their digests. */
+  images?: string[];
 }
 
 /** An entry of the step log, which is part of the workflow result. Times are ISO 8601. */

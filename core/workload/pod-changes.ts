@@ -8,8 +8,10 @@ import type { WorkloadState } from './state.ts';
 function verbOf(move: Move): PodVerb | undefined {
   if (move.act === 'create') return 'created';
   if (move.act === 'delete') return 'deleted';
-  const isUpdate = move.act === 'close-gate' ? move.thenPatch : ['patch-images', 'patch-metadata'].includes(move.act);
-  return isUpdate ? 'updated' : undefined;
+  if (move.act === 'patch-metadata') return 'relabeled';
+  if (move.act === 'close-gate') return move.thenPatch ? 'updated' : undefined;
+  if (move.act !== 'patch-images' || move.keepsRevision) return undefined;
+  return move.isReload ? 'reloaded' : move.isHot ? 'hot-patched' : 'updated';
 }
 
 /** `view` is that of the rollout under which the moves were applied. */

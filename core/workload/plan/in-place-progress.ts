@@ -59,7 +59,12 @@ function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
     ...requestAfterGrace(snapshot, view, revision),
     markReason: 'ask once more after its grace period',
     isSpare: true,
-    move: (permit) => ({ act: 'patch-images', ...item, permit }),
+    move: (permit) => ({
+      act: 'patch-images',
+      ...item,
+      permit,
+      ...(revision === view.revision && { keepsRevision: true }),
+    }),
   });
 }
 
@@ -131,7 +136,7 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
     markReason: 'a player may have joined since its update began',
     isSpare: true,
     takeBudget: () => !spends || (hasOwnMark ? snapshot.budget.takeReserved(view) : snapshot.budget.take(view)),
-    move: (permit) => ({ act: 'patch-images', ...item, permit }),
+    move: (permit) => ({ act: 'patch-images', ...item, permit, keepsRevision: true }),
   });
 }
 

@@ -89,6 +89,8 @@ export type Move =
       isHot?: true;
       isReload?: true;
       isFollowUp?: true;
+      /** An earlier patch of this update has set the pod's revision. */
+      keepsRevision?: true;
       leavesGateOpen?: true;
     })
   /** Patches only the template metadata and the revision label. No container restarts. */

@@ -31,6 +31,7 @@ test.concurrent.for(KINDS)('a %s notes an abort by its hook, and a rollback by t
   const notes = await readNotes();
   for (const note of [
     `step 0 ${change}: failing-`,
+    'ran `sha256:',
     'step 1 hook `missing` is `Error`: ',
     'aborted by `onFailure: abort`, because ',
     `the return ${change}: failing-`,

@@ -3,14 +3,21 @@ import { expect } from 'vitest';
 import { hasReadinessGate } from '../../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { signalsSent } from '../rollout/rollout-history.ts';
-import type { WorkloadScenarios } from './fixture.ts';
-import { conditionOf, imageOf, isCurrent, restartsOf, uidsOf } from './game-namespace.ts';
+import { signalsSent, timerSummaries } from '../rollout/rollout-history.ts';
+import type { GameFixture, WorkloadScenarios } from './fixture.ts';
+import { conditionOf, type GameNamespace, imageOf, isCurrent, restartsOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment, withContainers } from './manifests.ts';
 
 const createdAtMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
 const readyAtMs = ({ status }: Pod) =>
   Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
+
+/** The notes about pods of the latest rollout, once it has ended. */
+async function readPodNotes({ temporalClient }: GameFixture, ns: GameNamespace): Promise<string[]> {
+  await ns.rolloutResult('lobby');
+  const history = await temporalClient.workflow.getHandle(ns.rolloutId('lobby')).fetchHistory();
+  return timerSummaries(history).filter((note) => /^(the rollout|pods of) /.test(note));
+}
 
 export const updates: WorkloadScenarios = {
   'RollingUpdate with maxSurge replaces every pod and never goes below replicas': async (fixture) => {
@@ -171,6 +178,7 @@ export const updates: WorkloadScenarios = {
       'the event is recorded',
       async () => (await ns.events('SuccessfulUpdatePodHotPatch')).length > 0,
     );
+    expect((await readPodNotes(fixture, ns))[0]).toMatch(/^the rollout hot-patched \d pods: /);
   },
 
   'reports an exceeded progress deadline and keeps trying': async (fixture) => {
@@ -205,6 +213,11 @@ export const updates: WorkloadScenarios = {
     const pods = await ns.untilPods({ 'game:2': 2 });
     expect(uidsOf(pods)).toEqual(before);
     for (const { spec } of pods) expect(spec.containers.map(({ image }) => image)).toEqual(['game:2', 'side:2']);
+    const digests = pods[0]!.status!.containerStatuses!.map(({ imageID }) => imageID.split('@').at(-1)!);
+    expect(await readPodNotes(fixture, ns)).toEqual([
+      expect.stringMatching(/^the rollout updated 2 pods in place: [\w-]+, [\w-]+$/),
+      ...digests.map((digest) => expect.stringContaining(`ran \`${digest}\``)),
+    ]);
   },
 
   'creates new pods at the new revision if one edit changes both template and replicas': async (fixture) => {

@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import type { WorkflowHandle } from '@temporalio/client';
 import { DefaultLogger, Runtime, Worker, type WorkflowBundleOption } from '@temporalio/worker';
+import type { NewPodsActivities } from '../../../activities/deployment/types.ts';
 import type {
   CloseRolloutRequest,
   RolloutActivities,
@@ -10,6 +11,7 @@ import type {
 } from '../../../activities/rollout/types.ts';
 import { createSignalActivities } from '../../../activities/signal-workflow.ts';
 import { summarizeRollout } from '../../../core/rollout/change.ts';
+import { toPodChange } from '../../../core/rollout/pod-changes.ts';
 import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
 import { createSignalSender } from '../../../workers/temporal/task-workers.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
@@ -84,7 +86,16 @@ export class RolloutFixture {
       closeRollout: async (request) => void this.closed.push(request),
     };
     const signals = createSignalActivities({ messenger: createSignalSender(this.client) });
-    const localActivities = { closeRollout: activities.closeRollout, verifySender: async () => false, ...signals };
+    const listNewPods: NewPodsActivities['listNewPods'] = async ({ step, since }) => ({
+      pods: toPodChange(step, 'created', []),
+      cursor: since,
+    });
+    const localActivities = {
+      listNewPods,
+      closeRollout: activities.closeRollout,
+      verifySender: async () => false,
+      ...signals,
+    };
     const bundle = { workflowBundle: this.#bundle, activities: localActivities };
     const workflows = { ...shared, ...bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE };
     for (const options of [workflows, { ...shared, activities, taskQueue: MOVE_QUEUE }]) {
