@@ -77,12 +77,16 @@ export class RolloutFixture {
 
   async startWorkers(): Promise<void> {
     const shared = { connection: this.#server.native, identity: TEST_IDENTITY };
-    const activities: Pick<RolloutActivities, 'createStepHookRun' | 'cancelStepHookRun' | 'closeRollout'> = {
+    const activities: Pick<
+      RolloutActivities,
+      'createStepHookRun' | 'cancelStepHookRun' | 'closeRollout' | 'readEvidence'
+    > = {
       createStepHookRun: (request) => {
         this.created.push(request);
         return this.createHookRun(request);
       },
       cancelStepHookRun: async ({ hookRun }) => void this.terminated.push(hookRun),
+      readEvidence: async () => ({}),
       closeRollout: async (request) => void this.closed.push(request),
     };
     const signals = createSignalActivities({ messenger: createSignalSender(this.client) });
