@@ -37,7 +37,7 @@ const DEGRADED = { ...FAILURE, degrades: true } as const;
 const RETRIED = { ...FAILURE, isRetried: true } as const;
 const PAUSE = { needs: 'decision', label: 'Paused' } as const;
 const RESUMABLE = { ...PAUSE, isHalt: true, verbs: ['resume'] } as const;
-const STEP_HOOK = { ...FAILURE, isHalt: true, verbs: ['retry', 'skip', 'abort'], label: 'Hook failed' } as const;
+const STEP_HOOK = { ...FAILURE, isHalt: true, verbs: ['retry', 'skip', 'abort'], label: 'Check failed' } as const;
 const POD_HOOK = {
   ...DEGRADED,
   stopsClock: true,

@@ -41,7 +41,7 @@ const canaryStepShape = z.object({
     .optional()
     .describe(
       "Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` " +
-        'or `abort` command. `abort` returns all pods to the stable revision.',
+        'or `abort` command. `abort` returns all pods to the stable revision, also if a canary pod crashes.',
     ),
 });
 

@@ -44,7 +44,7 @@ const canaryShape = z.object({
     .optional()
     .describe(
       'Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than ' +
-        '`minReadySeconds`. A rollback is never aborted. Defaults to false.',
+        '`minReadySeconds`. A crash during the steps aborts at once. A rollback is never aborted. Defaults to false.',
     ),
   rollbackWindow: z
     .object({

@@ -24,7 +24,7 @@ const pauseConditionSchema = z.object({
     .enum(PAUSE_REASONS)
     .describe(
       'Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step ' +
-        'or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` ' +
+        'or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` ' +
         'appears only in the `Paused` condition.',
     ),
   startTime: timestamp.optional().describe('Time at which the pause started.'),

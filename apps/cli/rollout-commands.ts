@@ -35,7 +35,7 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
   resume: 'Resumes a paused rollout. It never passes a failure: use retry or skip for that.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
   retry:
-    'Retries a failed step or background hook, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
+    'Retries a failed step or background hook, a step whose canary crashed, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
   abort: 'Aborts a rollout and returns all pods to the stable revision, without changing the spec.',
   promote: 'Skips all remaining steps of a rollout.',
 };

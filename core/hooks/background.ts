@@ -9,7 +9,7 @@ import { DEFAULT_ERROR_LIMIT, resolveMetricRules } from './metric-defaults.ts';
 export const isBackgroundRun = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>
   metadata.labels?.[BACKGROUND_HOOK_LABEL] === 'true';
 
-/** A rollout does not wait for its background hook, so a metric that cannot fail would let every version pass. */
+/** A metric that cannot fail would let a version pass on its first lucky measurement. */
 export function findBackgroundProblems({ metrics, policy }: HookTemplateSpec): HookProblem[] {
   return metrics.flatMap((metric, index) => {
     const { mode, failureLimit, successes, consecutiveSuccesses } = resolveMetricRules(metric);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import type { RolloutView } from '../rollout/types.ts';
@@ -47,5 +48,40 @@ describe('another template in the middle of a rollback from r2 to r1', () => {
     const status = { currentRevision: 'r2', updateRevision: 'r1', previousRevisions: ['r1'], pauseConditions };
     const workload = { metadata: {}, spec: { replicas: 2 }, status } as GameWorkload;
     expect(recoverStable(workload, pods, REVISIONS, 'r3', 0)).toBe('r1');
+  });
+});
+
+describe('a new template after a rollout that an unready or missing pod has kept open', () => {
+  const closed = aPod('r2').notReady().build();
+  const passed = [closed, aPod('r2').build()];
+  const stableFor = (pods: Pod[], view: Partial<RolloutView> = {}, updateRevision = 'r3') => {
+    const state = newWorkloadState();
+    state.rollout = {
+      ...{ number: 1, fromRevision: 'r1', toRevision: 'r2', rolledBack: false, isOpen: true, sequence: 1 },
+      allowance: null,
+      view: { phase: 'Progressing', stepIndex: 2, stepCount: 2, ...view } as RolloutView,
+    };
+    return advanceStable('r1', findPassedRevision(state), { pods, updateRevision, nowMs: 0 });
+  };
+  const NO_STEPS = { stepIndex: 0, stepCount: 0 };
+  const measuring = { backgroundHook: { attempt: 1, status: 'running' } } as const;
+
+  test.each([
+    ['every pod has it', stableFor(passed, measuring), 'r2'],
+    ['its only pod is unready', stableFor([closed]), 'r2'],
+    ['it has no steps, and an available pod', stableFor(passed, NO_STEPS), 'r2'],
+    ['it has neither', stableFor([closed], NO_STEPS), 'r1'],
+    ['only a background hook judges it', stableFor(passed, { ...NO_STEPS, ...measuring }), 'r1'],
+    ['an old pod remains', stableFor([...passed, aPod('r1').build()]), 'r1'],
+    ['a step remains', stableFor(passed, { stepIndex: 1 }), 'r1'],
+    ['it was aborted', stableFor(passed, { phase: 'Aborted' }), 'r1'],
+    ['its Release has not confirmed it', stableFor(passed, { release: { name: 'shards', gate: 'Admitted' } }), 'r1'],
+    ['the template is reverted', stableFor(passed, {}, 'r1'), 'r1'],
+  ])('if %s, starts from %s', (_, stable, expected) => expect(stable).toBe(expected));
+
+  test('starts from it after the loss of the workflows too', () => {
+    const status = { currentRevision: 'r1', updateRevision: 'r2' };
+    const workload = { metadata: {}, spec: { replicas: 3 }, status } as GameWorkload;
+    expect(recoverStable(workload, passed, REVISIONS, 'r3', 0)).toBe('r2');
   });
 });

@@ -868,7 +868,7 @@ spec:
                                     maximum: 2147483647
                                     format: int32
                               onFailure:
-                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
+                                description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision, also if a canary pod crashes.
                                 type: string
                                 enum:
                                   - pause
@@ -928,7 +928,7 @@ spec:
                                 - pause
                                 - abort
                         progressDeadlineAbort:
-                          description: Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than `minReadySeconds`. A rollback is never aborted. Defaults to false.
+                          description: Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than `minReadySeconds`. A crash during the steps aborts at once. A rollback is never aborted. Defaults to false.
                           type: boolean
                         rollbackWindow:
                           description: Widens what counts as a rollback, which runs no steps and is never aborted automatically. By default that is a return to the stable revision, or to the one before it.
@@ -1400,7 +1400,7 @@ spec:
                           - PausedByPrewarm
                           - PausedByLostRun
                           - PausedByRelease
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string

@@ -32,9 +32,9 @@ function press(label: string, shown: GameWorkload, now: GameWorkload): Promise<s
 }
 
 test.each([
-  ['Resume', AT_PAUSE, HOOK_FAILED, 'Hook failed'],
-  ['Promote', AT_PAUSE, HOOK_FAILED, 'Hook failed'],
-  ['Skip hook', IN_HOOK, HOOK_FAILED, 'Hook failed'],
+  ['Resume', AT_PAUSE, HOOK_FAILED, 'Check failed'],
+  ['Promote', AT_PAUSE, HOOK_FAILED, 'Check failed'],
+  ['Skip hook', IN_HOOK, HOOK_FAILED, 'Check failed'],
   ['Skip hook', IN_HOOK, AT_PAUSE, 'Paused'],
 ])('%s is not sent once it would mean something else in the same step', async (label, shown, now, state) => {
   expect(await press(label, shown, shown)).toContain('reached Kubernetes');

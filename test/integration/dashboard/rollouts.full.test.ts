@@ -139,14 +139,14 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     await cluster.apply(await serveErrors([...Array(14).fill(0.01), '<b>down</b>', 0.4, 0.02]));
     await startCanary(cluster, 'hooked', { steps: [{ partition: 1, hook: { templateName: 'errors' } }] });
     const { page, problems } = await editor.open(pathOf('hooked'));
-    await untilButtons(page, ['Retry hook', 'Skip hook', 'Promote', 'Abort', 'Roll back']);
+    await untilButtons(page, ['Retry check', 'Skip check', 'Promote', 'Abort', 'Roll back']);
     await page.getByRole('img', { name: 'Plot of rate: 14 Successful, 1 Error, 1 Failed' }).waitFor();
     await untilText(region(page, 'Hooks'), /Succeeds if asFloat\(result\) < 0.05 .*Limit 0.05/);
     await expectAccessible(page);
     await untilText(page.getByRole('group', { name: 'Measurements of rate' }), /Failed 0.4 .*Error .*<b>down<\/b>/);
     expect(await page.locator('b').count()).toBe(0);
 
-    await button(page, 'Retry hook').click();
+    await button(page, 'Retry check').click();
     await page.getByRole('img', { name: 'Plot of rate: 20 Successful' }).waitFor();
     await untilText(region(page, 'State'), /^Healthy/);
     expect(problems).toEqual(NO_PROBLEMS);

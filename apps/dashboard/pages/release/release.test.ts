@@ -31,7 +31,7 @@ const SITUATIONS: [string, () => ReleaseScenario, string, string[]][] = [
     ['skip', 'pause', 'promote', 'abort'],
   ],
   ['frozen', () => after(start(), 'pause'), 'waiting Paused', ['resume', 'promote', 'abort']],
-  ['with a failed hook', hookFailed, 'failed Hook failed', ['retry', 'skip', 'pause', 'promote', 'abort']],
+  ['with a failed hook', hookFailed, 'failed Check failed', ['retry', 'skip', 'pause', 'promote', 'abort']],
   [
     'in its hook',
     () => start({ hook: { templateName: 'check' } }).finish(),

@@ -72,8 +72,8 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout,
       return [PAUSE, skip('Skip hook', 'The rollout continues although this hook has no result yet.')];
     case 'PausedByStepBasedHook':
       return [
-        { verb: 'retry', label: 'Retry hook', emphasis: 'primary' },
-        skip('Skip hook', 'The rollout continues although this hook has failed.'),
+        { verb: 'retry', label: 'Retry check', emphasis: 'primary' },
+        skip('Skip check', 'The rollout continues although a hook has failed or a canary pod has crashed.'),
       ];
     case 'PausedByRelease':
       return [skip('Skip the Release', "The rollout continues without the Release's order, windows and checks.")];

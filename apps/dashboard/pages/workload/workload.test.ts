@@ -39,7 +39,7 @@ test.each([
   [
     'stopped by its hook',
     rolloutOf(paused('PausedByStepBasedHook')),
-    'failed Hook failed',
+    'failed Check failed',
     ['retry 1', 'skip 1?', 'promote 1?', 'abort 1?'],
   ],
   ['aborted', rolloutOf(makeView({ phase: 'Aborted' })), 'failed Aborted', ['retry 0?']],
