@@ -60,7 +60,11 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     const { dir, env, binaries, kubeconfig } = cluster.stack;
     const { network, sockets } = cluster.stack.realCluster();
     for (const [tag, errors] of Object.entries(ERRORS)) {
-      const flags = [`--env=ERRORS=${errors},TAG=${tag}`, `--tag=${env.DEVSTACK_REGISTRY}/example/lobby:${tag}`];
+      const flags = [
+        `--env=ERRORS=${errors}`,
+        `--env=TAG=${tag}`,
+        `--tag=${env.DEVSTACK_REGISTRY}/example/lobby:${tag}`,
+      ];
       await cluster.exec('crane', ['mutate', `${env.DEVSTACK_REGISTRY}/${BUSYBOX_IMAGE}`, ...flags]);
     }
     const { selector, podMetricsEndpoints } = MONITOR.spec;
@@ -82,6 +86,9 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     const spec = { name: 'pod-prometheus', command: binaries.prometheus, args, isReady, logPath: '' };
     await cluster.stack.startProcess(network.wrapNetwork(spec));
   });
+
+  const ask = async (query: string) =>
+    (await fetch(`${address}/api/v1/query?query=${encodeURIComponent(query)}`)).text();
 
   /** Two pods that are updated in place. The hook is the guide's, with this Prometheus's address. */
   async function start(name: string, tag: string, { query = '', args = [] as object[] } = {}) {
@@ -127,6 +134,15 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     return {
       target,
       runs,
+      /** Without this, a query could pass for lack of data. */
+      isScraped: () =>
+        eventually(
+          `Prometheus has the requests of ${name}`,
+          () => ask(`count(requests_total{job="${name}",code="200"})`),
+          {
+            until: (answer) => answer.includes('"2"'),
+          },
+        ),
       async isStopped(image: string) {
         await cluster.setImage(target, `example/lobby:${image}`);
         return eventually(`${image} is aborted`, observe, {
@@ -149,6 +165,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
 
   test.concurrent('stops a bad version in place, and passes its fix', async () => {
     const lobby = await start(MONITOR.spec.selector.matchLabels.app, 'good');
+    await lobby.isScraped();
     const { run } = await lobby.isStopped('bad');
     expect(JSON.parse(run!.value!)).toEqual([expect.closeTo(0.3)]);
     await lobby.runs('good');
@@ -168,6 +185,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
   test.concurrent('passes a fix by a query that selects the revision label', async () => {
     const errors = 'requests_total{code="500",controller_revision_hash="{{ args.CanaryRevision }}"}';
     const game = await start('labeled', 'bad', { query: `sum(rate(${errors}[2m])) or vector(0)` });
+    await game.isScraped();
     await game.passes('fix');
   });
 });
