@@ -22,6 +22,7 @@ import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
+import { describeOtherImages } from '../client/workload/other-images.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
@@ -62,6 +63,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderSteps(overview, nowMs, width),
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
+    renderOtherImages(overview, width),
     renderServers(overview.servers ?? [], width),
     renderWaits(overview, nowMs, width),
     renderClaims(overview.claims ?? [], nowMs, width),
@@ -239,6 +241,11 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   const rows = listed.map((each) => [each.name, ...counts.cellsOf(each), role(each), ...versions.cellsOf(each)]);
   const headings = ['REVISION', ...counts.headings, 'ROLE', ...versions.headings];
   return `${bar}\n${formatTable(headings, rows, { width, overflow: [...SUMMARY_OVERFLOW, 'ROLE'] })}`;
+}
+
+function renderOtherImages({ otherImages = [] }: RolloutOverview, width: number): string {
+  const lines = describeOtherImages(otherImages).map((line) => wrapText(line, width, '  ', '    '));
+  return lines.length === 0 ? '' : ['Other images:', ...lines].join('\n');
 }
 
 /** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */

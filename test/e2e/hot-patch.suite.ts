@@ -70,6 +70,18 @@ export function testHotPatches(cluster: RealNodes): void {
     },
   );
 
+  test.concurrent('names the pods with the old program, which a restart in place replaces', async () => {
+    await deploy('program', 1);
+    const [pod] = await deploy('program', 2);
+    const { name, uid } = pod!.metadata;
+    expect(await cluster.holdfast('get', 'gd/program')).toContain(`${name}: container game has the program of`);
+    await cluster.holdfast('restart', 'gd/program', '--in-place');
+    await cluster.holdfast('status', 'gd/program');
+    expect(await statusOf(pod)).toMatchObject({ build: '2', version: 2 });
+    expect(await podsOf(cluster, 'program')).toMatchObject([{ metadata: { uid } }]);
+    expect(await cluster.holdfast('get', 'gd/program')).not.toContain('Other images');
+  });
+
   test.concurrent('follows a partition and canary steps, and rolls back', async () => {
     const players = await Promise.all((await deploy('steps', 1, { replicas: 2 })).map(connect));
     const versions = async () => (await Promise.all(players.map((player) => player.send('version')))).sort().join();

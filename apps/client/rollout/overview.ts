@@ -18,7 +18,8 @@ import type { TemporalOrError } from '../connections.ts';
 import type { PlayerCount } from '../overview/types.ts';
 import { type RevisionSummary, summarizeRevision } from '../revisions/summary.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import type { HistoryEntry, RevisionCount, Server, WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { OtherImage } from '../workload/other-images.ts';
+import type { RevisionCount, Server, WorkloadKey, WorkloadView } from '../workload/view.ts';
 import type { Warning } from '../workload/warnings.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
@@ -44,6 +45,8 @@ export interface RolloutOverview {
   claims?: Claim[];
   /** Absent without `spec.players`. */
   servers?: Server[];
+  /** Absent if all pods have the images of their revisions. */
+  otherImages?: OtherImage[];
   /** The caller adds this from the leader's Lease. */
   players?: PlayerCount;
   /** The caller adds these. */
@@ -58,19 +61,24 @@ export const getRolloutTarget = ({ workload, rollout }: Pick<RolloutOverview, 'w
 
 const QUERY_TIMEOUT_MS = 5_000;
 
+function noneIfForbidden(error: unknown): never[] {
+  if (isApiError(error, 'forbidden')) return [];
+  throw error;
+}
+
 /** @throws UserFacingError if the workload does not exist. */
 export async function readRolloutOverview(
   client: KubernetesClient,
   temporal: TemporalOrError,
   key: WorkloadKey,
 ): Promise<RolloutOverview> {
-  const { workload, countPods, listClaims, listServers, listRevisions } = await readWorkload(client, key);
+  const { workload, countPods, listClaims, listServers, listOtherImages, listRevisions } = await readWorkload(
+    client,
+    key,
+  );
   const [counts, entries, commands, rollout] = await Promise.all([
     countPods(),
-    listRevisions().catch((error: unknown): HistoryEntry[] => {
-      if (isApiError(error, 'forbidden')) return [];
-      throw error;
-    }),
+    listRevisions().catch(noneIfForbidden),
     listAppliedCommands(client, workload),
     typeof temporal === 'string'
       ? readWithoutTemporal(client, workload, temporal)
@@ -87,6 +95,7 @@ export async function readRolloutOverview(
   const revisions = counts.map(describe);
   const claims = workload.status?.fleet && (await listClaims?.());
   const servers = workload.spec.players && (await listServers?.());
+  const otherImages = await listOtherImages(entries).catch(noneIfForbidden);
   return {
     workload,
     revisions,
@@ -95,6 +104,7 @@ export async function readRolloutOverview(
     commands,
     claims,
     servers,
+    otherImages: otherImages.length > 0 ? otherImages : undefined,
     temporalNamespace,
   };
 }

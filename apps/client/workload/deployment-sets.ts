@@ -4,6 +4,7 @@ import { isActive, lowestRevisionFirst } from '../../../core/deployment/replica-
 import { formatLabelSelector } from '../../../core/util/label-selector.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { replicaSets } from '../../../kubernetes/resource-types.ts';
 
@@ -20,3 +21,6 @@ export async function listOwnedSets(client: KubernetesClient, deployment: Deploy
 /** The stable ReplicaSet while no rollout is open. Only the annotation form of opt-in mode has the label. */
 export const findStableSet = (sets: ReplicaSet[]): ReplicaSet | undefined =>
   findHeldStable(sets) ?? sets.find(isActive) ?? sets.at(-1);
+
+export const findSetName = (sets: ReplicaSet[], pod: Pod): string | undefined =>
+  sets.find(({ metadata }) => isControlledBy(pod, metadata))?.metadata.name;

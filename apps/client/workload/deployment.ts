@@ -9,13 +9,15 @@ import { readDeploymentWaiting } from '../../../core/deployment/waiting.ts';
 import { listImages } from '../../../core/pods/images.ts';
 import { toReleaseStatus } from '../../../core/rollout/release-gate.ts';
 import { readRollbackRequest } from '../../../core/rollout/rollback-request.ts';
+import { formatLabelSelector } from '../../../core/util/label-selector.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../crds/deployment.ts';
 import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../../kubernetes/resource-types.ts';
+import { deployments, imageLoaders, type ObjectRef, pods, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
-import { findStableSet, listOwnedSets, ownedSets } from './deployment-sets.ts';
+import { findSetName, findStableSet, listOwnedSets, ownedSets } from './deployment-sets.ts';
+import { findOtherImages } from './other-images.ts';
 import type { HistoryEntry, WorkloadView } from './view.ts';
 
 export const deploymentAdapter: WorkloadAdapter = {
@@ -32,7 +34,11 @@ async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise
     workload: await toDeploymentView(deployment, sets),
     judgeRollout: () => judgeDeployment(deployment, sets),
     countPods: async () =>
-      revisions.filter(({ pods }) => pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready })),
+      revisions.filter((each) => each.pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready })),
+    async listOtherImages() {
+      const selection = { namespace: ref.namespace, labelSelector: formatLabelSelector(deployment.spec.selector) };
+      return findOtherImages((await client.list(pods, selection)).items, revisions, (pod) => findSetName(sets, pod));
+    },
     listRevisions: async () => revisions,
   };
 }

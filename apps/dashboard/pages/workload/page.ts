@@ -33,8 +33,9 @@ import { describePlayers, type PlayerCount } from '../../../client/overview/type
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
-import { ownedSets } from '../../../client/workload/deployment-sets.ts';
+import { findSetName, ownedSets } from '../../../client/workload/deployment-sets.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
+import { describeOtherImages, findOtherImages } from '../../../client/workload/other-images.ts';
 import { describeTraffic, type HistoryEntry, type WorkloadKey } from '../../../client/workload/view.ts';
 import type { Fact, Pods, ProblemPage, Section, WorkloadPage } from '../../protocol/pages.ts';
 import type { PageContext } from '../context.ts';
@@ -109,7 +110,7 @@ export async function buildWorkloadPage(
       offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), row.status.tone))),
     remedy: hasInvalidTemplate(rollout) ? CORRECT_TEMPLATE : undefined,
     subject: describeSubject(rollout, itemsOf(entries)),
-    facts: listFacts(loaded, podSection, findPlayers(freshness, rollout.workload)),
+    facts: listFacts(loaded, podSection, itemsOf(ownPods), findPlayers(freshness, rollout.workload)),
     warnings: listWarnings(sources, key.namespace, [rollout.workload, ...loaded.sets, ...itemsOf(ownPods)]),
     conditions: toConditionRows(status.conditions),
     activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
@@ -123,12 +124,18 @@ export async function buildWorkloadPage(
   };
 }
 
-function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods>, players?: PlayerCount): Fact[] {
+function listFacts(
+  { rollout, entries, facts, findRevision }: Loaded,
+  podSection: Section<Pods>,
+  ownPods: readonly Pod[],
+  players?: PlayerCount,
+): Fact[] {
   const { metadata, spec, status = {} } = rollout.workload;
   const running = podSection.state === 'ready' ? podSection.data.revisions.flatMap(({ images }) => images) : undefined;
   return toFacts({
     Running: running && ([...new Set(running)].join(', ') || 'No container runs'),
     Template: listTemplateImages(spec.template).join(', '),
+    'Other images': describeOtherImages(findOtherImages(ownPods, itemsOf(entries), findRevision)).join('; '),
     ConfigMaps: describeConfig(rollout.workload),
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
     Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
@@ -196,7 +203,7 @@ async function loadDeployment(sources: Sources, key: WorkloadKey): Promise<Loade
     rollout: await fromDeployment(deployment, sets),
     entries: { state: 'ready', data: sets.map(toHistoryEntry) },
     sets,
-    findRevision: (pod) => sets.find(({ metadata }) => isControlledBy(pod, metadata))?.metadata.name,
+    findRevision: (pod) => findSetName(sets, pod),
     podHooks: {},
     facts: { Strategy: deployment.spec.strategy?.type },
   };
