@@ -162,6 +162,8 @@ export const CANARY_ANNOTATION = 'holdfast.dev/canary';
 export const REPLICA_SET_POLICY = 'holdfast-replica-sets';
 /** Warns of a first canary step that updates most pods. */
 export const CANARY_POLICY = 'holdfast-canary-steps';
+/** Warns of a canary annotation that has no effect. */
+export const CANARY_ANNOTATION_POLICY = 'holdfast-canary-annotation';
 
 /** On a CRD: the version of Holdfast that defined it. */
 export const VERSION_ANNOTATION = 'app.kubernetes.io/version';

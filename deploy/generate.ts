@@ -10,7 +10,7 @@ import { writeOrVerify } from './generated-files.ts';
 import { GRAFANA_DASHBOARD } from './grafana/dashboard.ts';
 import { agonesSdkObjects } from './manifests/agones-sdk.ts';
 import { baselinePolicyObjects } from './manifests/baseline-policy.ts';
-import { canaryPolicyObjects } from './manifests/canary-policy.ts';
+import { annotationPolicyObjects, canaryPolicyObjects } from './manifests/canary-policy.ts';
 import { claimObjects } from './manifests/claim-policy.ts';
 import { commandPolicyObjects } from './manifests/command-policy.ts';
 import { CONFINED } from './manifests/confined.ts';
@@ -123,6 +123,9 @@ const FILES: Record<string, string> = {
   'chart/generated/command-policy.yaml': yamlFile('deploy/manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('deploy/manifests/release-policy.ts', releasePolicyObjects()),
   'chart/generated/canary-policy.yaml': yamlFile('deploy/manifests/canary-policy.ts', canaryPolicyObjects()),
+  'chart/generated/annotation-policy.yaml': yamlFile('deploy/manifests/canary-policy.ts', [
+    { objects: annotationPolicyObjects(true) },
+  ]),
   'chart/generated/notifier-policy.yaml': yamlFile('deploy/manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/players-policy.yaml': yamlFile('deploy/manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/host-port-policy.yaml': yamlFile('deploy/manifests/host-port-policy.ts', hostPortPolicyObjects()),

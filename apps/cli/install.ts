@@ -8,7 +8,7 @@ import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { agonesSdkObjects } from '../../deploy/manifests/agones-sdk.ts';
 import { baselinePolicyObjects } from '../../deploy/manifests/baseline-policy.ts';
-import { canaryPolicyObjects } from '../../deploy/manifests/canary-policy.ts';
+import { annotationPolicyObjects, canaryPolicyObjects } from '../../deploy/manifests/canary-policy.ts';
 import { claimObjects } from '../../deploy/manifests/claim-policy.ts';
 import { commandPolicyObjects } from '../../deploy/manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../../deploy/manifests/delete-protection.ts';
@@ -159,6 +159,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...commandPolicyObjects(),
     ...releasePolicyObjects(),
     ...canaryPolicyObjects(),
+    ...annotationPolicyObjects(deployments !== undefined),
     ...notifierPolicyObjects(),
     ...playersPolicyObjects(),
     ...hostPortPolicyObjects(),

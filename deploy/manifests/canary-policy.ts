@@ -1,6 +1,13 @@
-/** The admission policy that warns of a first canary step that updates most pods, as `findLargeFirstStep` does. */
+/** The admission policies that warn of mistakes in a canary, as `findLargeFirstStep` and `findIgnoredAnnotation` do. */
+import { IGNORED_ANNOTATION, NOT_CONTROLLED } from '../../core/rollout/ignored-annotation.ts';
 import { describeLargeFirstStep } from '../../core/rollout/large-first-step.ts';
-import { API_GROUP, API_VERSION_NAME, CANARY_ANNOTATION, CANARY_POLICY } from '../../crds/api.ts';
+import {
+  API_GROUP,
+  API_VERSION_NAME,
+  CANARY_ANNOTATION,
+  CANARY_ANNOTATION_POLICY,
+  CANARY_POLICY,
+} from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { policyObjects } from './objects.ts';
 import { WORKLOADS } from './rbac.ts';
@@ -58,17 +65,19 @@ const CHANGES_ROLLOUT = [stepsOf, annotationOf, (version: Version): string => `$
   .map((read) => `${read('object')} != ${read('oldObject')}`)
   .join(' || ');
 
+const matchWorkloads = (...ofApps: string[]): object => ({
+  resourceRules: [
+    { apiGroups: [API_GROUP], apiVersions: [API_VERSION_NAME], resources: WORKLOADS },
+    { apiGroups: ['apps'], apiVersions: ['v1'], resources: ofApps },
+  ].map((rule) => ({ ...rule, operations: ['CREATE', 'UPDATE'] })),
+});
+
 export const canaryPolicyObjects = (): KubernetesObject[] =>
   policyObjects(
     CANARY_POLICY,
     {
       failurePolicy: 'Ignore',
-      matchConstraints: {
-        resourceRules: [
-          { apiGroups: [API_GROUP], apiVersions: [API_VERSION_NAME], resources: WORKLOADS },
-          { apiGroups: ['apps'], apiVersions: ['v1'], resources: ['deployments'] },
-        ].map((rule) => ({ ...rule, operations: ['CREATE', 'UPDATE'] })),
-      },
+      matchConstraints: matchWorkloads('deployments'),
       matchConditions: [
         {
           name: 'steps-or-template-change',
@@ -77,6 +86,34 @@ export const canaryPolicyObjects = (): KubernetesObject[] =>
       ],
       variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
       validations: [{ expression: `!(${IS_LARGE})`, messageExpression: `'${MESSAGE}'` }],
+    },
+    'Warn',
+  );
+
+const hasAnnotation = (path: string): string => `${path}.?metadata.?annotations[?"${CANARY_ANNOTATION}"].hasValue()`;
+const [ON_OBJECT, ON_TEMPLATE] = [hasAnnotation('dyn(object)'), hasAnnotation(`${specOf('object')}.?template`)];
+const IS_MISPLACED = `request.kind.kind != "Deployment" || ${ON_TEMPLATE}`;
+
+/** The chart adapts the match condition `not-controlled` to its values. */
+export const annotationPolicyObjects = (controlsDeployments: boolean): KubernetesObject[] =>
+  policyObjects(
+    CANARY_ANNOTATION_POLICY,
+    {
+      failurePolicy: 'Ignore',
+      matchConstraints: matchWorkloads('deployments', 'statefulsets', 'daemonsets'),
+      matchConditions: [
+        {
+          name: 'annotation-or-template-change',
+          expression: `(${ON_OBJECT} || ${ON_TEMPLATE}) && (oldObject == null || ${CHANGES_ROLLOUT})`,
+        },
+        { name: 'not-controlled', expression: controlsDeployments ? IS_MISPLACED : 'true' },
+      ],
+      validations: [
+        {
+          expression: 'false',
+          messageExpression: `${IS_MISPLACED} ? ${JSON.stringify(IGNORED_ANNOTATION)}[request.kind.kind] : "${NOT_CONTROLLED}"`,
+        },
+      ],
     },
     'Warn',
   );

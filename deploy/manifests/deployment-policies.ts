@@ -98,10 +98,6 @@ export const warningPolicyObjects = (): KubernetesObject[] =>
           `Holdfast neither scales nor rolls out a Deployment that has spec.paused, Recreate and the annotation ${CANARY_ANNOTATION}. Its condition Stalled says what to edit.`,
         ),
         refuse(
-          `!${hasAnnotation('object')} && ${hasAnnotation('object.spec.template')}`,
-          `The annotation ${CANARY_ANNOTATION} has no effect on the pod template. Move it to metadata.annotations of the Deployment.`,
-        ),
-        refuse(
           `oldObject != null && ${hasAnnotation('oldObject')} && !${hasAnnotation('object')} && (${hadCondition(RECORD_CONDITION)} || object.spec.template != oldObject.spec.template)`,
           `This update removes the annotation ${CANARY_ANNOTATION}, so all pods now get the current template without steps, also if its rollout was aborted.`,
         ),

@@ -4,7 +4,8 @@ import { UserFacingError } from '../../../core/errors.ts';
 import { redact } from '../../../core/preview/apply/redact.ts';
 import { toStoredForm } from '../../../core/preview/apply/stored-template.ts';
 import { listFieldChanges } from '../../../core/preview/field-changes.ts';
-import { CANARY_POLICY, TEMPLATE_FIELDS_POLICY } from '../../../crds/api.ts';
+import { findIgnoredAnnotation } from '../../../core/rollout/ignored-annotation.ts';
+import { CANARY_ANNOTATION_POLICY, CANARY_POLICY, TEMPLATE_FIELDS_POLICY } from '../../../crds/api.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -56,13 +57,24 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   await noteOtherConfigUsers(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
   const drainNotes = addDrainWarnings(all, request.nowMs);
-  const notes = [...reader.listNotes(), ...drainNotes, ...request.documents.flatMap(noteParseError)];
+  const notes = [
+    ...reader.listNotes(),
+    ...drainNotes,
+    ...request.documents.flatMap(noteParseError),
+    ...others.flatMap(noteAnnotation),
+  ];
   const objects = all.map(withoutSecrets);
   return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes };
 }
 
 const noteParseError = ({ parseError }: ManifestDocument): string[] =>
   parseError === undefined ? [] : [`${parseError}. The plan does not need this object, but the apply may fail.`];
+
+function noteAnnotation(object: KubernetesObject): string[] {
+  const { apiVersion, kind = '', metadata } = object;
+  const message = apiVersion === 'apps/v1' ? findIgnoredAnnotation(kind, object) : undefined;
+  return message === undefined ? [] : [`${kind.toLowerCase()}/${metadata.name}: ${message}`];
+}
 
 function newDraft(target: Target): InputDraft {
   const { manifest, source, warnings } = target;
@@ -93,10 +105,11 @@ async function addDryRun(
   const comparable = (object: KubernetesObject): KubernetesObject => (isRaw ? inStoredForm(object) : object);
   plan.fields = live === undefined ? [] : listFieldChanges(comparable(live), comparable(applied));
   plan.change = live === undefined ? 'create' : plan.fields.length > 0 ? 'update' : 'none';
-  // `addPitfalls` has the same warning, also without a server-side dry run.
-  plan.warnings.push(
-    ...warnings.filter((text) => ![CANARY_POLICY, TEMPLATE_FIELDS_POLICY].some((name) => text.includes(`'${name}'`))),
-  );
+  // The plan has the same warnings, also without a server-side dry run.
+  const ignored = findIgnoredAnnotation(plan.kind, applied);
+  const known = [CANARY_POLICY, TEMPLATE_FIELDS_POLICY, ...(ignored ? [CANARY_ANNOTATION_POLICY] : [])];
+  plan.warnings.push(...warnings.filter((text) => !known.some((name) => text.includes(`'${name}'`))));
+  if (ignored !== undefined) plan.warnings.push(ignored);
 }
 
 /** The API server rewrites a Deployment's template, as `cpu: 0.5` to `500m`. A client dry run does not. */

@@ -85,9 +85,6 @@ objects:
         - expression: '!((object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.spec.?paused.orValue(false) && (object.spec.strategy.type == "Recreate")))'
           message: Holdfast neither scales nor rolls out a Deployment that has spec.paused, Recreate and the annotation holdfast.dev/canary. Its condition Stalled says what to edit.
           reason: Forbidden
-        - expression: '!(!object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.spec.template.?metadata.?annotations[?"holdfast.dev/canary"].hasValue())'
-          message: The annotation holdfast.dev/canary has no effect on the pod template. Move it to metadata.annotations of the Deployment.
-          reason: Forbidden
         - expression: '!(oldObject != null && oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && !object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && (oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState"]) || object.spec.template != oldObject.spec.template))'
           message: This update removes the annotation holdfast.dev/canary, so all pods now get the current template without steps, also if its rollout was aborted.
           reason: Forbidden

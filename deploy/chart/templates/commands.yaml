@@ -4,6 +4,18 @@
 {{ .Files.Get "generated/release-policy.yaml" }}
 ---
 {{ .Files.Get "generated/canary-policy.yaml" }}
+{{- range (.Files.Get "generated/annotation-policy.yaml" | fromYaml).objects }}
+{{- range .spec.matchConditions }}
+{{- if ne .name "not-controlled" }}
+{{- else if eq (include "holdfast.deploymentMode" $) "none" }}
+{{- $_ := set . "expression" "true" }}
+{{- else if $.Values.namespaces }}
+{{- $_ := set . "expression" (printf "%s || !(request.namespace in %s)" .expression (toJson $.Values.namespaces)) }}
+{{- end }}
+{{- end }}
+---
+{{ toYaml . }}
+{{- end }}
 ---
 {{ .Files.Get "generated/notifier-policy.yaml" }}
 ---
