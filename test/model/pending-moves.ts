@@ -1,9 +1,8 @@
-/** Tracks moves across simulated activity attempts. */
+/** Tracks moves across the plans of a simulated wave. */
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 
-export interface Attempt {
-  number: number;
+export interface Wave {
   items: Move[];
   unresolved: UnresolvedWrite[];
   asOfMs: number;

@@ -6,8 +6,13 @@
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
 import type { Move, Plan, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
-import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
-import { raiseFence, recordIssuedNames, recordWaveResults } from '../../core/workload/state-updates.ts';
+import { newWorkloadState, type WorkloadState, type WriteState } from '../../core/workload/state.ts';
+import {
+  raiseFence,
+  recordIssuedNames,
+  recordWaveResults,
+  withMovesInFlight,
+} from '../../core/workload/state-updates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { EPOCH_MS, ModelApi, type WriteResult } from './api-server.ts';
 import type { ModelWorkload } from './desired-state.ts';
@@ -15,7 +20,7 @@ import { STABLE_REVISION } from './fixtures.ts';
 import type { InvariantChecker } from './invariants.ts';
 import { DEPLOYMENT, type ModelKind } from './kinds.ts';
 import { kubeletStep } from './kubelet.ts';
-import { type Attempt, keyOf, moveIdentity, toUnresolved } from './pending-moves.ts';
+import { keyOf, moveIdentity, toUnresolved, type Wave } from './pending-moves.ts';
 import { Random } from './random.ts';
 import { sendResize } from './resize.ts';
 import { ModelWorker } from './worker.ts';
@@ -25,6 +30,7 @@ const LAG_MS = 500;
 /** A disruptive write must be sent within this time of the observation it was planned from. */
 const DISRUPT_WITHIN_MS = 4_500;
 const PLAN_FRESH_MS = 5_000;
+const HEARTBEAT_TIMEOUT_MS = 10_000;
 
 interface DelayedWrite {
   move: Move;
@@ -127,36 +133,34 @@ export class Simulation {
     this.#workload.report(plan);
     if (plan.moves.length > 0) {
       const pending = state.unresolved;
+      const checkpoint = withMovesInFlight(state, plan.moves);
       recordIssuedNames(state, plan.moves);
       if (this.random.chance(0.2)) this.#advance(this.random.below(8_000));
-      recordWaveResults(state, plan.moves, [this.#runAttempts(plan.moves, pending, asOfMs)]);
+      const isStale = this.api.nowMs - asOfMs > PLAN_FRESH_MS;
+      const wave = isStale ? this.#replan(worker, plan.moves, pending) : { items: plan.moves, unresolved: [], asOfMs };
+      const outcome = this.#send(worker, pending, wave);
+      if (outcome === 'died') {
+        this.#recoverFrom(checkpoint);
+        return;
+      }
+      const unresolved = [...wave.unresolved, ...outcome.unresolved];
+      const written = { pods: String(outcome.version) };
+      recordWaveResults(state, plan.moves, [{ unresolved, written, gone: [], quorum: false }]);
     }
     state.startFailures = plan.startFailures;
   }
 
-  #runAttempts(planned: Move[], pending: UnresolvedWrite[], asOfMs: number) {
-    let attempt: Attempt = { number: 1, items: planned, unresolved: [], asOfMs };
-    for (;;) {
-      const worker = this.random.pick(this.#workers)!;
-      if (attempt.number > 1 || this.api.nowMs - asOfMs > PLAN_FRESH_MS)
-        attempt = this.#replan(worker, planned, pending, attempt);
-      const outcome = this.#send(worker, pending, attempt);
-      if (outcome !== 'died') {
-        const written = { pods: String(outcome.version) };
-        const unresolved = [...attempt.unresolved, ...outcome.unresolved];
-        return { unresolved, written, gone: [], quorum: attempt.number > 1 };
-      }
-      this.#advance(1_000);
-      this.#advance(10_000);
-      attempt = { ...attempt, number: attempt.number + 1 };
-    }
+  /** `applyWaves` is not retried. After its heartbeat timeout, the workflow continues from the last checkpoint. */
+  #recoverFrom(checkpoint: WriteState): void {
+    this.#advance(1_000);
+    this.#advance(HEARTBEAT_TIMEOUT_MS);
+    Object.assign(this.state, checkpoint, { needsConsistentRead: true });
   }
 
   /** Plans again from a new observation and keeps only the moves that are in both plans. */
-  #replan(worker: ModelWorker, planned: Move[], pending: UnresolvedWrite[], { number }: Attempt): Attempt {
-    const isRetry = number > 1;
-    const pods = this.#observe(worker, isRetry);
-    const sent = isRetry ? planned : planned.filter(({ act }) => act === 'create');
+  #replan(worker: ModelWorker, planned: Move[], pending: UnresolvedWrite[]): Wave {
+    const pods = this.#observe(worker, false);
+    const sent = planned.filter(({ act }) => act === 'create');
     const names = new Set(sent.map(({ pod }) => pod));
     const inFlight = [...pending.filter(({ pod }) => !names.has(pod)), ...sent.map((move) => toUnresolved(move))];
     const unresolved = pruneUnresolvedWrites(inFlight, pods);
@@ -166,15 +170,15 @@ export class Simulation {
     const items = planned.flatMap((move) => fresh.get(moveIdentity(move)) ?? []);
     const rest = planned.filter((move) => !fresh.has(moveIdentity(move)));
     const pendingKeys = new Set(pending.map(keyOf));
-    const mayCommit = rest.filter((move) => isRetry || pendingKeys.has(keyOf(move)));
+    const mayCommit = rest.filter((move) => pendingKeys.has(keyOf(move)));
     const left = pruneUnresolvedWrites(mayCommit.map(toUnresolved), pods);
-    return { number, items, unresolved: left, asOfMs: this.api.nowMs };
+    return { items, unresolved: left, asOfMs: this.api.nowMs };
   }
 
   #send(
     worker: ModelWorker,
     pending: UnresolvedWrite[],
-    { number, items, asOfMs }: Attempt,
+    { items, asOfMs }: Wave,
   ): { unresolved: UnresolvedWrite[]; version: number } | 'died' {
     const unresolved: UnresolvedWrite[] = [];
     let version = 0;
@@ -184,8 +188,8 @@ export class Simulation {
       const isForced = move.act === 'delete' && move.force === true;
       const isTooOld = worker.isDisconnected || this.api.nowMs - asOfMs > DISRUPT_WITHIN_MS;
       if ((isUnsafeWhenStale(move) && isTooOld) || (isForced && !this.#isOnUnreachableNode(move))) {
-        // The same write from an earlier attempt may still commit.
-        if (number > 1 || pendingKeys.has(keyOf(move))) unresolved.push(toUnresolved(move));
+        // The same write from an earlier wave may still commit.
+        if (pendingKeys.has(keyOf(move))) unresolved.push(toUnresolved(move));
         continue;
       }
       const roll = this.random.next();
