@@ -3,7 +3,6 @@ import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { Budget } from './budget.ts';
-import type { Form } from './forms.ts';
 import type { Sizes } from './replica-sets.ts';
 import type { RolloutRecord } from './rollout-record.ts';
 import type { DeploymentRolloutSpec } from './rollout-spec.ts';
@@ -13,7 +12,6 @@ import type { DeploymentInput, Problem } from './types.ts';
 export interface Revisions extends ReplicaSets {
   input: DeploymentInput;
   deployment: Deployment;
-  form: Form | undefined;
   settings: CanarySettings | undefined;
   problem: Problem | undefined;
   /** Nothing keeps the native controller from rolling out, so Holdfast only reports the problem. */

@@ -2,14 +2,8 @@
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 
+/** In `replace` mode there is no native controller. In `opt-in` mode, a policy refuses its rollout writes. See `held.ts`. */
 export type DeploymentMode = 'replace' | 'opt-in';
-
-/**
- * How Holdfast shares a Deployment with the native controller:
- * - `replace`: there is no native controller.
- * - `annotation`: an admission policy refuses the native controller's rollout writes. See `held.ts`.
- */
-export type Form = 'replace' | 'annotation';
 
 export const hasCanaryAnnotation = ({ metadata }: Pick<Deployment, 'metadata'>): boolean =>
   metadata.annotations?.[CANARY_ANNOTATION] !== undefined;
@@ -18,8 +12,5 @@ export const isRecreate = ({ spec }: Deployment): boolean => spec.strategy?.type
 
 export const isPausedByUser = ({ spec }: Deployment): boolean => spec.paused === true;
 
-/** Undefined if Holdfast does not manage the Deployment. */
-export function formOf(deployment: Deployment, mode: DeploymentMode): Form | undefined {
-  if (mode === 'replace') return mode;
-  return hasCanaryAnnotation(deployment) ? 'annotation' : undefined;
-}
+export const isManaged = (deployment: Deployment, mode: DeploymentMode): boolean =>
+  mode === 'replace' || hasCanaryAnnotation(deployment);

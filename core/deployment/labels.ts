@@ -23,7 +23,7 @@ export const differs = (current: Record<string, string> | undefined, changes: Ke
 
 /** The labels that a ReplicaSet must get in the same write as this size. */
 export function heldLabelsFor(snapshot: Snapshot, set: ReplicaSet, size: number): KeyChanges {
-  return snapshot.form === 'annotation' ? heldLabels(findHeld(snapshot, set), size) : NOT_HELD;
+  return snapshot.usesLabels ? heldLabels(findHeld(snapshot, set), size) : NOT_HELD;
 }
 
 function findHeld({ sets, record, stableName }: Snapshot, { metadata: { name } }: ReplicaSet): Held {
@@ -36,7 +36,7 @@ function findHeld({ sets, record, stableName }: Snapshot, { metadata: { name } }
 export function planLabels(snapshot: Snapshot): DeploymentAction | undefined {
   const { sets, stableName, record } = snapshot;
   // The native controller is in charge of a first revision until it serves.
-  if (stableName === undefined && record === undefined && snapshot.form === 'annotation') return undefined;
+  if (stableName === undefined && record === undefined && snapshot.usesLabels) return undefined;
   const updates = sets
     .map((set) => {
       const outcome = { [OUTCOME_LABEL]: findOutcome(snapshot, set) ?? null, ...previousLabelFor(snapshot, set) };

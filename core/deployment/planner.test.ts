@@ -4,6 +4,8 @@ import { RESTARTED_AT } from '../pods/in-place/diff.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import { OUTCOME_LABEL, type Outcome } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
+import { NOTHING_TO_RETURN_TO } from './rollout-status.ts';
+import { readDeploymentWaiting } from './waiting.ts';
 
 /** A first revision of 10 pods, of which one is available. Its status is up to date. */
 function starting(): SimulatedDeployment {
@@ -104,6 +106,16 @@ test('a revision that has all the pods, but failed its background hook, is not s
     .setImage(3)
     .run();
   expect(readRecord(web.deployment)?.from).toBe(web.sets[0]?.metadata.name);
+});
+
+test('an abort whose stable ReplicaSet is gone says so in its summary', () => {
+  const web = new SimulatedDeployment({}, [10], { steps }).run().setImage(2).allow(8).settle();
+  const summaries = () => readDeploymentWaiting(web.deployment).waiting.map(({ summary }) => summary);
+  web.allow(10, { phase: 'Aborted', message: 'Aborted by a user' }).run();
+  expect(summaries()).not.toContain(NOTHING_TO_RETURN_TO);
+  web.sets.shift();
+  web.run();
+  expect(summaries()).toContain(NOTHING_TO_RETURN_TO);
 });
 
 describe('a new rollout', () => {

@@ -15,7 +15,7 @@ import { hasController, isControlledBy } from '../util/ownership.ts';
 import { WORKLOAD_REVISION_LABEL } from '../well-known-keys.ts';
 import { conditionsOf } from './conditions.ts';
 import { describeStart } from './events.ts';
-import { formOf, isPausedByUser } from './forms.ts';
+import { isManaged, isPausedByUser } from './forms.ts';
 import { isHeldAsStable, NOT_HELD } from './held.ts';
 import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
 import { differs, planLabels } from './labels.ts';
@@ -42,8 +42,7 @@ export function planDeployment(input: DeploymentInput): DeploymentPlan {
   const { deployment, mode, obstacle } = input;
   const planTraffic = (snapshot?: Snapshot) =>
     obstacle || isTerminating(deployment) ? undefined : planTrafficWrite(input, snapshot);
-  if (formOf(deployment, mode) === undefined)
-    return { action: planTraffic() ?? planOptOut(input), isInTransition: false };
+  if (!isManaged(deployment, mode)) return { action: planTraffic() ?? planOptOut(input), isInTransition: false };
   const snapshot = buildSnapshot(input);
   const { status, writeStatus, recheckAtMs } = planStatus(snapshot);
   // The garbage collector deletes the ReplicaSets of a terminating Deployment.
@@ -80,17 +79,17 @@ function growStableFirst(snapshot: Snapshot, write: TrafficAction | undefined): 
 }
 
 function expectsChange(snapshot: Snapshot, { terminatingReplicas }: DeploymentStatus): boolean {
-  const { form, record, isBlocked, isReached, awaitsReplicas } = snapshot;
+  const { input, record, isBlocked, isReached, awaitsReplicas } = snapshot;
   // Each pod that ends changes the status, and would otherwise start a workflow.
-  if (form === 'replace' && (terminatingReplicas ?? 0) > 0) return true;
+  if (input.mode === 'replace' && (terminatingReplicas ?? 0) > 0) return true;
   const { pause, phase, release } = record?.last?.view ?? {};
   const isAtRest = record === undefined || pause !== undefined || phase === 'Aborted' || release?.gate === 'Updated';
   return !(isBlocked || isLeftToNative(snapshot) || (isReached && (awaitsReplicas || isAtRest)));
 }
 
 /** In the annotation form, the native controller runs a Deployment whose template is the first or the stable revision. */
-const isLeftToNative = ({ form, record, stable }: Snapshot): boolean =>
-  form === 'annotation' && record === undefined && stable === undefined;
+const isLeftToNative = ({ usesLabels, record, stable }: Snapshot): boolean =>
+  usesLabels && record === undefined && stable === undefined;
 
 /** The rollout has nothing left to hold back. */
 function planEndOfBypass({ deployment, input, isBypassOver }: Snapshot): DeploymentAction | undefined {
@@ -100,8 +99,8 @@ function planEndOfBypass({ deployment, input, isBypassOver }: Snapshot): Deploym
 
 /** In opt-in mode, the native controller adopts and cleans up ReplicaSets. */
 function planWrite(snapshot: Snapshot, status: DeploymentStatus): DeploymentAction | undefined {
-  const { input, deployment, form, sets } = snapshot;
-  const isReplacing = form === 'replace';
+  const { input, deployment, sets } = snapshot;
+  const isReplacing = input.mode === 'replace';
   const claim = planClaim(input);
   if (claim !== undefined) return isReplacing ? claim : undefined;
   const mayRollBack = isReplacing && deployment.spec.paused !== true;
@@ -132,13 +131,13 @@ function planClaim({ deployment, replicaSets }: DeploymentInput): DeploymentActi
  * `kubectl rollout status` would judge the previous rollout.
  */
 function planRecord(snapshot: Snapshot): DeploymentAction | undefined {
-  const { deployment, form, record, isRecordNew, input, traffic } = snapshot;
+  const { deployment, usesLabels, record, isRecordNew, input, traffic } = snapshot;
   const isOver = isCompleted(record) && (traffic === undefined || isBackAtRest(traffic));
   if (!isRecordNew && !isOver) return undefined;
   // The verdict was about the previous template. As for Progressing, the native controller may have reported the
   // refused ReplicaSet, or taken the revision, without starting the deadline.
   const isOutdated = ({ type }: DeploymentCondition): boolean =>
-    isRecordNew && (type === NEEDS_ATTENTION || (type === 'Progressing' && form === 'annotation'));
+    isRecordNew && (type === NEEDS_ATTENTION || (type === 'Progressing' && usesLabels));
   const kept = conditionsOf(deployment).filter((condition) => !isOutdated(condition));
   const conditions = withRecord(kept, isRecordNew ? record : undefined, input.nowMs);
   const events = isRecordNew && record ? [describeStart(record)] : [];

@@ -64,6 +64,8 @@ export interface RolloutRecord {
   followsAbort?: true;
   /** For a member that returns to its stable revision: another ReplicaSet had pods when the return began. */
   hasPodsToReturn?: true;
+  /** The rollout is aborted, and no ReplicaSet is left to return to. */
+  lacksStable?: true;
   /** Absent until the workflow has started. */
   last?: StoredAllowance;
   /** The sequence number for which `reached` was sent. */

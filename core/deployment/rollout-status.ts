@@ -20,11 +20,7 @@ export const SCALED_TO_ZERO: Problem = {
   message: 'The canary needs pods, and continues when the Deployment is scaled up',
 };
 
-const NO_STABLE_SET = 'Aborted, but there is no earlier ReplicaSet to return to';
-export const NOTHING_TO_RETURN_TO = {
-  summary: NO_STABLE_SET,
-  message: `${NO_STABLE_SET}; change the template to continue`,
-};
+export const NOTHING_TO_RETURN_TO = 'Aborted, but there is no earlier ReplicaSet to return to';
 
 interface RolloutStatus {
   conditions: DeploymentCondition[];
@@ -33,9 +29,10 @@ interface RolloutStatus {
 }
 
 export function withRolloutStatus(snapshot: Snapshot, base: DeploymentCondition[]): RolloutStatus {
-  const { deployment, input } = snapshot;
+  const { deployment, input, record, stable } = snapshot;
+  const lacksStable = (record?.last?.view.phase === 'Aborted' && stable === undefined) || undefined;
   const problems = { Paused: findPause(snapshot), Stalled: findStall(snapshot) };
-  let conditions = withRecord(base, snapshot.record, input.nowMs);
+  let conditions = withRecord(base, record && { ...record, lacksStable }, input.nowMs);
   const events = findMissedDeadline(deployment, base);
   for (const type of ['Paused', 'Stalled'] as const) {
     const problem = problems[type] && { ...problems[type], message: formatStatusMessage(problems[type].message) };
@@ -74,7 +71,8 @@ function findStall(snapshot: Snapshot): Problem | undefined {
   if (obstacle !== undefined && obstacle.reason !== 'OldPodsRunning') return { ...obstacle, reason: obstacle.reason };
   if (prewarmHold?.reason === 'PrewarmFailed') return prewarmHold;
   if (view?.phase === 'Aborted') {
-    return { reason: 'RolloutAborted', message: stable === undefined ? NOTHING_TO_RETURN_TO.message : view.message };
+    const message = stable === undefined ? `${NOTHING_TO_RETURN_TO}; change the template to continue` : view.message;
+    return { reason: 'RolloutAborted', message };
   }
   if (view?.pause?.reason === 'PausedByStepBasedHook') return { reason: 'HookFailed', message: view.message };
   return traffic?.stall;

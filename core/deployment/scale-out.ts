@@ -1,6 +1,8 @@
 /** Plans the only change that outage mode makes to a Deployment: more pods in a ReplicaSet that already exists. */
+
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { isManaged } from './forms.ts';
 import { findHeldStable } from './held.ts';
 import { isPausedForm } from './old-formats.ts';
 import { countAnnotationOf, DESIRED_ANNOTATION, isActive, lowestRevisionFirst, sizeOf, sumOf } from './replica-sets.ts';
@@ -44,9 +46,9 @@ const wasSizedForZero = (set: ReplicaSet): boolean => countAnnotationOf(set, DES
 
 /** The stable ReplicaSet of a rollout, unless the pods have left it and need not stay. Otherwise the largest, and among equals the latest. */
 function chooseReplicaSet(snapshot: Snapshot, record: RolloutRecord | undefined): ReplicaSet | undefined {
-  const { sets, form, newSet, isOverruled } = snapshot;
-  if (form === undefined || isOverruled) return undefined;
-  if (form === 'annotation' && record === undefined) {
+  const { sets, usesLabels, newSet, isOverruled } = snapshot;
+  if (!isManaged(snapshot.deployment, snapshot.input.mode) || isOverruled) return undefined;
+  if (usesLabels && record === undefined) {
     // The native controller scales, except from zero while the template waits for its rollout.
     const held = findHeldStable(sets);
     return held === newSet || sets.some(isActive) ? undefined : held;

@@ -31,10 +31,10 @@ function planTrafficGoals(snapshot: Snapshot): DeploymentAction | undefined {
 }
 
 /** A running canary follows its partition instead, once its ReplicaSet exists. */
-function needsScaling({ deployment, form, sets, budget, isBlocked, partition, target }: Snapshot): boolean {
+function needsScaling({ deployment, input, sets, budget, isBlocked, partition, target }: Snapshot): boolean {
   if (!isBlocked) return (partition === 0 || !exists(target)) && isScalingEvent(sets, budget.replicas);
   // Between scaling events, the native controller fills a paused rollout up to its surge. A paused canary is left alone.
-  const isNativePause = form === 'replace' && isPausedByUser(deployment) && partition === 0;
+  const isNativePause = input.mode === 'replace' && isPausedByUser(deployment) && partition === 0;
   const total = sumOf(sets, sizeOf);
   return isNativePause || isScalingEvent(sets, budget.replicas) || total < budget.replicas || total > budget.maxTotal;
 }

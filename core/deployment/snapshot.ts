@@ -9,7 +9,7 @@ import { isControlledBy } from '../util/ownership.ts';
 import type { BaseSnapshot, Revisions } from './base-snapshot.ts';
 import { resolveBudget } from './budget.ts';
 import { conditionsOf } from './conditions.ts';
-import { formOf, isPausedByUser, isRecreate } from './forms.ts';
+import { hasCanaryAnnotation, isPausedByUser, isRecreate } from './forms.ts';
 import { findBypass, POLICY_BYPASSED, POLICY_MISSING } from './held.ts';
 import { buildReplicaSet } from './new-replica-set.ts';
 import { findPausedForm } from './old-formats.ts';
@@ -48,11 +48,11 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
 
 function buildBaseSnapshot(input: DeploymentInput): BaseSnapshot {
   const revisions = readRevisions(input);
-  const { deployment, form, settings, problem, sets, newSet, oldSets } = revisions;
+  const { deployment, usesLabels, settings, problem, sets, newSet, oldSets } = revisions;
   const rollout = readRollout(revisions);
   const { record, rolloutSpec, stableName } = rollout;
   const budget = resolveBudget(deployment.spec.replicas, rollingBudgetOf(deployment, settings));
-  const keptName = form === 'annotation' ? stableName : record?.from;
+  const keptName = usesLabels ? stableName : record?.from;
   const stable = oldSets.find(({ metadata }) => metadata.name === keptName);
   const { allowance, view } = record?.last ?? {};
   const isAborted = isRecordAborted(record) || view?.release?.isReturning === true;
@@ -141,8 +141,7 @@ function readRollout(revisions: Revisions): Pick<Snapshot, 'record' | 'isRecordN
 
 function readRevisions(given: DeploymentInput): Revisions {
   const { deployment } = given;
-  const form = formOf(deployment, given.mode);
-  const usesLabels = form === 'annotation';
+  const usesLabels = given.mode === 'opt-in' && hasCanaryAnnotation(deployment);
   // Recreate never runs two revisions at once, so it has no canary. Holdfast still has to create the new ReplicaSet.
   const input = usesLabels && isRecreate(deployment) ? { ...given, settings: undefined } : given;
   const sets = input.replicaSets.filter((set) => isControlledBy(set, deployment.metadata));
@@ -150,7 +149,7 @@ function readRevisions(given: DeploymentInput): Revisions {
   const oldSets = sets.filter((set) => set !== newSet);
   const settings = typeof input.settings === 'object' ? input.settings : undefined;
   const isMember = hasReleaseLabel(deployment);
-  const all = { input, deployment, form, settings, sets, newSet, oldSets, usesLabels, isMember };
+  const all = { input, deployment, settings, sets, newSet, oldSets, usesLabels, isMember };
   return { ...all, ...findProblem(input, all) };
 }
 

@@ -1,6 +1,6 @@
 /** Which edits of a Deployment take turns in a bulk edit, and when a turn ends (docs/adr/0032). */
 import { isTerminating } from '../pods/predicates.ts';
-import { formOf, isPausedByUser } from './forms.ts';
+import { isManaged, isPausedByUser } from './forms.ts';
 import { planDeployment } from './planner.ts';
 import { availableOf, ROLLBACK_ANNOTATION, sizeOf, sumOf } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
@@ -13,7 +13,7 @@ import type { DeploymentInput } from './types.ts';
  */
 export function isSpecChangePending(input: DeploymentInput): boolean {
   const { deployment, mode } = input;
-  if (formOf(deployment, mode) === undefined) return false;
+  if (!isManaged(deployment, mode)) return false;
   const isUnobserved = (deployment.status?.observedGeneration ?? 0) < (deployment.metadata.generation ?? 0);
   return (isUnobserved || isRolloutStarting(input)) && planDeployment(input).action !== undefined;
 }

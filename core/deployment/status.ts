@@ -52,8 +52,8 @@ export function onlyUpdatesCounts({ deployment, budget }: Snapshot, write: Deplo
  * In the annotation form, the policy refuses the native controller's writes while there is a rollout or a `Stalled`
  * condition. Otherwise it would mark a new generation as observed, and Helm would fail on the previous one's `Stalled`.
  */
-function ownsStatus({ deployment, form, record, problem, isOverruled }: Snapshot): boolean {
-  if (form !== 'annotation') return form === 'replace';
+function ownsStatus({ deployment, input, usesLabels, record, problem, isOverruled }: Snapshot): boolean {
+  if (!usesLabels) return input.mode === 'replace';
   return !isOverruled && (record ?? problem ?? findCondition(conditionsOf(deployment), 'Stalled')) !== undefined;
 }
 
@@ -66,8 +66,8 @@ function amendNativeStatus(snapshot: Snapshot): DeploymentStatus {
 }
 
 /** The native controller scales only once this annotation is right, so an invalid canary annotation does not hold it back. */
-function findRevisionChange({ deployment, form, newSet, problem }: Snapshot): string | undefined {
+function findRevisionChange({ deployment, usesLabels, newSet, problem }: Snapshot): string | undefined {
   const isOutdated = exists(newSet) && revisionOf(newSet) !== revisionOf(deployment);
-  const mayWrite = problem === undefined || (form === 'annotation' && problem.reason !== 'InvalidRevision');
+  const mayWrite = problem === undefined || (usesLabels && problem.reason !== 'InvalidRevision');
   return isOutdated && mayWrite ? String(revisionOf(newSet)) : undefined;
 }

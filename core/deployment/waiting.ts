@@ -7,12 +7,10 @@ import { offerRolloutCommands, suggestRolloutVerbs } from '../outcome/commands.t
 import { readViewText } from '../outcome/old-formats.ts';
 import { listWaits } from '../outcome/waiting.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
-import type { RolloutView } from '../rollout/types.ts';
-import { formatStatusMessage } from '../util/status-message.ts';
 import { conditionsOf } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
 import { isPausedForm } from './old-formats.ts';
-import { isCompleted, readRecord } from './rollout-record.ts';
+import { isCompleted, type RolloutRecord, readRecord } from './rollout-record.ts';
 import { NOTHING_TO_RETURN_TO } from './rollout-status.ts';
 
 export function readDeploymentWaiting(deployment: Deployment): { waiting: StatusWait[]; commands?: StatusCommands } {
@@ -20,7 +18,7 @@ export function readDeploymentWaiting(deployment: Deployment): { waiting: Status
   const record = readRecord(deployment);
   const view = record?.last?.view;
   const waiting = listWaits(conditions, (condition) => ({
-    summary: findSummary(condition, view),
+    summary: findSummary(condition, record),
     verbs: suggestRolloutVerbs(condition.reason, { isPausedInSpec: isPausedByUser(deployment) }),
   }));
   const open =
@@ -34,8 +32,9 @@ export function readDeploymentWaiting(deployment: Deployment): { waiting: Status
  * Only a condition that reports the rollout's pause or abort has a hint in its message. It can be one write behind the
  * record, so the reason identifies it.
  */
-function findSummary({ reason, message }: Condition, view: RolloutView | undefined): string | undefined {
-  if (message === formatStatusMessage(NOTHING_TO_RETURN_TO.message)) return NOTHING_TO_RETURN_TO.summary;
+function findSummary({ reason }: Condition, record: RolloutRecord | undefined): string | undefined {
+  if (reason === 'RolloutAborted' && record?.lacksStable) return NOTHING_TO_RETURN_TO;
+  const view = record?.last?.view;
   if (view === undefined) return undefined;
   const isAboutView =
     reason === view.pause?.reason ||

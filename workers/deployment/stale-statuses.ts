@@ -1,7 +1,7 @@
 /** Compares the statuses of Deployments with those of their ReplicaSets, in which Kubernetes counts the ready pods. */
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { listControlled } from '../../activities/ports.ts';
-import { formOf } from '../../core/deployment/forms.ts';
+import { isManaged } from '../../core/deployment/forms.ts';
 import type { StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { Deployment } from '../../crds/deployment.ts';
@@ -13,7 +13,7 @@ export function findStaleDeploymentStatuses({ deployments, replicaSets, mode }: 
     listControlled(replicaSets, { metadata }).reduce((sum, { status }) => sum + (status?.readyReplicas ?? 0), 0);
   return deployments
     .list()
-    .filter((each) => formOf(each, mode) !== undefined && !isTerminating(each))
+    .filter((each) => isManaged(each, mode) && !isTerminating(each))
     .filter((each) => countReady(each) < (each.status?.readyReplicas ?? 0))
     .map((object) => ({ reason: 'Contradicted', object }));
 }

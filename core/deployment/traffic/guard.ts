@@ -3,7 +3,7 @@
 import type { Service } from '../../../crds/gateway.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { conditionsOf } from '../conditions.ts';
-import { formOf } from '../forms.ts';
+import { isManaged } from '../forms.ts';
 import { readRecord, withRecord } from '../rollout-record.ts';
 import { buildSnapshot } from '../snapshot.ts';
 import type { DeploymentAction, DeploymentInput, TrafficAction } from '../types.ts';
@@ -19,7 +19,7 @@ export function planTrafficGuard(
 ): TrafficAction | Extract<DeploymentAction, { type: 'write-status' }> | undefined {
   const { deployment, mode, nowMs } = input;
   if (isTerminating(deployment)) return undefined;
-  const snapshot = formOf(deployment, mode) && buildSnapshot(input);
+  const snapshot = isManaged(deployment, mode) ? buildSnapshot(input) : undefined;
   const write = planTrafficWrite(input, snapshot);
   // The leader's cache may lack a ReplicaSet that an activity has just created, so the activity removes the pins.
   if (snapshot?.traffic?.phase === 'atRest' && write?.type === 'set-selectors') {
