@@ -3,7 +3,7 @@
 import type { ConfigChange } from '../../core/config-maps/changes.ts';
 import { revisionTemplateOf, toWrittenTemplate } from '../../core/config-maps/template.ts';
 import { findFleetChange } from '../../core/pods/declared-values.ts';
-import { describeRollbackRequest } from '../../core/rollout/rollback-request.ts';
+import { describeRollbackRequest, ROLLBACK_ENTRY } from '../../core/rollout/rollback-request.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { AppliedCommand } from '../client/commands/applied.ts';
 import { hasInvalidTemplate } from '../client/overview/rollout.ts';
@@ -135,7 +135,7 @@ function getOutcomeCells(
   return isInProgress ? [formatRolloutColumn(workload), ''] : [outcome ?? '', getCommandSenders(result).join(', ')];
 }
 
-/** Returns the users who sent commands, in the order of their first command. */
+/** Returns the users who sent commands, in the order of their first command. A rollback's user is listed apart. */
 const getCommandSenders = (result: RolloutResult | undefined): string[] => [
-  ...new Set((result?.steps ?? []).flatMap(({ by }) => by ?? [])),
+  ...new Set((result?.steps ?? []).flatMap(({ what, by }) => (what === ROLLBACK_ENTRY ? [] : (by ?? [])))),
 ];

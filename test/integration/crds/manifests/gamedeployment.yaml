@@ -115,6 +115,7 @@ status:
   images: ["game:1", "game:2"]
   updateStrategy: { type: InplaceUpdate, partition: 16, maxUnavailable: 5, maxSurge: 1 }
   currentRevision: lobby-5d9755c8cc
+  previousRevisions: [lobby-6b8f7d4c9]
   updateRevision: lobby-65bb57b6b5
   collisionCount: 0
   labelSelector: app=lobby

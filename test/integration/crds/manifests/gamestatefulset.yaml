@@ -122,6 +122,7 @@ status:
   images: ["game:1", "game:2"]
   updateStrategy: { type: RollingUpdate, partition: 1, maxUnavailable: 1, maxSurge: 5 }
   currentRevision: world-5d9755c8cc
+  previousRevisions: [world-6b8f7d4c9]
   updateRevision: world-65bb57b6b5
   collisionCount: 1
   labelSelector: app=world
