@@ -65,7 +65,7 @@ describe.each(
     expect(ROLLOUT_COMMANDS.map((command) => [command, countDefinitions(command)])).toEqual(
       ROLLOUT_COMMANDS.map((command) => [command, 2]),
     );
-    expect(text).toContain('Ends the current pause; {by?, reason?, revision?, step?}');
+    expect(text).toContain('Ends the current pause, but never passes a failure; {by?, reason?, revision?, step?}');
   });
 
   test('while paused, rejects pause, retry and commands for another step', async () => {

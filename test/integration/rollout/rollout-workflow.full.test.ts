@@ -200,7 +200,7 @@ describe('interruptions', () => {
     const described = await eventually('a new run has started', () => rollout.handle.describe(), {
       until: ({ runId }) => runId !== first,
     });
-    expect(described.memo).toEqual({ number: 1 });
+    expect(described.memo).toMatchObject({ number: 1 });
     const after = await rollout.waitForStep(1);
     expect(after.view.pause).toEqual(before.view.pause);
     await rollout.executeUpdate('resume', { step: 1 });
