@@ -217,3 +217,6 @@ export const MAX_PLAYER_HEADERS = 4;
 
 /** How many servers the status of a PlayerGuard lists. */
 export const MAX_GUARD_SERVERS = 100;
+
+/** The length of a game workload's `status.previousRevisions`. */
+export const MAX_PREVIOUS_REVISIONS = 100;

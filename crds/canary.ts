@@ -50,7 +50,9 @@ const canaryShape = z.object({
     .object({
       revisions: count
         .min(1)
-        .describe('Number of completed revisions, before the stable one, to which a rollout skips the steps.'),
+        .describe(
+          'Number of completed revisions, before the stable one, to which a rollout skips the steps. At most 100 count.',
+        ),
     })
     .optional()
     .describe(

@@ -2,7 +2,9 @@
  * Status fields shared by both workload kinds. The BCS operators' field names are kept for existing dashboards. All
  * fields are optional, because an object may have a status written by a BCS operator, or none.
  */
+
 import { z } from 'zod';
+import { MAX_PREVIOUS_REVISIONS } from './api.ts';
 import { conditionSchema } from './condition.ts';
 import { configStatusSchema } from './config.ts';
 import type { PrinterColumn } from './custom-resource.ts';
@@ -192,6 +194,7 @@ export const workloadStatusFields = {
     .describe('Name of the stable ControllerRevision: the last one whose rollout completed.'),
   previousRevisions: z
     .array(z.string().max(253))
+    .max(MAX_PREVIOUS_REVISIONS)
     .optional()
     .describe(
       'The revisions that were stable before `currentRevision`, the latest first, without those that were rolled ' +

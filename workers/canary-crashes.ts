@@ -42,7 +42,7 @@ export const reportCrashes = (
     ],
     async reconcile({ kind, namespace, name, ownerUid: uid, revision, crash: known }, signal) {
       const key = { kind, namespace, name };
-      const crash = known ?? (await readCrash(client, { key, uid, revision }, signal));
+      const crash = known ?? (await readCrash({ client }, { key, uid, revision }, signal));
       if (crash === undefined) return;
       const handle = temporal()?.workflow.getHandle(rolloutId(key));
       if (handle === undefined) throw new Error('Temporal is not connected yet');

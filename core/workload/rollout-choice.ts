@@ -3,9 +3,9 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
+import { findPass, type Pass } from '../rollout/passed.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
-import { findPassedRevision } from './stable-revision.ts';
 import type { WorkloadState } from './state.ts';
 
 export interface RolloutChoice {
@@ -92,6 +92,23 @@ export const isRejectionOutdated = (
   invalid !== undefined &&
   invalid.revision === observation.updateRevision &&
   (dryRun.generation !== observation.generation || dryRun.isOutdated === true);
+
+/** The target of an open rollout that has passed its steps. */
+export interface PassedRevision {
+  revision: string;
+  pass: Pass;
+}
+
+export function findPassedRevision({
+  rollout,
+  sent,
+}: Pick<WorkloadState, 'rollout' | 'sent'>): PassedRevision | undefined {
+  if (rollout?.isOpen !== true) return undefined;
+  // A rollback that the spec's partition has held back is a manual canary.
+  const view = rollout.view && sent.kept !== undefined ? { ...rollout.view, skipReason: undefined } : rollout.view;
+  const pass = findPass(view);
+  return pass && { revision: rollout.toRevision, pass };
+}
 
 /** The observation knows the pods, but the rollout may have been aborted since. */
 function findStableForNext(state: WorkloadState, { stableRevision }: RevisionObservation): string {

@@ -1,4 +1,5 @@
 /** Keeps a game workload's `status.previousRevisions`, and finds from it why the next rollout skips its steps. */
+import { MAX_PREVIOUS_REVISIONS } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { equalTemplates } from '../pods/normalize-template.ts';
 import { findSkipReason, previousAfter, type StableHistory } from '../rollout/skip-steps.ts';
@@ -32,5 +33,5 @@ export function readStableHistory(input: Input): StableHistory {
     controllerRevisions.some((each) => each.metadata.name === currentRevision && readSummary(each));
   const previous = previousAfter(stored, stable).filter((name) => hasRun || name !== currentRevision);
   const kept = Math.max(MIN_KEPT, workload.spec.updateStrategy?.canary?.rollbackWindow?.revisions ?? 0);
-  return { ...stored, stable, previous: previous.slice(0, kept) };
+  return { ...stored, stable, previous: previous.slice(0, Math.min(kept, MAX_PREVIOUS_REVISIONS)) };
 }

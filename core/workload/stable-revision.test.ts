@@ -4,7 +4,8 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import type { RolloutView } from '../rollout/types.ts';
-import { advanceStable, findPassedRevision, recoverStable } from './stable-revision.ts';
+import { findPassedRevision } from './rollout-choice.ts';
+import { advanceStable, recoverStable } from './stable-revision.ts';
 import { newWorkloadState } from './state.ts';
 
 const REVISIONS = [{ name: 'r1' }, { name: 'r2' }] as Revision[];

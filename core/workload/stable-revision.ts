@@ -7,11 +7,11 @@ import { isActive, isReady, revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { oldestLiveRevision } from '../revisions/revisions.ts';
-import { becomesStable, findPass, type Pass } from '../rollout/passed.ts';
+import { becomesStable, findPass } from '../rollout/passed.ts';
 import { isGoingBack } from '../rollout/skip-steps.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
 import type { PlanInput } from './plan/types.ts';
-import type { WorkloadState } from './state.ts';
+import type { PassedRevision } from './rollout-choice.ts';
 
 /** Whether the status has an abort or a pause for this template. That holds even if no pod is left. */
 export const isRolloutStopped = (status: GameWorkload['status'], updateRevision: string): boolean =>
@@ -19,24 +19,7 @@ export const isRolloutStopped = (status: GameWorkload['status'], updateRevision:
   status.currentRevision !== updateRevision &&
   (isAborted(status) || (status.pauseConditions ?? []).length > 0);
 
-/** The target of an open rollout that has passed its steps. */
-export interface PassedRevision {
-  revision: string;
-  pass: Pass;
-}
-
-export function findPassedRevision({
-  rollout,
-  sent,
-}: Pick<WorkloadState, 'rollout' | 'sent'>): PassedRevision | undefined {
-  if (rollout?.isOpen !== true) return undefined;
-  // A rollback that the spec's partition has held back is a manual canary.
-  const view = rollout.view && sent.kept !== undefined ? { ...rollout.view, skipReason: undefined } : rollout.view;
-  const pass = findPass(view);
-  return pass && { revision: rollout.toRevision, pass };
-}
-
-/** The same from the status, where no workflow's state is at hand. It does not say which hook or pause has stopped the rollout. */
+/** Like `findPassedRevision`, from the status, where no workflow's state is at hand. It does not say which hook or pause has stopped the rollout. */
 function recoverPassedRevision({ spec, status = {} }: GameWorkload): PassedRevision | undefined {
   const { updateRevision: revision, currentStepIndex: stepIndex = 0, canary, release, pauseConditions = [] } = status;
   const isRollback = isGoingBack(status) && stepIndex >= stepsOf(spec).length && !status.updateStrategy?.partition;

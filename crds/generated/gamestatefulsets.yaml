@@ -852,7 +852,7 @@ spec:
                           properties:
                             revisions:
                               type: integer
-                              description: Number of completed revisions, before the stable one, to which a rollout skips the steps.
+                              description: Number of completed revisions, before the stable one, to which a rollout skips the steps. At most 100 count.
                               minimum: 1
                               maximum: 2147483647
                               format: int32
@@ -1169,6 +1169,7 @@ spec:
                   maxLength: 253
                 previousRevisions:
                   description: The revisions that were stable before `currentRevision`, the latest first, without those that were rolled back. A return to the first is a rollback, and runs no steps.
+                  maxItems: 100
                   type: array
                   items:
                     type: string

@@ -65,6 +65,7 @@ export class ModelApi {
   nodeModel?: NodeModel;
   /** When each unreachable node last recovered. */
   readonly #recoveredAtMs = new Map<string, number>();
+  hasRefusedPods = false;
   /** False simulates an exhausted quota: every pod create is rejected. */
   admitsPods = true;
   /** The pod quota. Terminating pods count toward it. */
@@ -92,7 +93,9 @@ export class ModelApi {
   create(sent: Pod): WriteResult {
     const pod = this.mutatePod(sent);
     if (this.pods.has(pod.metadata.name)) return 'exists';
-    if (!this.admitsPods || this.pods.size >= this.maxPods) return 'rejected';
+    const isRefused = !this.admitsPods || this.pods.size >= this.maxPods;
+    this.hasRefusedPods ||= isRefused;
+    if (isRefused) return 'rejected';
     const uid = `${pod.metadata.name}/${this.#version}`;
     const creationTimestamp = toTimestamp(this.nowMs);
     this.put(pod.metadata.name, { ...pod, metadata: { ...pod.metadata, uid, creationTimestamp, generation: 1 } });

@@ -241,6 +241,11 @@ export class InvariantChecker {
     if (recent.some(({ createBatch }) => createBatch !== undefined) && !this.isAvailable(pod)) return;
     const old = this.active().filter((candidate) => revisionOf(candidate) !== target).length - 1;
     const keep = Math.min(...recent.map((spec) => Math.min(this.minOldPods(spec), spec.replicas)));
+    // `canaryReplicas` and percentages promise a size of the canary. A refused pod takes no place in it.
+    const updated = this.active().length - old;
+    const isWithinSize = ({ splitsWhilePaused, replicas, partition }: SpecAt): boolean =>
+      splitsWhilePaused === true && old > 0 && updated <= replicas - partition;
+    if (this.api.hasRefusedPods && recent.some(isWithinSize)) return;
     if (old + this.countDisruptionsSince(sentMs) < keep)
       this.report(`updating ${pod.metadata.name} to ${target} leaves ${old} old pods, minimum is ${keep}`);
   }

@@ -87,7 +87,9 @@ export class StatefulSetChecker extends InvariantChecker {
     if (spec.ordering?.isIncomplete && !spec.isPaused) return [spec.stable, spec.target];
     if (!isPastPartition(spec, ordinal) || (spec.isPaused && !spec.splitsWhilePaused)) return [spec.stable];
     const isNewBelow = (pod: Pod) => !isPastPartition(spec, podOrdinal(pod)) && revisionOf(pod) === spec.target;
-    return this.active().some(isNewBelow) ? [spec.stable, spec.target] : [spec.target];
+    // Running pods become the canary in place of one that is refused.
+    const isGivenUp = this.api.hasRefusedPods && spec.splitsWhilePaused === true && spec.partition > 0;
+    return isGivenUp || this.active().some(isNewBelow) ? [spec.stable, spec.target] : [spec.target];
   }
 
   /** Counts the recent external disruptions and `ownMoves`. Each excuses one pod that is out of order. */
@@ -194,8 +196,14 @@ export class StatefulSetChecker extends InvariantChecker {
     if (!this.isAvailable(pod)) this.#ownMoves.push(this.api.nowMs);
     const ordinal = podOrdinal(pod);
     const recent = this.recentSpecs(sentMs).filter((spec) => spec.target === target && getPosition(spec, ordinal) >= 0);
+    // The canary is the highest ordinals that have a pod, if others are refused.
+    const isAmongHighest = (spec: SpecAt): boolean =>
+      this.api.hasRefusedPods &&
+      spec.splitsWhilePaused === true &&
+      this.active().filter((other) => podOrdinal(other) > ordinal && isReplica(spec, podOrdinal(other))).length <
+        spec.replicas - spec.partition;
     const mayUpdate = (spec: SpecAt) =>
-      isPastPartition(spec, ordinal) || (spec.ordering?.isIncomplete && !this.isAvailable(pod));
+      isPastPartition(spec, ordinal) || isAmongHighest(spec) || (spec.ordering?.isIncomplete && !this.isAvailable(pod));
     if (recent.length > 0 && !recent.some(mayUpdate))
       this.report(`${pod.metadata.name} is updated to ${target} below the partition`);
   }

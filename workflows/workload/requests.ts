@@ -3,8 +3,8 @@
 import type { ObserveRequest, PlanContext, StatusContext, WorkloadKey } from '../../activities/workload/types.ts';
 import { memoryOf } from '../../core/workload/memory.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
+import { findPassedRevision } from '../../core/workload/rollout-choice.ts';
 import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
-import { findPassedRevision } from '../../core/workload/stable-revision.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
 
 export function buildPlanContext(state: WorkloadState): PlanContext {

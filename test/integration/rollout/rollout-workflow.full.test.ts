@@ -40,12 +40,14 @@ describe('the Temporal UI', () => {
     await readResult(rollout.handle);
     const history = await rollout.handle.fetchHistory();
     // Each step is one bar in the timeline, regardless of signal timing.
-    expect(timerSummaries(history)).toEqual([
+    expect(timerSummaries(history).filter((summary) => !summary.startsWith('until the next check'))).toEqual([
       'step 0: partition 3',
       'step 1: paused until resumed',
       'resume by an unnamed sender (not verified)',
+      'step 1: check of the canary',
       'step 2: partition 1',
       'step 3: pause 1 s',
+      'step 3: check of the canary',
       'all pods',
       'ended as Completed: all pods are at timeline-new',
     ]);

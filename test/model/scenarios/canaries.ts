@@ -5,6 +5,7 @@ import {
   evict,
   kubectlDelete,
   pausedAt,
+  podQuota,
   rolledBack,
   scale,
   sendCommand,
@@ -32,6 +33,16 @@ const failedHook: ScriptStep = {
     workload.workflows.state.rollout?.view?.pause?.reason === 'PausedByStepBasedHook' && workload.isSteady(),
 };
 
+const ONE = [{ canaryReplicas: 1 }, { pause: {} }];
+const pausedWithoutPod: ScriptStep = {
+  text: 'paused',
+  until: ({ workflows }) => workflows.state.rollout?.view?.pause !== undefined,
+};
+const UNDER_QUOTA = [
+  ...[podQuota(3), scale(4), wait(5), template('r2'), pausedWithoutPod],
+  ...[podQuota(4), steadyState, sendCommand('resume'), completed],
+];
+
 const COUNTED = [{ canaryReplicas: 1 }, { pause: {} }, HOOK, { canaryReplicas: '50%', pause: {} }];
 const SCALED_IN_PAUSE = [
   ...[template('r2'), pausedAt(1), scale(6), steadyState, scale(2), steadyState, scale(5), steadyState],
@@ -51,6 +62,26 @@ export const CANARIES: Scenario[] = [
     spec: { replicas: 4, podManagementPolicy: 'Parallel', updateStrategy: steps(COUNTED) },
     script: SCALED_IN_PAUSE,
   }),
+  deployment({
+    name: 'gd-canary-quota',
+    title: 'A running pod becomes the canary while a quota refuses the last one',
+    spec: { replicas: 3, updateStrategy: { ...(steps(ONE) as object), maxUnavailable: 2 } },
+    isUndisturbed: true,
+    script: UNDER_QUOTA,
+  }),
+  ...(['Parallel', 'OrderedReady'] as const).map((podManagementPolicy) =>
+    statefulSet({
+      name: `gsts-canary-quota-${podManagementPolicy.toLowerCase()}`,
+      title: 'The highest running ordinal becomes the canary while a quota refuses the last one',
+      spec: {
+        replicas: 3,
+        podManagementPolicy,
+        updateStrategy: { ...(steps(ONE) as object), rollingUpdate: { maxUnavailable: 2 } },
+      },
+      isUndisturbed: true,
+      script: UNDER_QUOTA,
+    }),
+  ),
   deployment({
     name: 'gd-canary',
     title: 'The BCS canary example continues after a user skips its failed hook',
