@@ -2,6 +2,7 @@
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCanaryStepRun } from '../../core/hooks/expiry.ts';
 import {
+  BEFORE_CANARY_LABEL,
   dependsOnCanaryAge,
   type LiveArguments,
   resolveLiveArguments,
@@ -27,7 +28,7 @@ export async function readLiveArguments(provider: MetricProvider, context: Provi
   const { metadata } = run;
   // A Job that has begun has its arguments.
   if (begunAt !== undefined) return { args };
-  if (!metadata || !isCanaryStepRun({ metadata }))
+  if (!metadata || !isCanaryStepRun({ metadata }) || metadata.labels?.[BEFORE_CANARY_LABEL])
     return resolveLiveArguments(provider, args, undefined, ports.nowMs());
   const isDeployment = controllerOf({ metadata })?.kind === 'Deployment';
   const needsPods = dependsOnCanaryAge(provider, args) || (!isDeployment && selectsByRevision(provider));

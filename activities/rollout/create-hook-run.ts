@@ -5,6 +5,7 @@
 
 import { rolloutArguments } from '../../core/hooks/arguments.ts';
 import { findBackgroundProblems, isBackgroundRun } from '../../core/hooks/background.ts';
+import { BEFORE_CANARY_LABEL } from '../../core/hooks/live-arguments.ts';
 import { describeMeasured } from '../../core/hooks/measured.ts';
 import { buildHookRun, type HookRunPurpose } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -67,7 +68,7 @@ export async function createHookRun(ports: StepHookPorts, params: CreateRunParam
   const defaults = rolloutArguments(key, { canary, stable });
   const built = buildHookRun({ template, step: hook, owner: workload, purpose, defaults });
   if ('unresolved' in built) return blocked('HookArgumentUnresolved', `${path}.args: ${built.message}`);
-  const wanted = withRolloutNumber(built.hookRun, request.number);
+  const wanted = withRolloutLabels(built.hookRun, request);
   for (let suffix = 0; suffix <= MAX_SUFFIX; suffix += 1) {
     const found = await createOrFind(ports, withNameSuffix(wanted, suffix), params);
     if (found === null) continue;
@@ -90,10 +91,10 @@ async function readTemplate(
   return blocked('HookTemplateInvalid', `${subject}, which cannot be run: ${describeProblems(problems)}`);
 }
 
-const withRolloutNumber = (run: HookRun, number: number): HookRun => ({
-  ...run,
-  metadata: { ...run.metadata, labels: { ...run.metadata.labels, [ROLLOUT_NUMBER_LABEL]: String(number) } },
-});
+function withRolloutLabels(run: HookRun, { number, isBeforeCanary }: RolloutHookRequest): HookRun {
+  const own = { [ROLLOUT_NUMBER_LABEL]: String(number), ...(isBeforeCanary && { [BEFORE_CANARY_LABEL]: 'true' }) };
+  return { ...run, metadata: { ...run.metadata, labels: { ...run.metadata.labels, ...own } } };
+}
 
 const withNameSuffix = (run: HookRun, suffix: number): HookRun =>
   suffix === 0 ? run : { ...run, metadata: { ...run.metadata, name: `${run.metadata.name}.${suffix}` } };

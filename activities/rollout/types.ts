@@ -31,6 +31,8 @@ export interface RolloutHookRequest {
    * The rollout number. Distinguishes this rollout's HookRun from one that an earlier rollout left with the same name.
    */
   number: number;
+  /** No step has updated a pod yet. */
+  isBeforeCanary?: boolean;
   /** Starts at 1 and increases with each retry of the hook. */
   attempt: number;
 }

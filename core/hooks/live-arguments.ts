@@ -3,6 +3,9 @@ import type { MetricProvider } from '../../crds/provider.ts';
 import { parseDurationMs } from './duration.ts';
 import { referencesArgument, TemplateError, templateRenderer } from './template.ts';
 
+/** On the HookRun of a step that comes before the first updated pod, for which a measurement must not wait. */
+export const BEFORE_CANARY_LABEL = 'holdfast.dev/before-canary';
+
 type Arguments = ReadonlyMap<string, string>;
 
 /** Validation takes these in place of the values. */

@@ -47,6 +47,11 @@ test.each<[MetricProvider, string | undefined]>([
     ),
     'POST http://api/v2 to=1700000300000 q=a="{{args.key}}"',
   ],
+  [
+    { web: { url: 'http://probe/?target=https://admin:hunter2@game/health' } },
+    'GET http://probe/ target=https://…@game/health',
+  ],
+  [{ prometheus: { address: 'http://p/hunter2hunter2hunter2hunter2', query: 'up' } }, 'http://p/… up'],
   [post('password=hunter2&expr=up+%3E+0'), 'POST http://api/v2 expr=up > 0'],
   [post('{"query": "mutation { login(password: \\"hunter2\\") }"}'), 'POST http://api/v2'],
   [post('sv_password hunter2'), 'POST http://api/v2'],

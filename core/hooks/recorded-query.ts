@@ -14,6 +14,7 @@ type Arguments = ReadonlyMap<string, string>;
 
 const QUERY_FIELD = /^(?:query|q|nrql|expr|expression|formula|target|from|to|start|end)$/i;
 const JSON_FIELD = /"(\w+)"\s*:\s*(?:"((?:[^"\\]|\\.)*)"|(\d+))/g;
+const USER_INFO = /\/\/[^/\s]*@/g;
 /** The URL of a chat's webhook has its token in such a segment. */
 const LONG_SEGMENT = /(?<!\/)\/[^/{]{20,}/g;
 /** The names of many pods must not crowd out the rest of the query. */
@@ -40,14 +41,14 @@ function recordRequest({ method = 'GET', url, headers, body = '' }: WebProvider,
   const fields = [...new URLSearchParams(search), ...listFields(render(body, requestBody(headers)))]
     // A GraphQL mutation is a command, such as a login.
     .filter(([name, value]) => QUERY_FIELD.test(name) && !/^\s*mutation\b/.test(value))
-    .map(([name, value]) => `${name}=${value}`);
-  return [method, address.replace(LONG_SEGMENT, '/…'), ...fields].join(' ');
+    .map(([name, value]) => `${name}=${value.replace(USER_INFO, '//…@')}`);
+  return [method, address, ...fields].join(' ');
 }
 
 /** A placeholder can make the text an invalid URL, so no URL parser can read it. */
 function splitUrl(url: string): { address: string; search: string } {
   const [, address = '', search = ''] = /^([^?#]*)\??([^#]*)/.exec(url.trim()) ?? [];
-  return { address: address.replace(/(^|\/)[^/]*@/, '$1…@'), search };
+  return { address: address.replace(/(^|\/)[^/]*@/, '$1…@').replace(LONG_SEGMENT, '/…'), search };
 }
 
 /** The fields of a form, or those of JSON at any depth. */

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { TEMPLATE_CONTAINERS_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { IN_PLACE_STATE_ANNOTATION, REVISION_LABEL } from '../well-known-keys.ts';
+import { HOT_PATCH_STATE_ANNOTATION, IN_PLACE_STATE_ANNOTATION, REVISION_LABEL } from '../well-known-keys.ts';
 import { findCrash } from './crash.ts';
+import { RELABELED_ANNOTATION } from './in-place/running-since.ts';
 
 const at = (second: number) => `2030-01-01T00:00:${String(second).padStart(2, '0')}Z`;
 
@@ -20,9 +21,9 @@ function aPod(exit: object, { name = 'game', metadata = {}, annotations = {}, co
   } as unknown as Pod;
 }
 
-const updatedAt = (second: number) => ({
+const updatedAt = (second: number, annotation = IN_PLACE_STATE_ANNOTATION) => ({
   annotations: {
-    [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
+    [annotation]: JSON.stringify({
       revision: 'r2',
       updateTimestamp: at(second),
       lastContainerStatuses: { game: { containerID: 'old' } },
@@ -46,6 +47,18 @@ test.each([
   ['an exit before the pod was deleted', aPod({}, deletedAt(21)), true],
   ['the process that an update stopped', aPod({ containerID: 'old' }, updatedAt(15)), false],
   ['that process, if it started in the same second', aPod({ containerID: 'old' }, updatedAt(10)), false],
+  [
+    'the process that a hot patch stopped',
+    aPod({ containerID: 'old' }, updatedAt(15, HOT_PATCH_STATE_ANNOTATION)),
+    false,
+  ],
+  [
+    'one that outlasted it',
+    aPod({ containerID: 'old', finishedAt: '2030-01-01T00:05:00Z' }, updatedAt(15, HOT_PATCH_STATE_ANNOTATION)),
+    true,
+  ],
+  ['an exit before a resize', aPod({}, { annotations: { [RELABELED_ANNOTATION]: at(25) } }), false],
+  ['an exit after it', aPod({}, { annotations: { [RELABELED_ANNOTATION]: at(15) } }), true],
   ['the end of a match', aPod({ exitCode: 0 }), false],
   ['an injected sidecar', aPod({}, { name: 'proxy' }), false],
   ['a reboot of the node', aPod({ exitCode: 255, reason: 'Unknown' }), false],

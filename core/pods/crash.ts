@@ -1,7 +1,10 @@
 /** Finds the exits of a pod's containers that its current revision has to answer for. */
+
 import type { ContainerState, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { runningContainers } from './containers.ts';
+import { runningContainers, terminationGraceSecondsOf } from './containers.ts';
+import { KUBELET_MARGIN_MS } from './in-place/completion.ts';
+import { getRelabeledAtMs } from './in-place/running-since.ts';
 import { imagePatchOf } from './in-place/state.ts';
 import { getMoveMark } from './marks.ts';
 import { ownSpecOf } from './own-containers.ts';
@@ -22,8 +25,12 @@ export const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(p
 export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStatus): ContainerState['terminated'] {
   const exit = state?.terminated ?? lastState?.terminated;
   const patch = imagePatchOf(pod);
-  if (exit === undefined || patch === undefined) return exit;
-  const replaced = patch.isHot ? undefined : patch.lastContainerStatuses[name];
+  if (exit === undefined || parseTimestampMs(exit.finishedAt) <= getRelabeledAtMs(pod)) return undefined;
+  if (patch === undefined) return exit;
+  // A standard kubelet restarts a hot-patched container. One that outlasts its grace period has been patched.
+  const stopMs = 1000 * terminationGraceSecondsOf(pod.spec) + KUBELET_MARGIN_MS;
+  const hasKeptRunning = patch.isHot && parseTimestampMs(exit.finishedAt) > updatedAtMs(pod) + stopMs;
+  const replaced = hasKeptRunning ? undefined : patch.lastContainerStatuses[name];
   const sinceUpdateMs = parseTimestampMs(replaced ? exit.startedAt : exit.finishedAt) - updatedAtMs(pod);
   // Timestamps are whole seconds, and the new container can start in that of the patch.
   const isNewContainer = replaced?.containerID !== undefined && exit.containerID !== replaced.containerID;

@@ -60,14 +60,15 @@ export function enterPart(state: RolloutState, stepIndex: number, part: StepPart
   delete state.pause;
   delete state.hook;
   delete state.evidence;
+  delete state.beforeEdit;
   if (part === 'partition') delete state.isInterrupted;
 }
 
 /** Moves to the next part of this step, or to the next step. */
 export function leavePart(state: RolloutState, nowMs: number): void {
-  const next = NEXT_PART[state.part];
+  const next = state.beforeEdit ? 'partition' : NEXT_PART[state.part];
   if (next) enterPart(state, state.stepIndex, next, nowMs);
-  else if (state.part === 'pause' && hasCheck(state) && !isVersion11(state)) beginCheck(state, state.stepIndex, nowMs);
+  else if (state.part === 'pause' && hasCheck(state) && !isVersion11(state)) beginCheck(state, nowMs);
   else enterPart(state, state.stepIndex + 1, 'partition', nowMs);
 }
 
@@ -90,6 +91,7 @@ export function pauseEntry(state: RolloutState): string {
 /** Returns true if the current part was complete and the rollout moved on. */
 function passPart(state: RolloutState, nowMs: number): boolean {
   const step = currentStep(state);
+  if (state.beforeEdit) return false;
   if (!step) return finish(state, nowMs);
   if (state.isInterrupted && state.part !== 'hook')
     return repeatStep(state, 'the canary lost its pods or its route', nowMs);
@@ -97,7 +99,7 @@ function passPart(state: RolloutState, nowMs: number): boolean {
   if (state.allowance.isTimed && state.blocked?.reason === 'CanaryLost')
     return repeatStep(state, 'the canary lost its pods', nowMs);
   if (!isPartDone(state, step, nowMs)) return false;
-  if (state.part === 'pause' && isVersion11(state) && hasCheck(state)) beginCheck(state, state.stepIndex, nowMs);
+  if (state.part === 'pause' && isVersion11(state) && hasCheck(state)) beginCheck(state, nowMs);
   else leavePart(state, nowMs);
   return true;
 }
@@ -106,8 +108,8 @@ function passPart(state: RolloutState, nowMs: number): boolean {
  * The check waits for a new `reached`, because the canary may have become unavailable since the last. That also keeps a
  * timer or a hook's result from overtaking `interrupted`, which the planner sends first.
  */
-export function beginCheck(state: RolloutState, stepIndex: number, nowMs: number): void {
-  enterPart(state, stepIndex, 'check', nowMs);
+export function beginCheck(state: RolloutState, nowMs: number): void {
+  enterPart(state, state.stepIndex, 'check', nowMs);
   if (state.allowance.traffic || state.reached?.atMs !== nowMs) resetReached(state, nowMs);
 }
 

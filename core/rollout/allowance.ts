@@ -39,6 +39,16 @@ export const partitionAt = ({ partition, canaryPods }: PodSplit, replicas: numbe
 export const keepsAllOld = ({ partition, canaryPods }: PodSplit): boolean =>
   partition === ALL_OLD && canaryPods === undefined;
 
+/** False only if the canary is sure to get no more pods and requests. Counts and percentages cannot be compared. */
+export function mayGrow(before: Allowance, after: Allowance): boolean {
+  if (before.traffic) return (after.traffic?.weight ?? Number.POSITIVE_INFINITY) > before.traffic.weight;
+  if (keepsAllOld(after)) return after.traffic !== undefined;
+  if ((before.canaryPods ?? after.canaryPods) !== undefined)
+    return (after.canaryPods ?? Number.POSITIVE_INFINITY) > (before.canaryPods ?? 0);
+  const [from, to] = [before, after].map(({ partition }) => Number.parseInt(String(partition), 10));
+  return typeof before.partition !== typeof after.partition || !(to! >= from!);
+}
+
 /** False while every pod is meant to be old. */
 export const needsCanary = ({ allowance }: RolloutState): boolean =>
   !keepsAllOld(allowance) || allowance.traffic !== undefined;
@@ -51,6 +61,8 @@ export function allowanceOf(state: RolloutState): Allowance {
   // In a return, a partition would make a scale-in keep the pods of the abandoned revision.
   if (isWaiting && !state.release?.isWithdrawn)
     return { revision: state.toRevision, partition: isMemberReturn(state) ? 0 : ALL_OLD, paused: true };
+  if (state.beforeEdit)
+    return { revision: state.toRevision, ...state.beforeEdit, paused: isWaiting || isPaused(state) };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const split = isUnlimited ? { partition: 0 } : effectiveSplit(state.steps, state.stepIndex);
   const traffic = isUnlimited ? undefined : effectiveTraffic(state.steps, state.stepIndex);

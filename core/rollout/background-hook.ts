@@ -10,6 +10,7 @@ import {
   currentStep,
   isAwaitingAdmission,
   isHalted,
+  isPastSteps,
   isVersion11,
   type RolloutState,
   skipsSteps,
@@ -63,10 +64,7 @@ export function isBackgroundRunDue(state: RolloutState): boolean {
 
 /** Only the background hook keeps the rollout from completing. */
 export const isReadyToComplete = (state: RolloutState): boolean =>
-  currentStep(state) === undefined &&
-  state.reached?.partition === 0 &&
-  !isHalted(state) &&
-  !isAwaitingConfirmation(state);
+  isPastSteps(state) && state.reached?.partition === 0 && !isHalted(state) && !isAwaitingConfirmation(state);
 
 /** The `finished` signal can be late or lost, so the HookRun is also read at each step. */
 export function isBackgroundCheckDue(state: RolloutState): boolean {

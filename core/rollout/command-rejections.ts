@@ -1,7 +1,15 @@
 /** Decides whether a user command is valid in the rollout's current state. */
 import { isBackgroundHookOpen } from './background-hook.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isAwaitingAdmission, isoSeconds, isPaused, isVersion11, type RolloutState } from './state.ts';
+import {
+  currentStep,
+  isAwaitingAdmission,
+  isoSeconds,
+  isPastSteps,
+  isPaused,
+  isVersion11,
+  type RolloutState,
+} from './state.ts';
 import { kindOf, targetOf } from './target.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout, phaseOf } from './view.ts';
@@ -82,7 +90,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   abort: () => undefined,
   promote: (state) => {
     if (isAwaitingAdmission(state)) return `The steps have not begun. ${describeRollout(state)}`;
-    if (currentStep(state) || isBackgroundHookOpen(state)) return undefined;
+    if (!isPastSteps(state) || isBackgroundHookOpen(state)) return undefined;
     return `No steps remain. ${describeRollout(state)}`;
   },
 };

@@ -13,7 +13,7 @@ import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
-import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, currentStep, isMemberReturn, isVersion11, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, CRASH_ENTRY, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout } from './view.ts';
@@ -105,8 +105,9 @@ function skip(draft: RolloutState, message: CommandInput, nowMs: number): string
     return `Going on without release/${draft.release?.name}`;
   }
   if (message.pod !== undefined || draft.part === 'partition') return forward(draft, 'skip', message);
-  // The user means the hook that failed, not the step's hook, which has not started.
-  if (isHookWaitingForPods(draft) && hasFailedLifecycleHook(draft)) return forward(draft, 'skip', message);
+  // The user means the hook that failed, not the step's hook or check, which waits for that pod.
+  const waitsForPods = isHookWaitingForPods(draft) || (draft.part === 'check' && !isVersion11(draft));
+  if (waitsForPods && hasFailedLifecycleHook(draft)) return forward(draft, 'skip', message);
   const step = draft.stepIndex;
   const part = draft.part;
   if (draft.pause) closeEntry(draft, pauseEntry(draft), 'skipped', nowMs, message);
@@ -142,6 +143,7 @@ function retryAfterCrash(draft: RolloutState, { endedAtMs }: Crash, message: Com
   draft.retriedCrashAtMs = Math.max(endedAtMs, nowMs - TIMESTAMP_RESOLUTION_MS);
   closeEntry(draft, CRASH_ENTRY, 'retried', nowMs, message);
   delete draft.crash;
+  if (draft.beforeEdit) return 'Checking the canary again';
   if (draft.hook) closeEntry(draft, hookEntry(draft, draft.hook.attempt), 'superseded', nowMs);
   dropHook(draft);
   repeatStep(draft, 'it was retried after a crash', nowMs);

@@ -8,7 +8,7 @@ import { type EvidenceRequest, evidenceKeyOf, needsEvidence } from './evidence.t
 import { abortRollout } from './exit-steps.ts';
 import type { Crashed, Evidence } from './messages.ts';
 import { addNote, noteHookResult } from './notes.ts';
-import { copyState, currentStep, type RolloutState } from './state.ts';
+import { copyState, isPastSteps, type RolloutState } from './state.ts';
 import { CRASH_ENTRY, openEntry } from './step-log.ts';
 
 export const applyEvidenceRequested = (state: RolloutState): RolloutState => ({
@@ -55,7 +55,7 @@ export function applyCrashed(state: RolloutState, { revision, ...crash }: Crashe
 
 function recordCrash(draft: RolloutState, { message, endedAtMs }: Crash, nowMs: number): void {
   const { crash, aborted, closed, ignoresCrashes, movesSinceMs = 0, retriedCrashAtMs = 0 } = draft;
-  if (crash || aborted || closed || ignoresCrashes || currentStep(draft) === undefined) return;
+  if (crash || aborted || closed || ignoresCrashes || isPastSteps(draft)) return;
   if (endedAtMs <= Math.max(movesSinceMs - TIMESTAMP_RESOLUTION_MS, retriedCrashAtMs)) return;
   const because = message.slice(0, 500);
   const by = findAbortSetting(draft);

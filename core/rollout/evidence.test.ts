@@ -33,11 +33,34 @@ describe('a background hook whose latest measurement has not succeeded', () => {
   test.each([
     ['a larger step', (rollout: RolloutScenario) => rollout.advanceTime(45)],
     ['a resume', (rollout: RolloutScenario) => rollout.send('resume')],
-    ['an edit that removes the pause', (rollout: RolloutScenario) => rollout.edit(STEPS.slice(0, 1))],
+    ['an edit that removes the last steps', (rollout: RolloutScenario) => rollout.edit(STEPS.slice(0, 1))],
+    ['an edit that removes the pause', (rollout: RolloutScenario) => rollout.edit([STEPS[0]!, { canaryPods: '100%' }])],
+    ['an edit that removes all steps', (rollout: RolloutScenario) => rollout.edit([])],
+    ['an edit of the first step', (rollout: RolloutScenario) => rollout.edit([{ canaryPods: 9 }, STEPS[1]!])],
+    [
+      'a retry after such an edit and a crash',
+      (rollout: RolloutScenario) =>
+        rollout.revise({ safeguards: measured().safeguards }).edit([]).crash().send('retry'),
+    ],
   ])('is not passed by %s', (_, act) => {
     const rollout = failingOnce([...STEPS, { canaryPods: '100%' }]);
     act(rollout);
     expect([rollout.state.part, rollout.allowance?.canaryPods]).toEqual(['check', 1]);
+    rollout.readEvidence = () => ({});
+    expect(rollout.advanceTime(60).allowance?.canaryPods).not.toBe(1);
+  });
+
+  test.each([
+    [{ canaryPods: 5 }, { canaryPods: 2 }, { canaryPods: 2 }],
+    [{ canaryPods: '50%' }, { canaryPods: '10%' }, { partition: '90%' }],
+    [{ weight: 50 }, { weight: 5 }, { traffic: { weight: 5 } }],
+  ])('does not delay an edit from %j to %j', (before, after, allowance) => {
+    expect(failingOnce([before, STEPS[1]!]).edit([after, STEPS[1]!]).allowance).toMatchObject(allowance);
+  });
+
+  test('is not passed by a skip for the failed hook of a pod', () => {
+    const rollout = failingOnce().advanceTime(45).block('GateFailed');
+    expect([rollout.send('skip'), rollout.state.part]).toEqual([expect.stringMatching(/^Forwarded/), 'check']);
   });
 
   test.each(['skip', 'promote'] as const)('is passed by %s', (command) => {

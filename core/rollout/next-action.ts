@@ -1,7 +1,7 @@
 /** Derives from the state the next action that the rollout workflow has to perform. */
 
 import { quote } from '../audit/text.ts';
-import { findSplitStep } from './allowance.ts';
+import { findSplitStep, needsCanary } from './allowance.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
 import { type EvidenceRequest, findNextRead } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
@@ -16,7 +16,14 @@ export type RolloutAction =
   | { act: 'allow'; sequence: number; allowance: Allowance; view: RolloutView }
   | { act: 'forward'; verb: 'retry' | 'skip'; message: CommandInput }
   | { act: 'cancel-hook-run'; hookRun: string }
-  | { act: 'create-hook-run'; stepIndex: number; attempt: number; stepsHash: string; template: string }
+  | {
+      act: 'create-hook-run';
+      stepIndex: number;
+      attempt: number;
+      stepsHash: string;
+      template: string;
+      isBeforeCanary: boolean;
+    }
   | { act: 'create-background-run'; attempt: number; hook: BackgroundHook }
   | { act: 'check-background-run'; hookRun: string; isFinal: boolean }
   | { act: 'read-evidence'; request: EvidenceRequest }
@@ -66,7 +73,14 @@ function createHookRunAction(state: RolloutState): RolloutAction | undefined {
   if (state.hook?.status !== 'wanted' || isPausedOutsideStep(state) || template === undefined) return undefined;
   if (isHookWaitingForPods(state)) return undefined;
   const { stepIndex, stepsHash } = state;
-  return { act: 'create-hook-run', stepIndex, attempt: state.hook.attempt, stepsHash, template };
+  return {
+    act: 'create-hook-run',
+    stepIndex,
+    attempt: state.hook.attempt,
+    stepsHash,
+    template,
+    isBeforeCanary: !needsCanary(state),
+  };
 }
 
 function evidenceAction(state: RolloutState, nowMs: number): RolloutAction {

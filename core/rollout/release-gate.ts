@@ -10,10 +10,10 @@ import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { rolloutCommand } from './command-text.ts';
 import { addNote } from './notes.ts';
 import {
-  currentStep,
   isAwaitingAdmission,
   isMemberReturn,
   isoSeconds,
+  isPastSteps,
   type RolloutStart,
   type RolloutState,
 } from './state.ts';
@@ -107,7 +107,7 @@ export const isAwaitingConfirmation = (state: RolloutState): boolean =>
   state.release?.gate === 'Admitted' &&
   !isMemberReturn(state) &&
   !state.aborted &&
-  !currentStep(state) &&
+  isPastSteps(state) &&
   state.reached?.partition === 0;
 
 export const isAtGate = (state: RolloutState): boolean =>

@@ -52,7 +52,8 @@ function findPrevious(history: StableHistory, target: string): number {
   return previous.findIndex((name) => isSameVersion(history, name, target));
 }
 
-function isSameVersion({ templates, isEqual }: StableHistory, ...names: [string, string]): boolean {
+/** Whether the revisions differ at most in a restart. */
+export function isSameVersion({ templates, isEqual }: StableHistory, ...names: [string, string]): boolean {
   const [left, right] = names.map((name) => templates.get(name));
   return left !== undefined && right !== undefined && isEqual(withoutRestart(left), withoutRestart(right));
 }

@@ -5,8 +5,9 @@
 
 import { quote } from '../audit/text.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { withoutUndefined } from '../util/plain-json.ts';
 import { advance, beginCheck, enterPart } from './advance.ts';
-import { scheduleAllowSignal } from './allowance.ts';
+import { allowanceOf, mayGrow, needsCanary, scheduleAllowSignal } from './allowance.ts';
 import { resetBackgroundHook } from './background-hook.ts';
 import { findResumeFailure } from './command-rejections.ts';
 import { resumeToken } from './command-text.ts';
@@ -16,7 +17,7 @@ import type { Revise } from './messages.ts';
 import { addNote } from './notes.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { followReleaseLabel } from './release-gate.ts';
-import { copyState, currentStep, isVersion11, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, isVersion11, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { targetOf } from './target.ts';
 import type { Safeguards, Step } from './types.ts';
@@ -88,12 +89,16 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, 
   const next = stepIndex < steps.length ? `at step ${stepIndex}` : 'with the remaining pods';
   addNote(draft, `the steps were edited, and the rollout goes on ${next}`);
   if (!isSameStep && !draft.aborted) abandonStep(draft, nowMs);
-  // Removing the remaining steps must not let the canary pass unchecked.
-  const isCutShort = currentStep(draft) !== undefined && stepIndex === steps.length && stepIndex > 0;
+  const { partition, canaryPods, traffic } = draft.allowance;
+  const isJudging = draft.part !== 'partition' && needsCanary(draft) && !isVersion11(draft);
   draft.steps = steps;
   if (draft.aborted) draft.stepIndex = stepIndex;
-  else if (isCutShort && !isVersion11(draft)) beginCheck(draft, stepIndex - 1, nowMs);
-  else if (!isSameStep) enterPart(draft, stepIndex, 'partition', nowMs);
+  if (draft.aborted || isSameStep) return;
+  enterPart(draft, stepIndex, 'partition', nowMs);
+  // Deleting a pause must not let the canary grow unchecked.
+  if (!isJudging || !mayGrow(draft.allowance, allowanceOf(draft))) return;
+  beginCheck(draft, nowMs);
+  draft.beforeEdit = withoutUndefined({ partition, canaryPods, traffic });
 }
 
 /** Returns Infinity for equal lists. */

@@ -169,6 +169,8 @@ export interface RolloutState {
   /** The last read of the evidence, if it did not let the rollout go on. */
   evidence?: { key: string; readAtMs: number; missing?: string };
   isReadingEvidence?: true;
+  /** The steps were edited, and the canary keeps this size until a check lets the current step begin. */
+  beforeEdit?: Pick<Allowance, 'partition' | 'canaryPods' | 'traffic'>;
   /** A canary pod crashed at `endedAtMs`, and the rollout has waited for the user since `atMs`. */
   crash?: Crash & { atMs: number };
   /** Crashes up to this time have been followed by `retry`. */
@@ -206,6 +208,8 @@ export const copyState = (state: RolloutState): RolloutState => JSON.parse(JSON.
 
 /** Undefined once all steps are done. */
 export const currentStep = (state: RolloutState): Step | undefined => state.steps[state.stepIndex];
+
+export const isPastSteps = (state: RolloutState): boolean => !(currentStep(state) ?? state.beforeEdit);
 
 export const skipsSteps = (state: Pick<RolloutState, 'rolledBack' | 'skipReason'>): boolean =>
   state.rolledBack || state.skipReason !== undefined;

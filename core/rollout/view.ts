@@ -172,6 +172,7 @@ function describeWait(state: RolloutState): string {
   const missing = needsEvidence(state) ? state.evidence?.missing : undefined;
   if (missing !== undefined)
     return `${stepLabel(state)} is waiting for background hook ${state.safeguards?.backgroundHook?.templateName}: ${missing}`;
+  if (state.beforeEdit) return `The edited steps go on once the pods at ${state.toRevision} are available and checked`;
   if (!step) return describeFinalUpdate(state);
   const at = `Step ${state.stepIndex}`;
   if (isHookWaitingForPods(state))

@@ -133,7 +133,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await web.hasPods('web:1', 'web:2', 'web:2');
     expect(await web.send('get')).toMatch(/The final update is paused because background hook/);
     await web.hasPods('web:1', 'web:2', 'web:2');
-    await web.send('resume');
+    await web.send('skip');
     await web.isDone();
   });
 
@@ -247,3 +247,14 @@ test.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as const)(
     expect(receiver.requests.map(({ body }) => body)).toEqual([updated.map(({ metadata }) => metadata.name).join('|')]);
   },
 );
+
+test('a hook before the first canary step measures the last minutes, and waits for no pod', async () => {
+  const receiver = await startReceiver();
+  const provider = { web: { url: `${receiver.url}?window={{ args.Window }}`, expectedStatuses: [200] } };
+  const spec = { metrics: [{ name: 'before', provider }] };
+  await operator.apply({ ...errorRateTemplate(operator.stack), metadata: { name: 'before' }, spec });
+  const web = await create('GameDeployment', 'before', { steps: [{ hook: { templateName: 'before' } }, ...PAUSE] });
+  await web.setImage('web:2');
+  await web.reports('PausedByCanaryPauseStep');
+  expect(JSON.stringify(receiver.requests)).toContain('window=300s');
+});

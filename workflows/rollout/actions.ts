@@ -105,11 +105,13 @@ const hookRequest = (
 
 /** Does not wait for the activity, so that the rollout handles commands while the API server is unavailable. */
 export function createHookRun(context: RolloutContext, args: RolloutArgs, action: ActionOf<'create-hook-run'>): void {
-  const { stepIndex, attempt, stepsHash, template } = action;
+  const { stepIndex, attempt, stepsHash, template, isBeforeCanary } = action;
   context.state = applyHookRequested(context.state);
   const summary = `step ${stepIndex}: hook ${template}, attempt ${attempt}`;
   void activities.createStepHookRun
-    .executeWithOptions({ ...OPTIONS, summary }, [{ ...hookRequest(context, args, attempt), stepIndex, stepsHash }])
+    .executeWithOptions({ ...OPTIONS, summary }, [
+      { ...hookRequest(context, args, attempt), stepIndex, stepsHash, isBeforeCanary },
+    ])
     .catch((error: unknown) => ({ blocked: 'HookRunNotCreated', message: rootCauseMessage(error) }))
     .then((result) => {
       context.state = applyHookRun(context.state, { stepIndex, attempt }, result, Date.now());

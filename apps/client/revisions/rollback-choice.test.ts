@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { RESTARTED_AT } from '../../../core/pods/in-place/diff.ts';
 import type { RolloutResult } from '../../../core/rollout/types.ts';
 import { aHistory, aMidRolloutHistory, templateOf } from '../../../test/support/fixtures/revision-history.ts';
 import type { History } from './history.ts';
@@ -27,6 +28,13 @@ describe('rollback target', () => {
     expect(describeRollback(history, target).join(' ')).toMatch(/without steps.*the newer pods are removed/);
   });
 
+  test('is not the revision before a restart, which has the same images', () => {
+    const history = aHistory({ status: { previousRevisions: ['lobby-b', 'lobby-a'] } });
+    const metadata = { ...templateOf('game:3').metadata, annotations: { [RESTARTED_AT]: 'yesterday' } };
+    history.entries[1]!.template = { ...templateOf('game:3', { hostNetwork: true }), metadata };
+    expect(chosen(history)).toBe(1);
+  });
+
   test.each(['2', 'lobby-b'])('is the requested revision: %s', (wanted) => {
     expect(chosen(aHistory(), wanted)).toBe(2);
   });
@@ -35,9 +43,11 @@ describe('rollback target', () => {
 describe('a second rollback', () => {
   const toFirst = { template: templateOf('game:1') };
 
-  test('is refused while the first is under way or aborted', () => {
+  test('is refused while the first is under way, and names retry if that is aborted', () => {
     const status = { currentRevision: 'lobby-b', updateRevision: 'lobby-a', previousRevisions: ['lobby-a'] };
     expect(() => chosen(aHistory({ spec: toFirst, status }))).toThrow('is already rolling back to revision 1');
+    const conditions = [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] as never;
+    expect(() => chosen(aHistory({ spec: toFirst, status: { ...status, conditions } }))).toThrow('retry continues it');
   });
 
   test('does not go to the revision that the first has left', () => {

@@ -9,7 +9,7 @@ import { diffRevisions, type RevisionDiff, resizeOf } from '../../../core/pods/i
 import { equalTemplates } from '../../../core/pods/normalize-template.ts';
 import { isAborted } from '../../../core/reasons.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
-import { findSkipReason, previousAfter, type StableHistory } from '../../../core/rollout/skip-steps.ts';
+import { findSkipReason, isSameVersion, previousAfter, type StableHistory } from '../../../core/rollout/skip-steps.ts';
 import { stepsOf } from '../../../core/rollout/steps-hash.ts';
 import { isSuspended } from '../../../core/suspension.ts';
 import { SUSPEND_ANNOTATION } from '../../../core/well-known-keys.ts';
@@ -61,11 +61,18 @@ function getDefaultTarget(history: History): HistoryEntry {
   if (open !== undefined)
     throw new OperationError(
       'AlreadyRollingBack',
-      `${name} is already rolling back to revision ${formatHistoryEntry(history, open)}`,
+      isAborted(workload.status) && open !== stable
+        ? `the rollback of ${name} to revision ${formatHistoryEntry(history, open)} was aborted, and retry continues it`
+        : `${name} is already rolling back to revision ${formatHistoryEntry(history, open)}`,
     );
   const isOther = (entry: HistoryEntry): boolean => !matchesSpec(history, entry) && !findUnusable(entry.template);
   if (stable !== undefined && isOther(stable)) return stable;
-  const earlier = entries.filter((entry) => entry.terminating === undefined && isOther(entry));
+  // The revision before a restart has the same images.
+  const versions = toStableHistory(history);
+  const earlier = entries.filter(
+    (entry) =>
+      entry.terminating === undefined && isOther(entry) && !isSameVersion(versions, versions.stable, entry.name),
+  );
   // Without a record, as from another controller, a newer revision than the stable one may have been rolled back.
   const older = earlier.filter(({ createdAt }) => !(stable && createdAt > stable.createdAt));
   const previous = workload.status?.previousRevisions?.flatMap((each) => earlier.filter(({ name }) => name === each));

@@ -11,6 +11,9 @@ import { type ImagePatch, imagePatchOf } from './state.ts';
 /** When the pod last got a revision that changed only its metadata or resources. Its status does not show that. */
 export const RELABELED_ANNOTATION = 'holdfast.dev/relabeled-at';
 
+export const getRelabeledAtMs = ({ metadata }: Pod): number =>
+  parseTimestampMs(metadata.annotations?.[RELABELED_ANNOTATION]) || 0;
+
 /** Kubernetes rounds times down to seconds, and the node has its own clock. */
 const CLOCK_MARGIN_MS = 2_000;
 /** Nothing reports when a process that keeps running has loaded its new files. */
@@ -19,7 +22,7 @@ const RELOAD_MARGIN_MS = 30_000;
 /** A pod that is not Ready counts too, because its errors may be the reason. */
 export function toCanaryPod(pod: Pod, runCreatedAtMs: number, nowMs: number): CanaryPod {
   const patch = imagePatchOf(pod);
-  const relabeledAtMs = parseTimestampMs(pod.metadata.annotations?.[RELABELED_ANNOTATION]) || 0;
+  const relabeledAtMs = getRelabeledAtMs(pod);
   const starts = [...(listStartsMs(pod) ?? [Infinity]), relabeledAtMs, patch ? findPatchedAtMs(pod, patch, nowMs) : 0];
   const startMs = isInBcsGracePeriod(pod) ? Infinity : Math.max(...starts);
   const isReloaded = patch && (patch.isHot || patch.reloads || LOADER_CONTAINER in patch.lastContainerStatuses);
