@@ -15,7 +15,11 @@ import { claimObjects } from './manifests/claim-policy.ts';
 import { commandPolicyObjects } from './manifests/command-policy.ts';
 import { CONFINED } from './manifests/confined.ts';
 import { deleteProtectionObjects } from './manifests/delete-protection.ts';
-import { replicaSetPolicyObjects, warningPolicyObjects } from './manifests/deployment-policies.ts';
+import {
+  keepStepsPolicyObjects,
+  replicaSetPolicyObjects,
+  warningPolicyObjects,
+} from './manifests/deployment-policies.ts';
 import { DEPLOYMENT_RULES } from './manifests/deployments.ts';
 import { hostPortPolicyObjects } from './manifests/host-port-policy.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from './manifests/node-agent.ts';
@@ -76,7 +80,8 @@ const chartBaselinePolicies = baselinePolicyObjects().map(keep);
 
 /** Opted-in Deployments outlive the release. Without the first policy, the native controller would roll out their open canaries. */
 const chartDeploymentPolicies = {
-  objects: [...replicaSetPolicyObjects().map(keep), ...warningPolicyObjects()],
+  optIn: [...replicaSetPolicyObjects().map(keep), ...warningPolicyObjects()],
+  bothModes: keepStepsPolicyObjects(),
 };
 
 /** templates/vm.yaml picks one, and replaces each image with the value that it names. */

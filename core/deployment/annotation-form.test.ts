@@ -160,8 +160,18 @@ describe('a rollout', () => {
     ).toBe(sizes);
   });
 
-  it('recreates without steps, also with an invalid annotation', () => {
-    expect(optedIn([10], RECREATE, { steps: 1 }).run().setImage(2).trace()).toEqual(['0', '0/10']);
+  it('replaces no pod of a Deployment that has Recreate, and starts the steps once it has RollingUpdate', () => {
+    const cluster = canary(RECREATE).settle();
+    expect([cluster.sizes, held(cluster)]).toEqual(['10', ['stable']]);
+    expect(cluster.condition('Stalled')?.message).toContain('needs spec.strategy.type: RollingUpdate');
+    Object.assign(cluster.deployment.spec, rolling(1, 0));
+    expect(cluster.allow('80%').settle().sizes).toBe('8/2');
+  });
+
+  it('keeps an abort when the strategy becomes Recreate', () => {
+    const cluster = canary().allow('80%').settle().allow(0, ABORTED).settle();
+    Object.assign(cluster.deployment.spec, RECREATE);
+    expect(cluster.settle().sizes).toBe('10/0');
   });
 
   it.each(seeds(200))('grows no aborted or abandoned revision, seed %i', (seed) => {

@@ -9,7 +9,7 @@ import { isControlledBy } from '../util/ownership.ts';
 import type { BaseSnapshot, Revisions } from './base-snapshot.ts';
 import { resolveBudget } from './budget.ts';
 import { conditionsOf } from './conditions.ts';
-import { hasCanaryAnnotation, isPausedByUser, isRecreate } from './forms.ts';
+import { hasCanaryAnnotation, isPausedByUser } from './forms.ts';
 import { findBypass, POLICY_BYPASSED, POLICY_MISSING } from './held.ts';
 import { buildReplicaSet } from './new-replica-set.ts';
 import { findPausedForm } from './old-formats.ts';
@@ -139,11 +139,9 @@ function readRollout(revisions: Revisions): Pick<Snapshot, 'record' | 'isRecordN
   };
 }
 
-function readRevisions(given: DeploymentInput): Revisions {
-  const { deployment } = given;
-  const usesLabels = given.mode === 'opt-in' && hasCanaryAnnotation(deployment);
-  // Recreate never runs two revisions at once, so it has no canary. Holdfast still has to create the new ReplicaSet.
-  const input = usesLabels && isRecreate(deployment) ? { ...given, settings: undefined } : given;
+function readRevisions(input: DeploymentInput): Revisions {
+  const { deployment } = input;
+  const usesLabels = input.mode === 'opt-in' && hasCanaryAnnotation(deployment);
   const sets = input.replicaSets.filter((set) => isControlledBy(set, deployment.metadata));
   const newSet = findNewReplicaSet(deployment, sets) ?? buildReplicaSet(deployment, sets);
   const oldSets = sets.filter((set) => set !== newSet);

@@ -1,4 +1,4 @@
-/** The admission policies of `--deployments=opt-in`. See docs/adr/0033-hold-back-the-native-controller.md. */
+/** The admission policies of `--deployments`. See docs/adr/0033-hold-back-the-native-controller.md. */
 import { HELD_LABEL, STABLE_VALUES } from '../../core/deployment/held.ts';
 import { DESIRED_ANNOTATION, REVISION_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import { RECORD_CONDITION } from '../../core/deployment/rollout-record.ts';
@@ -14,9 +14,8 @@ export const NATIVE_CONTROLLER_USERS = [
 
 const annotationOf = (object: string, key: string): string => `${object}.?metadata.?annotations[?"${key}"]`;
 const hasAnnotation = (object: string): string => `${annotationOf(object, CANARY_ANNOTATION)}.hasValue()`;
-const isRecreate = (object: string): string => `(${object}.spec.strategy.type == "Recreate")`;
-const isPausedForm = (object: string): string =>
-  `(${hasAnnotation(object)} && ${object}.spec.?paused.orValue(false) && ${isRecreate(object)})`;
+const hasRecreateCanary = (object: string): string =>
+  `(${hasAnnotation(object)} && ${object}.spec.strategy.type == "Recreate")`;
 const hadCondition = (...types: string[]): string =>
   `oldObject.status.?conditions.orValue([]).exists(each, each.type in ${JSON.stringify(types)})`;
 
@@ -74,6 +73,40 @@ export const replicaSetPolicyObjects = (users: string[] = NATIVE_CONTROLLER_USER
     ],
   });
 
+const REMOVES_ANNOTATION = `oldObject != null && ${hasAnnotation('oldObject')} && !${hasAnnotation('object')}`;
+
+/** While Holdfast is down, a template that is held back has no record, and shows only in the counts or the generation. */
+const MAY_BE_HELD_BACK = [
+  hadCondition(RECORD_CONDITION),
+  'oldObject.status.?updatedReplicas.orValue(0) < oldObject.status.?replicas.orValue(0)',
+  'oldObject.status.?observedGeneration.orValue(0) < oldObject.metadata.generation',
+].join(' || ');
+
+/** Unlike an annotation, a field manager applies to one request, so it cannot stay behind and allow a later accident. */
+const OPT_OUT_MANAGER = 'holdfast-opt-out';
+const IS_FORCED = `has(request.options.fieldManager) && request.options.fieldManager == "${OPT_OUT_MANAGER}"`;
+
+/** Refuses the edits that would take a canary's steps away. Both modes have it. */
+export const keepStepsPolicyObjects = (): KubernetesObject[] =>
+  policyObjects('holdfast-keep-canary-steps', {
+    matchConstraints: { resourceRules: [matching('deployments', ['CREATE', 'UPDATE'])] },
+    matchConditions: [{ name: 'not-terminating', expression: '!has(object.metadata.deletionTimestamp)' }],
+    validations: [
+      // CEL cannot see the stable ReplicaSet, so a rollback looks like any other new template.
+      refuse(
+        `${REMOVES_ANNOTATION} && (${MAY_BE_HELD_BACK}) && !(${IS_FORCED})`,
+        `metadata.annotations["${CANARY_ANNOTATION}"] cannot be removed while a rollout is pending, open or aborted, because all pods would get the template without steps. ` +
+          'Keep it in the manifest. To go back, run `holdfast rollback deployment/NAME` and `holdfast status deployment/NAME`, and then repeat this change. ' +
+          `To give all pods the current template, run \`kubectl annotate deployment/NAME ${CANARY_ANNOTATION}- --field-manager=${OPT_OUT_MANAGER}\`.`,
+      ),
+      // A Deployment that already has both is Stalled, and must stay editable.
+      refuse(
+        `${hasRecreateCanary('object')} && (oldObject == null || !${hasRecreateCanary('oldObject')})`,
+        `spec.strategy.type cannot be Recreate together with the annotation ${CANARY_ANNOTATION}, because a canary runs two revisions at once. Use RollingUpdate, or remove the annotation.`,
+      ),
+    ],
+  });
+
 /** A Flux Kustomization removes what a field manager named `kubectl*` has added, unless it is told to merge. */
 const IS_UNDONE_BY_FLUX = [
   'object.metadata.?labels[?"kustomize.toolkit.fluxcd.io/name"].hasValue()',
@@ -90,16 +123,12 @@ export const warningPolicyObjects = (): KubernetesObject[] =>
       matchConstraints: { resourceRules: [matching('deployments', ['CREATE', 'UPDATE'])] },
       validations: [
         refuse(
-          `${hasAnnotation('object')} && ${isRecreate('object')} && !${isPausedForm('object')}`,
-          `With spec.strategy.type Recreate, a new template deletes all pods at once, which is an outage, and the steps in ${CANARY_ANNOTATION} do not run. Use the strategy RollingUpdate.`,
-        ),
-        refuse(
-          isPausedForm('object'),
+          `${hasRecreateCanary('object')} && object.spec.?paused.orValue(false)`,
           `Holdfast neither scales nor rolls out a Deployment that has spec.paused, Recreate and the annotation ${CANARY_ANNOTATION}. Its condition Stalled says what to edit.`,
         ),
         refuse(
-          `oldObject != null && ${hasAnnotation('oldObject')} && !${hasAnnotation('object')} && (${hadCondition(RECORD_CONDITION)} || object.spec.template != oldObject.spec.template)`,
-          `This update removes the annotation ${CANARY_ANNOTATION}, so all pods now get the current template without steps, also if its rollout was aborted.`,
+          `${REMOVES_ANNOTATION} && object.spec.template != oldObject.spec.template`,
+          `This update removes the annotation ${CANARY_ANNOTATION}, so all pods get its template without steps.`,
         ),
         refuse(
           `oldObject != null && !${hasAnnotation('oldObject')} && ${hasAnnotation('object')} && ${IS_UNDONE_BY_FLUX}`,

@@ -4,7 +4,7 @@ import type { DeploymentMode } from '../../core/deployment/forms.ts';
 import { API_GROUP, GATEWAY_GROUP, IMAGE_LOADER, REPLICA_SET_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { admissionPolicies, admissionPolicyBindings } from '../../kubernetes/resource-types.ts';
-import { replicaSetPolicyObjects, warningPolicyObjects } from './deployment-policies.ts';
+import { keepStepsPolicyObjects, replicaSetPolicyObjects, warningPolicyObjects } from './deployment-policies.ts';
 import { boundRole, type PolicyRule, rule, WATCH } from './rbac.ts';
 
 const COMMON_RULES: PolicyRule[] = [
@@ -40,4 +40,5 @@ export const DEPLOYMENT_RULES: Record<DeploymentMode, PolicyRule[]> = {
 export const deploymentObjects = (mode: DeploymentMode, nativeUsers?: string[]): KubernetesObject[] => [
   ...boundRole('holdfast-deployments', DEPLOYMENT_RULES[mode]),
   ...(mode === 'opt-in' ? [...replicaSetPolicyObjects(nativeUsers), ...warningPolicyObjects()] : []),
+  ...keepStepsPolicyObjects(),
 ];

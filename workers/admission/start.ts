@@ -128,7 +128,7 @@ export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest):
   const settings = readCanarySettings(deployment);
   if (settings === undefined) return ALLOWED;
   if (typeof settings === 'string') return { allowed: false, message: settings };
-  // A strategy that does not fit is not refused, because a script may change it after the annotation.
+  // An admission policy decides about Recreate, and lets a Deployment that already has it be edited.
   const message = isRecreate(deployment) ? undefined : findSettingsError({ deployment, settings });
   if (message !== undefined) return { allowed: false, message };
   const warning = findBackwardStep('Deployment', settings, deployment.spec.replicas)?.message;

@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest';
-import type { DeploymentMode } from '../../core/deployment/forms.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { aDeployment } from '../../test/support/fixtures/deployments.ts';
 import { warnAboutSpecs } from './spec-warnings.ts';
 
-const RECREATE = { strategy: { type: 'Recreate' } } as const;
 const RISING = 'steps: [{partition: 10%}, {partition: 50%}]';
 const web = (spec = {}, canary?: string): Deployment => aDeployment('web', 'web:1', spec, canary);
 
@@ -17,7 +15,7 @@ function misplaced(spec = {}): Deployment {
 }
 
 /** The reasons of the events for a Deployment that exists as `first` when the replica starts to lead. */
-function reasonsFor(mode: DeploymentMode, first: Deployment | undefined, ...edits: Deployment[]): string[] {
+function reasonsFor(first: Deployment | undefined, ...edits: Deployment[]): string[] {
   const reasons: string[] = [];
   const deployments = new ObjectStore<Deployment>();
   let generation = 0;
@@ -28,7 +26,6 @@ function reasonsFor(mode: DeploymentMode, first: Deployment | undefined, ...edit
   };
   if (first !== undefined) store(first);
   warnAboutSpecs({
-    mode,
     deployments,
     recorder: { record: ({ reason }) => void reasons.push(reason) },
   });
@@ -36,22 +33,17 @@ function reasonsFor(mode: DeploymentMode, first: Deployment | undefined, ...edit
   return reasons;
 }
 
-test.each<[string, DeploymentMode, Deployment, string[]]>([
-  ['RollingUpdate', 'opt-in', web({}, '{}'), []],
-  ['Recreate', 'opt-in', web(RECREATE, '{}'), ['NotOptedIn']],
-  ['Recreate without the annotation', 'opt-in', web(RECREATE), []],
-  ['Recreate and paused', 'opt-in', web({ ...RECREATE, paused: true }, '{}'), []],
-  ['Recreate', 'replace', web(RECREATE, '{}'), []],
-  ['the annotation on the template', 'opt-in', misplaced(), ['MisplacedCanaryAnnotation']],
-  ['the annotation on the template', 'replace', misplaced(), ['MisplacedCanaryAnnotation']],
-  ['rising partitions', 'replace', web({}, RISING), ['RisingPartition']],
-])('%s in %s mode', (_name, mode, deployment, want) => {
-  expect(reasonsFor(mode, undefined, deployment)).toEqual(want);
-  expect(reasonsFor(mode, deployment)).toEqual(want);
+test.each<[string, Deployment, string[]]>([
+  ['a valid annotation', web({}, '{}'), []],
+  ['the annotation on the template', misplaced(), ['MisplacedCanaryAnnotation']],
+  ['rising partitions', web({}, RISING), ['RisingPartition']],
+])('%s', (_name, deployment, want) => {
+  expect(reasonsFor(undefined, deployment)).toEqual(want);
+  expect(reasonsFor(deployment)).toEqual(want);
 });
 
 test('a warning is repeated only if its cause was removed and has returned', () => {
-  expect(reasonsFor('opt-in', misplaced(), misplaced({ replicas: 7 }))).toHaveLength(1);
-  expect(reasonsFor('opt-in', web({}, RISING), web({ replicas: 7 }, RISING))).toHaveLength(1);
-  expect(reasonsFor('opt-in', misplaced(), web(), misplaced())).toHaveLength(2);
+  expect(reasonsFor(misplaced(), misplaced({ replicas: 7 }))).toHaveLength(1);
+  expect(reasonsFor(web({}, RISING), web({ replicas: 7 }, RISING))).toHaveLength(1);
+  expect(reasonsFor(misplaced(), web(), misplaced())).toHaveLength(2);
 });

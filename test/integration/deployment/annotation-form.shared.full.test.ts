@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { outcomeOf } from '../../../core/deployment/replica-sets.ts';
 import { eventually } from '../../support/eventually.ts';
-import { aDeployment, RECREATE, rolling } from '../../support/fixtures/deployments.ts';
+import { aDeployment, rolling } from '../../support/fixtures/deployments.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { PAUSE, STEPS, startCanary } from './canaries.ts';
 import { imageOf, kubectlWithWarnings, observe } from './fixture.ts';
@@ -166,23 +166,6 @@ describe('the annotation form', () => {
     expect((await app.hasCondition('ReplicaFailure', 'FailedCreate')).message).toContain('exceeded quota: two');
   });
 
-  test.concurrent('warns of Recreate at apply, and still rolls it out', async () => {
-    const app = observe(cluster.cluster, 'recreated', cluster.namespace);
-    const apply = (image: string, rollout?: object) =>
-      kubectlWithWarnings(
-        cluster,
-        ['apply', '-f', '-'],
-        aDeployment('recreated', image, { replicas: 2, ...RECREATE }, rollout),
-      );
-    expect(await apply('web:1')).not.toContain('Warning');
-    await app.isDone();
-    for (const image of ['web:2', 'web:3']) {
-      expect(await apply(image, { steps: STEPS })).toMatch(/Warning: .*deletes all pods at once, which is an outage/);
-      await app.hasPods(`${image}=2/2`);
-      await app.isDone();
-    }
-  });
-
   test.concurrent('warns of an annotation on the pod template at apply', async () => {
     const manifest = aDeployment('misplaced', 'web:1', { replicas: 0 });
     manifest.spec.template.metadata!.annotations = { 'holdfast.dev/canary': '{}' };
@@ -202,11 +185,10 @@ describe('the annotation form', () => {
     await app.hasKstatus('Current');
   });
 
-  test.concurrent('opts out during a rollout, with a warning, and leaves nothing behind', async () => {
+  test.concurrent('opts out during a rollout by force, and leaves nothing behind', async () => {
     const app = await start('leaving', { steps: STEPS }, { replicas: 5 });
     await app.hasCondition(...PAUSE);
-    const output = await kubectlWithWarnings(cluster, ['annotate', 'deployment/leaving', 'holdfast.dev/canary-']);
-    expect(output).toContain('also if its rollout was aborted');
+    await cluster.kubectl('annotate', 'deployment/leaving', 'holdfast.dev/canary-', '--field-manager=holdfast-opt-out');
     await app.hasPods('web:2=5/5');
     await app.isDone();
     expect(

@@ -3,10 +3,11 @@
 import { expect, test } from 'vitest';
 import { readResult } from '../../../core/util/run-result.ts';
 import { eventually } from '../../support/eventually.ts';
-import { aDeployment } from '../../support/fixtures/deployments.ts';
+import { aDeployment, RECREATE } from '../../support/fixtures/deployments.ts';
 import type { OperatorFixture } from '../../support/operator.ts';
 import type { SharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
+import { planAll } from '../plan/fixture.ts';
 import { observe } from './fixture.ts';
 
 export const STEPS = [{ partition: '80%' }, { pause: {} }];
@@ -29,6 +30,44 @@ export function testCanaries(cluster: SharedOperator) {
   const start: Start = (name, rollout, spec) => startCanary(cluster, name, rollout, spec);
   testCommands(cluster, start);
   testFailures(cluster, start);
+  testKeptSteps(cluster, start);
+}
+
+function testKeptSteps(cluster: SharedOperator, start: Start) {
+  test.concurrent('refuses to lose the annotation or to switch to Recreate until the rollout has ended', async () => {
+    const app = await start('kept', { steps: STEPS }, { replicas: 2 });
+    const plain = (image: string) => aDeployment('kept', image, { replicas: 2 });
+    const recreate = { spec: { strategy: { type: 'Recreate', rollingUpdate: null } } };
+    await app.hasCondition(...PAUSE);
+    await expect(cluster.exec('kubectl', ['replace', '-f', '-'], plain('web:2'))).rejects.toThrow('cannot be removed');
+    await expect(app.patch(recreate)).rejects.toThrow('cannot be Recreate');
+    const { objects } = await planAll(cluster, { ...plain('web:2'), metadata: { name: 'kept' } });
+    expect(objects[0]?.error).toContain('cannot be removed');
+    if (!IS_FULL) return;
+
+    await expect(cluster.apply(aDeployment('new', 'web:1', RECREATE, {}))).rejects.toThrow('cannot be Recreate');
+    await cluster.holdfast('abort', 'deployment/kept');
+    await app.hasPods('web:1=2/2');
+    for (const image of ['web:2', 'web:3'])
+      await expect(cluster.apply(plain(image))).rejects.toThrow('cannot be removed');
+    await cluster.kubectl('rollout', 'undo', 'deployment/kept');
+    await cluster.holdfast('status', 'deployment/kept');
+    await cluster.apply(plain('web:1'));
+    await app.patch(recreate);
+    await app.hasPods('web:1=2/2');
+    const optIn = cluster.kubectl('annotate', 'deployment/kept', 'holdfast.dev/canary={}');
+    await expect(optIn).rejects.toThrow('cannot be Recreate');
+  });
+
+  if (IS_FULL)
+    test.concurrent('lets a Deployment with an open rollout be deleted and finalized', async () => {
+      const app = await start('finalized', { steps: STEPS }, { replicas: 2 });
+      await app.hasCondition(...PAUSE);
+      await app.patch({ metadata: { finalizers: ['example.com/keep'] } });
+      await cluster.kubectl('delete', 'deployment/finalized', '--wait=false');
+      await app.patch({ metadata: { finalizers: null, annotations: null } });
+      await expect(cluster.kubectl('get', 'deployment/finalized')).rejects.toThrow('NotFound');
+    });
 }
 
 function testCommands(cluster: SharedOperator, start: Start) {

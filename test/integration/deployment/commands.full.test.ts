@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { eventually } from '../../support/eventually.ts';
-import { aDeployment, PAUSED_FORM, rolling } from '../../support/fixtures/deployments.ts';
+import { aDeployment, PAUSED_FORM, RECREATE, rolling } from '../../support/fixtures/deployments.ts';
 import { observe, useDeployments } from './fixture.ts';
 
 const CANARY = { steps: [{ partition: '50%' }, { pause: {} }] };
@@ -24,6 +24,20 @@ describe('commands for Deployments', () => {
     writeFileSync(join(chart, 'Chart.yaml'), JSON.stringify({ apiVersion: 'v2', name, version: '1.0.0' }));
     writeFileSync(join(chart, 'templates', 'workload.yaml'), JSON.stringify(object));
     return cluster.helm(['upgrade', '--install', name, chart]);
+  }
+
+  /** Stores what the policy refuses today, as an earlier release would have. */
+  async function beforePolicy(store: () => Promise<unknown>) {
+    const probe = manifest('probe', 'web:1', PAUSED_FORM);
+    const setAction = async (action: string, outcome: RegExp) => {
+      const patch = JSON.stringify({ spec: { validationActions: [action] } });
+      await cluster.kubectl('patch', 'validatingadmissionpolicybinding/holdfast-keep-canary-steps', '-p', patch);
+      const tryProbe = () => cluster.exec('kubectl', ['create', '--dry-run=server', '-f', '-'], probe).catch(String);
+      await expect.poll(tryProbe).toMatch(outcome);
+    };
+    await setAction('Audit', /probe created/);
+    await store();
+    await setAction('Deny', /cannot be Recreate/);
   }
 
   const appliers = {
@@ -51,7 +65,7 @@ describe('commands for Deployments', () => {
   ] as const)('a %s apply with the %s budget ends the paused form', async (applier, budget, spec) => {
     const [name, apply] = [`${applier}-${budget}`, appliers[applier]];
     const app = observe(cluster.cluster, name);
-    await apply(manifest(name, 'web:1', PAUSED_FORM));
+    await beforePolicy(() => apply(manifest(name, 'web:1', PAUSED_FORM)));
     await app.hasCondition('Stalled', 'PausedForm');
     expect(await run('status', `deploy/${name}`)).toMatch(/PausedForm[\s\S]+remove spec.paused[\s\S]+exit 4/);
     await apply(manifest(name, 'web:1', spec));
@@ -61,6 +75,40 @@ describe('commands for Deployments', () => {
     await apply(manifest(name, 'web:2', spec));
     await app.hasCondition(...PAUSE);
     await app.hasPods('web:1=1/1 web:2=1/1');
+  });
+
+  test('a Deployment that already has Recreate is scaled, and gets no template without steps', async () => {
+    const app = observe(cluster.cluster, 'both');
+    await beforePolicy(() => cluster.apply(manifest('both', 'web:1', RECREATE)));
+    await app.isHeld();
+    await cluster.apply(manifest('both', 'web:2', { ...RECREATE, replicas: 4 }));
+    await app.hasCondition('Stalled', 'InvalidCanaryAnnotation');
+    await app.hasPods('web:1=4/4');
+    await cluster.apply(manifest('both', 'web:2', { replicas: 4 }));
+    await app.hasCondition(...PAUSE);
+    await app.hasPods('web:1=2/2 web:2=2/2');
+  });
+
+  test('a Helm rollback to before the annotation works after the commands that its refusal names', async () => {
+    const app = observe(cluster.cluster, 'before');
+    await upgrade(aDeployment('before', 'web:1', { replicas: 2, strategy: undefined }));
+    await app.isDone();
+    await upgrade(manifest('before', 'web:2'));
+    await app.hasCondition(...PAUSE);
+    const rollBack = () => cluster.helm(['rollback', 'before', '1']);
+    await expect(rollBack()).rejects.toThrow('holdfast rollback deployment/NAME');
+    await cluster.holdfast('rollback', 'deployment/before');
+    await cluster.holdfast('status', 'deployment/before');
+    await rollBack();
+    await app.hasPods('web:1=2/2');
+    expect((await app.isDone()).metadata.annotations).not.toHaveProperty(['holdfast.dev/canary']);
+  });
+
+  test('the policies pass the type check', async () => {
+    for (const name of ['holdfast-keep-canary-steps', 'holdfast-deployment-warnings']) {
+      const read = async () => (await cluster.get(`validatingadmissionpolicy/${name}`)).status;
+      await expect.poll(read).toEqual({ observedGeneration: 1, typeChecking: {} });
+    }
   });
 
   test.each(['Deployment', 'GameDeployment', 'GameStatefulSet'])('Helm upgrades a %s after each edit', async (kind) => {

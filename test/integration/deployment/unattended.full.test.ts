@@ -83,8 +83,11 @@ describe('the annotation form', () => {
     await aborted.hasPods('web:1=7/7');
     await cluster.setImage('deployment/first', 'web:2');
     expect((await first.hasCondition('Progressing', 'ReplicaSetCreateError')).message).toContain('This is expected');
+    const optOut = () => cluster.kubectl('annotate', 'deployment/first', 'holdfast.dev/canary-');
+    await expect(optOut()).rejects.toThrow('cannot be removed');
     await first.patch({ spec: { replicas: 10 } });
     await first.hasPods('web:1=10/10');
+    await expect(optOut()).rejects.toThrow('cannot be removed');
     await first.hasKstatus('InProgress');
 
     await cluster.controller.start();
@@ -110,7 +113,7 @@ describe('the annotation form', () => {
     await app.hasPods('web:1=5/5');
     await cluster.controller.stop();
     await cluster.holdfast('rollback', 'deployment/orphan');
-    await cluster.kubectl('annotate', 'deployment/orphan', 'holdfast.dev/canary-');
+    await cluster.kubectl('annotate', 'deployment/orphan', 'holdfast.dev/canary-', '--field-manager=holdfast-opt-out');
     await cluster.kubectl('label', 'replicasets', '--selector=app=orphan', 'holdfast.dev/held-');
     const conditions = ['RolloutState', 'Paused', 'Stalled'].map((type) => ({ type, $patch: 'delete' }));
     await cluster.kubectl(

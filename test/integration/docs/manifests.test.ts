@@ -81,10 +81,10 @@ beforeAll(async () => {
   if (!IS_FULL) return;
   const { holdfast } = commandsFor(stack.env);
   await Promise.all([installGatewayApi(stack), holdfast('install', '--no-temporal', '--deployments=opt-in')]);
-  // The policy that warns of this Deployment is installed last.
+  // The policy that refuses this Deployment is installed last.
   const recreated = workloadOf(DEPLOYMENT, { [CANARY_ANNOTATION]: '{}' }, { strategy: { type: 'Recreate' } });
-  await eventually('a warning fails the dry run', () => dryRun([recreated]).then(String, String), {
-    until: (result) => result.includes('Use the strategy RollingUpdate'),
+  await eventually('the dry run fails', () => dryRun([recreated]).then(String, String), {
+    until: (result) => result.includes('cannot be Recreate'),
   });
 });
 afterAll(() => stack?.stop());

@@ -69,6 +69,7 @@ test('what holds something back is limited to the list, and what protects is not
     'holdfast-delete-protection-hook-templates',
     'holdfast-delete-protection-workloads',
     'holdfast-deployment-warnings',
+    'holdfast-keep-canary-steps',
     'holdfast-replica-sets',
   ]);
 });
