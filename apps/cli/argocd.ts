@@ -3,6 +3,7 @@ import { argoCdConfig } from '../../deploy/manifests/argocd/config.ts';
 import { toYaml } from '../client/yaml.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption } from './options.ts';
+import { printWarnings } from './output.ts';
 import { waitForStopSignal } from './server-process.ts';
 
 /** `holdfast argocd-watcher`: makes a newer commit take effect while a sync of Argo CD waits for a rollout. */
@@ -40,6 +41,10 @@ Examples:
   holdfast argocd-config > patch.yaml
   kubectl patch configmap argocd-cm -n argocd --patch-file patch.yaml`;
 
+/** These health checks are what keeps a sync open during a canary. */
+const NEEDS_WATCHER =
+  'also set the chart value argoCd.namespace, or a revert can wait until the canary that it should stop has reached every pod';
+
 /** `holdfast argocd-config`: prints Argo CD's health checks and actions for Holdfast's kinds. */
 export function addArgoCdConfigCommand(program: Command): void {
   program
@@ -49,6 +54,7 @@ export function addArgoCdConfigCommand(program: Command): void {
     .addHelpText('after', HELP)
     .action(({ user }: { user: string }) => {
       process.stdout.write(toYaml({ data: argoCdConfig(user) }));
+      printWarnings([NEEDS_WATCHER]);
     });
 }
 

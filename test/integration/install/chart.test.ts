@@ -184,6 +184,16 @@ describe('rendering', () => {
     await cluster.exec('kubectl', ['create', '--dry-run=server', '-f', '-'], { apiVersion: 'v1', kind: 'List', items });
   });
 
+  test.each([
+    ['none', []],
+    ['opt-in', ['holdfast-replica-sets', 'holdfast-keep-canary-steps']],
+    ['replace', ['holdfast-keep-canary-steps']],
+  ])('the policies for Deployments in the mode %s', async (mode, want) => {
+    const objects = await renderChart(cluster, { deployments: { mode }, crds: { install: false } });
+    const names = ['holdfast-replica-sets', 'holdfast-keep-canary-steps'];
+    expect(names.filter((name) => `ValidatingAdmissionPolicyBinding/${name}` in objects)).toEqual(want);
+  });
+
   const IDS = { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 };
   const OPENSHIFT = ['--api-versions=security.openshift.io/v1'];
   test.each([
@@ -286,6 +296,29 @@ if (IS_FULL)
       );
       expect(notes).toContain('Production needs');
       expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
+    });
+
+    test('its notes ask for the watcher only in a cluster that has Argo CD', async ({ onTestFinished }) => {
+      const warns = async (values: object) =>
+        (await upgrade(CHART, values, '--reuse-values', '--dry-run=server')).includes('argoCd.namespace is not set');
+      expect(await warns({})).toBe(false);
+      const name = 'applications.argoproj.io';
+      const schema = { openAPIV3Schema: { type: 'object' } };
+      await cluster.apply({
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name },
+        spec: {
+          group: 'argoproj.io',
+          scope: 'Namespaced',
+          names: { kind: 'Application', plural: 'applications' },
+          versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
+        },
+      });
+      onTestFinished(async () => void (await cluster.kubectl('delete', `crd/${name}`)));
+      await cluster.kubectl('wait', `crd/${name}`, '--for=condition=Established');
+      expect(await warns({})).toBe(true);
+      expect(await warns({ argoCd: { namespace: 'default' } })).toBe(false);
     });
 
     test("on the nodes' network, it needs the Pod Security level privileged", async () => {
