@@ -38,6 +38,9 @@ export class ModelDeployment {
       this.#store(applyAllowance(readRecord(cluster.deployment), toRevision, { number, ...message }));
     }
     for (const set of cluster.sets) this.#sync(set);
+    cluster.run();
+    // The fixture reports a smaller ReplicaSet's pods as gone at once.
+    for (const set of cluster.sets) this.#sync(set);
     const { action } = cluster.run().plan();
     if (action?.type === 'start-rollout') {
       const { record, spec, skipReason } = action;

@@ -117,6 +117,8 @@ export class Run {
     this.#nodes.versions.set(imageOf(version), version);
     this.#template = version;
     this.#workload.apply(version);
+    // An abort in the next second would come before the edit, and the previous version would not have shipped.
+    this.#workload.tick();
     // The next act must not find the previous template's rollout.
     for (let second = 0; second < 3; second += 1) this.#tick();
   }
