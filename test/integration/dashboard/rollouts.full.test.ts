@@ -188,7 +188,10 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     const rules = [rule(API_GROUP, ['gamedeployments'], WATCH)];
     const dashboard = await startFor(await createUser(cluster.stack, 'auditor', { rules }));
     const { page, problems } = await dashboard.open('/');
-    await untilText(page.getByRole('main'), /Not shown, .*: GameStatefulSet, Deployment, ComputeNode, Release\./);
+    await untilText(
+      page.getByRole('main'),
+      /Not shown, .*: GameStatefulSet, Deployment, ComputeNode, Release, PlayerGuard\./,
+    );
     await link(page, 'partial').click();
     await untilText(region(page, 'State'), /Paused Step 0 .*Read-only/);
     await untilText(region(page, 'Pods'), /Not available: .*cannot list resource "pods"/);
