@@ -49,12 +49,15 @@ test.each([
   ['that process, if it started in the same second', aPod({ containerID: 'old' }, updatedAt(10)), false],
   [
     'the process that a hot patch stopped',
-    aPod({ containerID: 'old' }, updatedAt(15, HOT_PATCH_STATE_ANNOTATION)),
+    aPod({ containerID: 'old', exitCode: 143 }, updatedAt(15, HOT_PATCH_STATE_ANNOTATION)),
     false,
   ],
   [
     'one that outlasted it',
-    aPod({ containerID: 'old', finishedAt: '2030-01-01T00:05:00Z' }, updatedAt(15, HOT_PATCH_STATE_ANNOTATION)),
+    aPod(
+      { containerID: 'old', exitCode: 143, finishedAt: '2030-01-01T00:05:00Z' },
+      updatedAt(15, HOT_PATCH_STATE_ANNOTATION),
+    ),
     true,
   ],
   ['an exit before a resize', aPod({}, { annotations: { [RELABELED_ANNOTATION]: at(25) } }), false],

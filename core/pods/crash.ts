@@ -15,22 +15,27 @@ export interface Crash {
   endedAtMs: number;
 }
 
+type ContainerExit = NonNullable<ContainerState['terminated']>;
+
 /** The kubelet has lost track of the container, as after a reboot of its node. */
 const UNKNOWN_EXIT_REASONS: readonly (string | undefined)[] = ['Unknown', 'ContainerStatusUnknown'];
 
 /** What a pod did before an in-place update says nothing about its new image. */
 export const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;
 
+/** A standard kubelet restarts a hot-patched container: SIGTERM or SIGKILL ends it within its grace period. */
+function mayBeStoppedByPatch(pod: Pod, { exitCode, reason, finishedAt }: ContainerExit): boolean {
+  const untilMs = updatedAtMs(pod) + 1000 * terminationGraceSecondsOf(pod.spec) + KUBELET_MARGIN_MS;
+  return (exitCode === 143 || exitCode === 137) && reason !== 'OOMKilled' && parseTimestampMs(finishedAt) <= untilMs;
+}
+
 /** How the container last ended, unless that was before an update of the pod, or the update stopped it. */
-export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStatus): ContainerState['terminated'] {
+export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStatus): ContainerExit | undefined {
   const exit = state?.terminated ?? lastState?.terminated;
   const patch = imagePatchOf(pod);
   if (exit === undefined || parseTimestampMs(exit.finishedAt) <= getRelabeledAtMs(pod)) return undefined;
   if (patch === undefined) return exit;
-  // A standard kubelet restarts a hot-patched container. One that outlasts its grace period has been patched.
-  const stopMs = 1000 * terminationGraceSecondsOf(pod.spec) + KUBELET_MARGIN_MS;
-  const hasKeptRunning = patch.isHot && parseTimestampMs(exit.finishedAt) > updatedAtMs(pod) + stopMs;
-  const replaced = hasKeptRunning ? undefined : patch.lastContainerStatuses[name];
+  const replaced = patch.isHot && !mayBeStoppedByPatch(pod, exit) ? undefined : patch.lastContainerStatuses[name];
   const sinceUpdateMs = parseTimestampMs(replaced ? exit.startedAt : exit.finishedAt) - updatedAtMs(pod);
   // Timestamps are whole seconds, and the new container can start in that of the patch.
   const isNewContainer = replaced?.containerID !== undefined && exit.containerID !== replaced.containerID;

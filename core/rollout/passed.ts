@@ -23,7 +23,7 @@ export function findPass(view: Position | null | undefined): Pass | undefined {
 }
 
 /**
- * The target of a rollback does so however few pods it has, so that no later abort undoes the rollback. Without steps,
+ * The target of a rollback becomes stable however few pods it has, so that no later abort undoes the rollback. Without steps,
  * only an available pod shows that the revision can run at all, unlike an image with a typo.
  */
 export const becomesStable = (pass: Pass | undefined, pods: { hasAll: boolean; hasAvailable: boolean }): boolean =>
