@@ -67,6 +67,39 @@ it("sends a burst of changes to a list as one change of the watch, and answers a
   expect(sidecar.get().status?.lists.players?.values).toEqual(['bob']);
 });
 
+it('writes what the game has set before it changes the state, also during an earlier write', async () => {
+  const metadata = { name: 'arena-a', uid: 'a', resourceVersion: '1', labels: {}, annotations: {} };
+  let pod = { metadata, spec: { containers: [] } } as Pod;
+  let duringWrite: (() => void) | undefined;
+  const seen: string[] = [];
+  async function patch(body: object): Promise<Pod> {
+    await settle();
+    pod = merge(pod, body) as Pod;
+    const { labels = {} } = pod.metadata;
+    seen.push(`${labels[STATE_LABEL]} ${labels['agones.dev/sdk-mode']}`);
+    if (labels['agones.dev/sdk-mode'] === 'duel') duringWrite?.();
+    return pod;
+  }
+  const health = { disabled: true, periodSeconds: 1, failureThreshold: 1, initialDelaySeconds: 0 };
+  const sidecar = new Sidecar(
+    { fleet: 'arena', listName: 'matches', claimsPerPod: 1, ports: SDK_PORTS, directory: '', health },
+    pod,
+    { patch, nowMs: () => 0, log: () => {} },
+  );
+  duringWrite = () => {
+    duringWrite = undefined;
+    sidecar.set('labels', 'mode', 'siege');
+    void sidecar.allocate();
+  };
+  sidecar.ready();
+  sidecar.set('labels', 'mode', 'duel');
+  for (let ticks = 0; ticks < 30; ticks += 1) {
+    sidecar.tick(undefined);
+    await settle();
+  }
+  expect(seen.find((each) => each.startsWith('claimed'))).toBe('claimed siege');
+});
+
 it('names the address and the remedy when a request gets no answer', () => {
   const aborted = Object.assign(new Error('The operation was aborted'), { name: 'AbortError' });
   expect(describeClosedPath({ host: 'fd00::1', port: '443' }, aborted)).toMatch(

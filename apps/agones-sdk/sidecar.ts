@@ -237,7 +237,10 @@ export class Sidecar {
       // A matchmaker may select by a label that the game sets before Ready. But a refused label must not hold up an unclaim.
       try {
         await this.#write(this.#health.planPatch());
+        const wasStateDue = this.#isStateDue;
         await this.#writeMetadata();
+        // The game may have set a value and called Ready during that request.
+        if (!wasStateDue && this.#isStateDue) await this.#writeMetadata();
       } finally {
         await this.#write(this.#game.planPatch(this.#ports.nowMs()));
       }
@@ -252,12 +255,16 @@ export class Sidecar {
     }
   }
 
+  get #isStateDue(): boolean {
+    return this.#game.planPatch(this.#ports.nowMs()) !== undefined;
+  }
+
   /** One patch has the labels and the values, so that no allocation sees only a part of what the game has done. */
   async #writeMetadata(): Promise<void> {
     const { pod } = this.#game;
     if ((this.#metadata.isWrittenTo(pod) && this.#values.isWritten) || pod.metadata.resourceVersion === undefined)
       return;
-    if (this.#ticks < this.#metadataDueAtTick && this.#game.planPatch(this.#ports.nowMs()) === undefined) return;
+    if (this.#ticks < this.#metadataDueAtTick && !this.#isStateDue) return;
     const { labels, annotations } = this.#metadata.planWrite(pod);
     Object.assign(annotations, this.#values.planWrite(pod));
     // The precondition also keeps a late patch from restoring an old value.
