@@ -90,7 +90,12 @@ test.concurrent.for(Object.keys(WORKLOADS))(
       return running.length >= 2;
     });
 
-    await cluster.kubectl('delete', 'pods', `--selector=app=${app}`);
+    const uids = async (): Promise<string[]> =>
+      (await cluster.get('pods', `--selector=app=${app}`)).items.map(({ metadata }: Pod) => metadata.uid);
+    const deleted = await uids();
+    // kubectl's own wait can take a replacement with the same name for the pod, and then never ends.
+    await cluster.kubectl('delete', 'pods', `--selector=app=${app}`, '--wait=false');
+    await eventually('the pods are gone', async () => (await uids()).every((uid) => !deleted.includes(uid)));
     await untilImages('game:1', 'game:1');
     await cluster.holdfast('status', target, '--timeout=10m');
     await apply('game:2');
