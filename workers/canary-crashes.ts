@@ -58,8 +58,8 @@ export const watchGamePods =
       const revision = revisionOf(change.object);
       if (workload === undefined || revision === workload.status?.currentRevision) return;
       const crash = stepsOf(workload.spec).length > 0 ? findCrash(change.object) : undefined;
-      const known = change.kind === 'modified' ? findCrash(change.previous) : undefined;
-      if (crash === undefined || crash.endedAtMs === known?.endedAtMs) return;
+      if (crash === undefined) return;
+      if (change.kind === 'modified' && findCrash(change.previous)?.endedAtMs === crash.endedAtMs) return;
       const { namespace = '', name, uid = '' } = workload.metadata;
       report({ kind: workload.kind, namespace, name, ownerUid: uid, revision, crash });
     });

@@ -8,7 +8,7 @@ import { getRelabeledAtMs } from './in-place/running-since.ts';
 import { imagePatchOf } from './in-place/state.ts';
 import { getMoveMark } from './marks.ts';
 import { ownSpecOf } from './own-containers.ts';
-import { conditionOf } from './predicates.ts';
+import { conditionOf, deletionRequestedAtMs } from './predicates.ts';
 
 export interface Crash {
   message: string;
@@ -44,10 +44,9 @@ export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStat
 
 /** When a deletion or an eviction began to stop the pod. */
 function getStoppedAtMs(pod: Pod): number {
-  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const disruption = conditionOf(pod, 'DisruptionTarget');
   const times = [
-    parseTimestampMs(deletionTimestamp) - 1000 * deletionGracePeriodSeconds,
+    deletionRequestedAtMs(pod),
     parseTimestampMs(disruption?.status === 'True' ? disruption.lastTransitionTime : undefined),
   ];
   return Math.min(...times.filter((atMs) => !Number.isNaN(atMs)));

@@ -28,6 +28,10 @@ export const revisionOf = (pod: Pod): string => pod.metadata.labels?.[REVISION_L
 
 export const isTerminating = ({ metadata }: KubernetesObject): boolean => metadata.deletionTimestamp !== undefined;
 
+/** NaN unless the pod is terminating. Its `deletionTimestamp` is the end of the grace period. */
+export const deletionRequestedAtMs = ({ metadata }: Pod): number =>
+  parseTimestampMs(metadata.deletionTimestamp) - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
+
 /** Whether the pod will never run again. */
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
 

@@ -13,12 +13,12 @@ import { resetClock, runClock } from './progress-deadline.ts';
 import { endReturn, isAwaitingConfirmation, logGateWait } from './release-gate.ts';
 import {
   currentStep,
-  isFollowed,
   isHalted,
   isVersion11,
   type RolloutState,
   type StepHook,
   type StepPart,
+  sendsAllowances,
 } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
@@ -99,7 +99,8 @@ function passPart(state: RolloutState, nowMs: number): boolean {
   if (state.allowance.isTimed && state.blocked?.reason === 'CanaryLost')
     return repeatStep(state, 'the canary lost its pods', nowMs);
   if (!isPartDone(state, step, nowMs)) return false;
-  if (state.part === 'pause' && isVersion11(state) && hasCheck(state)) beginCheck(state, nowMs);
+  // In version 11, `leavePart` begins no check, because commands bypassed it.
+  if (state.part === 'pause' && hasCheck(state)) beginCheck(state, nowMs);
   else leavePart(state, nowMs);
   return true;
 }
@@ -217,5 +218,5 @@ function syncView(state: RolloutState, nowMs: number): void {
   const view = viewOf(state);
   if (JSON.stringify(view) === JSON.stringify(state.view)) return;
   state.view = view;
-  if (isFollowed(state)) scheduleAllowSignal(state, nowMs);
+  if (sendsAllowances(state)) scheduleAllowSignal(state, nowMs);
 }

@@ -3,6 +3,7 @@ import { isBackgroundHookOpen } from './background-hook.ts';
 import { isAtGate } from './release-gate.ts';
 import {
   currentStep,
+  failureOutsideStep,
   isAwaitingAdmission,
   isoSeconds,
   isPastSteps,
@@ -28,7 +29,7 @@ export function findRejection(
   if (message.pod !== undefined) return findPodRejection(state, command);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
-  if (isVersion11(state) && wasGuarded(state, command, message) && hasFailedHook(state)) return 'A hook has failed';
+  if (isVersion11(state) && wasGuarded(state, command, message) && hasFailure(state)) return 'A hook has failed';
   return REJECTION_CHECKS[command](state, nowMs, message);
 }
 
@@ -38,7 +39,7 @@ const wasGuarded = ({ hold }: RolloutState, command: RolloutCommand, message: Co
 
 /** Returns why `resume` is rejected, if a failure is the cause. Ending a `pause` command leaves the failure as it is. */
 export function findResumeFailure(state: RolloutState): string | undefined {
-  if (isVersion11(state) || state.hold || !hasFailedHook(state)) return undefined;
+  if (isVersion11(state) || state.hold || !hasFailure(state)) return undefined;
   // The rollout's own message does not mention the hooks of pods, and may suggest `resume`.
   const cause = hasFailedLifecycleHook(state) ? state.blocked?.message : describeRollout(state);
   return `A resume does not pass a failure: use retry or skip. ${cause}`;
@@ -61,7 +62,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   pause: (state) => {
     if (state.hold?.isLoss) return `Already held. ${describeRollout(state)}`;
     if (state.hold) return `Already paused by a command since ${isoSeconds(state.hold.startedAtMs)}`;
-    if (state.background?.failure || state.crash || (state.pause && state.pause.endsAtMs === undefined))
+    if (failureOutsideStep(state) || (state.pause && state.pause.endsAtMs === undefined))
       return `Already paused. ${describeRollout(state)}`;
     return undefined;
   },
@@ -78,12 +79,12 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
     return `Nothing to resume. ${describeRollout(state)}`;
   },
   skip: (state) => {
-    if (isAtGate(state) || state.crash) return undefined;
-    if (state.part !== 'partition' || state.background?.failure || hasFailedLifecycleHook(state)) return undefined;
+    if (isAtGate(state)) return undefined;
+    if (state.part !== 'partition' || failureOutsideStep(state) || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to skip: only a hook step, a pause or a failed lifecycle hook can be skipped. ${describeRollout(state)}`;
   },
   retry: (state) => {
-    if (state.aborted || state.crash || state.hook?.status === 'failed' || state.background?.failure) return undefined;
+    if (state.aborted || state.hook?.status === 'failed' || failureOutsideStep(state)) return undefined;
     if ((state.part === 'partition' && targetOf(state).hasPodHooks) || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to retry: only a failed hook or an aborted rollout can be retried. ${describeRollout(state)}`;
   },
@@ -103,10 +104,8 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
 export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
   blocked?.reason === 'GateFailed' || blocked?.reason === 'PostInplaceHookFailed';
 
-const hasFailedHook = (state: RolloutState): boolean =>
-  state.hook?.status === 'failed' ||
-  (state.background?.failure ?? state.crash) !== undefined ||
-  hasFailedLifecycleHook(state);
+const hasFailure = (state: RolloutState): boolean =>
+  state.hook?.status === 'failed' || failureOutsideStep(state) !== undefined || hasFailedLifecycleHook(state);
 
 export const describeWrongRevision = (wanted: string, open: string | undefined): string =>
   open === undefined ? `No rollout to ${wanted} is open` : `The rollout is to revision ${open}, not ${wanted}`;

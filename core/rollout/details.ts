@@ -7,7 +7,7 @@ import { isAtGate } from './release-gate.ts';
 import { currentStep, isoSeconds, isRollback, type RolloutState } from './state.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import type { Step, StepLogEntry } from './types.ts';
-import { phaseOf } from './view.ts';
+import { describeRetry, phaseOf } from './view.ts';
 
 /** The server allows 20,000 bytes. */
 const MAX_DETAILS_LENGTH = 6_500;
@@ -46,7 +46,7 @@ function commandLines(state: RolloutState): string[] {
   const commandFor = (name: string): string => rolloutSignal(state, name);
   if (state.aborted) return [`If the template was not at fault, to start again: ${commandFor('retry')}`];
   if (state.view.pause?.reason === 'PausedByStepBasedHook')
-    return [`To run the hook again: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
+    return [`To ${describeRetry(state.view)}: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
   if (state.hold || state.pause) return [`To resume: ${commandFor('resume')}`];
   if (isAtGate(state)) return [`To go on without the Release: ${commandFor('skip')}`];
   return [`To pause: ${commandFor('pause')}`, ...(isRollback(state) ? [] : [`To abort: ${commandFor('abort')}`])];

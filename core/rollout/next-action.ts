@@ -7,7 +7,7 @@ import { type EvidenceRequest, findNextRead } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isFollowed, isPausedOutsideStep, isVersion11, type RolloutState } from './state.ts';
+import { currentStep, isPausedOutsideStep, isVersion11, type RolloutState, sendsAllowances } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -57,7 +57,7 @@ export function nextAction(state: RolloutState, nowMs: number): RolloutAction {
 }
 
 const mustSendAllowance = (state: RolloutState): boolean =>
-  isFollowed(state) && (state.sequence > state.sentSequence || state.delivery !== undefined);
+  sendsAllowances(state) && (state.sequence > state.sentSequence || state.delivery !== undefined);
 
 function backgroundAction(state: RolloutState): RolloutAction | undefined {
   const hook = backgroundHookOf(state);

@@ -209,6 +209,7 @@ export const copyState = (state: RolloutState): RolloutState => JSON.parse(JSON.
 /** Undefined once all steps are done. */
 export const currentStep = (state: RolloutState): Step | undefined => state.steps[state.stepIndex];
 
+/** After an edit that removed the remaining steps, a check is still to come. */
 export const isPastSteps = (state: RolloutState): boolean => !(currentStep(state) ?? state.beforeEdit);
 
 export const skipsSteps = (state: Pick<RolloutState, 'rolledBack' | 'skipReason'>): boolean =>
@@ -221,9 +222,12 @@ export const isRollback = ({
 }: Partial<Pick<RolloutState, 'rolledBack' | 'skipReason'>>): boolean =>
   rolledBack === true || skipReason === 'rollback' || skipReason === 'rollbackWindow';
 
-/** By `state.hold`, a failed background hook or a crash. */
+/** A failed background hook or a crash. Unlike the failed hook of a step, these can come at any step. */
+export const failureOutsideStep = (state: RolloutState): { message: string; atMs: number } | undefined =>
+  state.background?.failure ?? state.crash;
+
 export const isPausedOutsideStep = (state: RolloutState): boolean =>
-  state.hold !== undefined || state.background?.failure !== undefined || state.crash !== undefined;
+  state.hold !== undefined || failureOutsideStep(state) !== undefined;
 
 /** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
 export const isPaused = (state: RolloutState): boolean => isPausedOutsideStep(state) || state.pause !== undefined;
@@ -243,5 +247,5 @@ export const isHalted = (state: RolloutState): boolean =>
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
 
 /** A superseded rollout sends nothing, because the workload follows its successor. */
-export const isFollowed = ({ closed }: RolloutState): boolean =>
+export const sendsAllowances = ({ closed }: RolloutState): boolean =>
   closed === undefined || (closed.outcome === 'Completed' && closed.reason === undefined);

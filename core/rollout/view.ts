@@ -6,7 +6,14 @@ import { needsEvidence } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
-import { type BackgroundRun, currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
+import {
+  type BackgroundRun,
+  currentStep,
+  failureOutsideStep,
+  isAwaitingAdmission,
+  isoSeconds,
+  type RolloutState,
+} from './state.ts';
 import { describeSplit } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { BackgroundRunView, RolloutPhase, RolloutText, RolloutView } from './types.ts';
@@ -66,7 +73,7 @@ export function phaseOf(state: RolloutState): RolloutPhase {
 /** In order of precedence: a failed background hook, a crash, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
   if (state.closed || state.aborted) return undefined;
-  const failure = state.background?.failure ?? state.crash;
+  const failure = failureOutsideStep(state);
   if (failure) return { reason: 'PausedByStepBasedHook', startedAtMs: failure.atMs };
   if (state.hold) {
     const reason = state.hold.isLoss ? 'PausedByLostRun' : 'PausedByUser';
@@ -93,8 +100,8 @@ const toMessage = ({ summary, cause = summary, hint }: RolloutText): string =>
 function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
-  if (state.background?.failure) return describeHookPause(state, stepLabel(state), state.background.failure);
-  if (state.crash) return describeHookPause(state, stepLabel(state), state.crash);
+  const failure = failureOutsideStep(state);
+  if (failure) return describeHookPause(state, stepLabel(state), failure);
   if (state.hold) return { summary: describeHold(state), hint: resumeHint(state) };
   if (isAtGate(state)) return describeGateWait(state);
   if (state.pause) return describePause(state, state.pause);

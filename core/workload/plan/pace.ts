@@ -2,8 +2,9 @@
  * Decides how soon a workload is planned again. Each plan reads all pods, so a plan for every change would make a
  * rollout's cost grow with the square of its size (docs/adr/0038).
  */
+
 import { isClaimed } from '../../claims/claim.ts';
-import { parseTimestampMs } from '../../util/timestamps.ts';
+import { deletionRequestedAtMs } from '../../pods/predicates.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import type { Plan } from './types.ts';
 import { WAVE_SIZE } from './wave.ts';
@@ -17,11 +18,8 @@ export const MAX_PLAN_INTERVAL_MS = 4_000;
 /** A pod that takes longer to terminate is draining. Such pods pile up whatever the budget, and rarely change. */
 const PROMPT_TERMINATION_MS = 10_000;
 
-function isDraining({ pod: { metadata } }: PodView, nowMs: number): boolean {
-  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
-  if (deletionTimestamp === undefined) return false;
-  return nowMs - (parseTimestampMs(deletionTimestamp) - deletionGracePeriodSeconds * 1000) > PROMPT_TERMINATION_MS;
-}
+const isDraining = ({ pod }: PodView, nowMs: number): boolean =>
+  nowMs - deletionRequestedAtMs(pod) > PROMPT_TERMINATION_MS;
 
 /** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
 function isInFlight(view: PodView, nowMs: number): boolean {
