@@ -125,7 +125,11 @@ export const EVICTION_REFUSED_ANNOTATION = 'holdfast.dev/eviction-refused-at';
 export const PLAYERS_QUERY_ANNOTATION = 'holdfast.dev/players-query';
 /** On a pod, and on the HookRuns of its removal: the name of its PlayerGuard. The webhooks select pods by it. */
 export const GUARD_LABEL = 'holdfast.dev/guard';
-/** "true" on a guarded pod that may have players. A PodDisruptionBudget selects it, for the time that Holdfast is down. */
+/** "true" on a pod whose game workload has players, a fleet or a pre-delete hook. The deletion webhook selects pods by it. */
+export const PROTECTED_LABEL = 'holdfast.dev/protected';
+/** "true" on a pod: `holdfast restart --pod` has asked the leader to delete it as soon as it may stop. */
+export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
+/** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';
 /** "true" on a guarded pod whose replacement would start beside it, on its volume. An outage must not hold its deletion. */
 export const SHARED_VOLUME_LABEL = 'holdfast.dev/shared-volume';
