@@ -56,8 +56,8 @@ export interface ControllerConfig {
   admissionSecret: string;
   /** The chart has installed the eviction webhook with its default namespaceSelector. Only the chart sets this, so it has no flag. */
   hasEvictionWebhook: boolean;
-  /** That of the eviction webhook. Set only by the chart, which also installs what the leader needs to check the webhook. */
-  webhookFailurePolicy?: string;
+  /** The webhooks for evictions and deletions are installed, with the role `holdfast-protection`. Only the chart sets this. */
+  hasWebhooks: boolean;
   /** The size of the trial Temporal's volume, as a quantity. Empty with any other Temporal. Only the chart sets this. */
   trialVolumeSize: string;
   /** The names for the allocator's certificate. If empty, the controller issues none. Only the chart sets this. */
@@ -272,7 +272,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     registerSearchAttributes: read<boolean>(REGISTER),
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),
     admissionSecret: read<string>(ADMISSION_SECRET),
-    webhookFailurePolicy: env.HOLDFAST_CHECK_WEBHOOK === 'true' ? env.HOLDFAST_WEBHOOK_FAILURE_POLICY : undefined,
+    hasWebhooks: env.HOLDFAST_WEBHOOKS === 'true',
     hasEvictionWebhook: env.HOLDFAST_EVICTION_WEBHOOK === 'true',
     trialVolumeSize: env.HOLDFAST_TRIAL_VOLUME_SIZE ?? '',
     allocatorNamespaces: (env.HOLDFAST_ALLOCATOR_CLIENTS ?? '').split(',').filter(Boolean),

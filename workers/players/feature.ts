@@ -20,7 +20,8 @@ import { PlayerPoller } from './poller.ts';
 
 export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
-  const { webhookFailurePolicy, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
+  const { hasWebhooks, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
+  const webhookFailurePolicy = hasWebhooks ? 'Ignore' : undefined;
   const guardStores = {
     guards: caches.watch(playerGuards, { trim: noteBareSelector }),
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL }),

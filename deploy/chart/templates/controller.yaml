@@ -142,10 +142,8 @@ spec:
               value: "true"
             {{- end }}
             {{- if include "holdfast.removalScope" . }}
-            - name: HOLDFAST_CHECK_WEBHOOK
+            - name: HOLDFAST_WEBHOOKS
               value: "true"
-            - name: HOLDFAST_WEBHOOK_FAILURE_POLICY
-              value: {{ (.Values.admission).failurePolicy | default "Ignore" }}
             {{- end }}
             {{- with include "holdfast.generatedCertificate" . }}
             - name: HOLDFAST_ADMISSION_SECRET

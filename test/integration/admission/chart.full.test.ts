@@ -121,7 +121,7 @@ test('without admission.enabled, there are webhooks only for evictions and guard
   expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: 'Fail' });
   expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
     expect.arrayContaining([
-      { name: 'HOLDFAST_CHECK_WEBHOOK', value: 'true' },
+      { name: 'HOLDFAST_WEBHOOKS', value: 'true' },
       { name: 'HOLDFAST_WEBHOOK_FAILURE_POLICY', value: 'Fail' },
     ]),
   );

@@ -41,7 +41,7 @@ function poll(read: () => unknown) {
 async function startHoldfast(): Promise<void> {
   const env = {
     KUBECONFIG: await writeServiceAccountKubeconfig(installation),
-    HOLDFAST_CHECK_WEBHOOK: 'true',
+    HOLDFAST_WEBHOOKS: 'true',
     HOLDFAST_WEBHOOK_FAILURE_POLICY: 'Ignore',
   };
   processes = [await installation.admission(serverEnv)];
