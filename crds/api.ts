@@ -127,7 +127,7 @@ export const PLAYERS_QUERY_ANNOTATION = 'holdfast.dev/players-query';
 export const GUARD_LABEL = 'holdfast.dev/guard';
 /** "true" on a pod whose game workload has players, a fleet or a pre-delete hook. The deletion webhook selects pods by it. */
 export const PROTECTED_LABEL = 'holdfast.dev/protected';
-/** "true" on a pod: `holdfast restart --pod` has asked the leader to delete it as soon as it may stop. */
+/** On a pod, with its own UID: the leader is to delete it as soon as it may stop. `holdfast restart --pod` writes it. */
 export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';

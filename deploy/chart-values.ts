@@ -4,7 +4,7 @@ import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
 import { SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
-import { FAILURE_POLICIES, MAX_DRAIN_SECONDS, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
+import { MAX_DRAIN_SECONDS, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
 import { HOOK_KIND, SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
 import { METRICS_MODES } from '../workers/metrics/mode.ts';
@@ -84,7 +84,7 @@ const admissionTls = z.strictObject({
 
 const admission = z.strictObject({
   enabled: flag,
-  failurePolicy: z.enum(FAILURE_POLICIES),
+  failurePolicy: z.enum(['Ignore', 'Fail']),
   hostNetwork: flag,
   // The server is not root, and on a node's network it also takes the next port.
   port: z.int32().min(1024).max(65_534),

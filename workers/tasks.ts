@@ -30,6 +30,11 @@ export const TASKS = {
     writes:
       "a PlayerGuard's status, the labels and annotations of its pods, and deletes the HookRuns that nobody waits for",
   },
+  'pod-removals': {
+    runsOn: 'leader',
+    file: 'removals/task.ts',
+    writes: 'starts the hook of a server, and deletes it, for `restart --pod`, a deleted workload or a NoExecute taint',
+  },
   'path-checks': {
     runsOn: 'leader',
     file: 'paths/task.ts',

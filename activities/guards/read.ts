@@ -1,6 +1,6 @@
 /** Reads a pod's guard and owners from the API server, for processes that have no caches of them. */
 import type { NativeOwner } from '../../core/guards/owner.ts';
-import { isGuarded, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
+import { listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -18,13 +18,13 @@ import {
 
 type Reader = Pick<KubernetesClient, 'get'>;
 
-/** Costs nothing for a pod without the label, so no other pod depends on this read. @throws ApiError */
+/** Goes by the selectors, because a pod that was created while no controller ran has no label yet. @throws ApiError */
 export async function readGuard(
   client: Pick<KubernetesClient, 'list'>,
   pod: Pod,
   signal: AbortSignal,
 ): Promise<PlayerGuard | undefined> {
-  if (!isGuarded(pod)) return undefined;
+  if (nativeOwnerOf(pod) === undefined) return undefined;
   try {
     const { items } = await client.list(playerGuards, { namespace: pod.metadata.namespace, signal });
     return listGuards(items, pod)[0];

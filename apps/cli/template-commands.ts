@@ -5,6 +5,7 @@
 import type { Command } from 'commander';
 import { UserFacingError } from '../../core/errors.ts';
 import { exemptClaims } from '../client/claims/describe.ts';
+import { readServers, restartPod } from '../client/workload/restart-pods.ts';
 import {
   editTemplate,
   requestInPlaceRestart,
@@ -14,12 +15,18 @@ import {
 } from '../client/workload/template-edits.ts';
 import { formatWorkloadName, type WorkloadView } from '../client/workload/view.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs, WORKLOAD_HELP } from './options.ts';
+import { addClusterOptions, addNamespaceOption, toTargetArgs, WORKLOAD_HELP } from './options.ts';
 import { printWarnings } from './output.ts';
 import { parseWorkloadTarget } from './targets.ts';
 
 interface EditFlags extends NamespaceFlags {
   dryRun?: boolean;
+}
+
+interface RestartFlags extends EditFlags {
+  inPlace?: boolean;
+  pod?: string[];
+  force?: boolean;
 }
 
 const SET_IMAGE_EXAMPLES = `
@@ -31,7 +38,9 @@ Examples:
 const RESTART_EXAMPLES = `
 Examples:
   holdfast restart gd/lobby && holdfast status gd/lobby
-  holdfast restart gsts/arena --in-place`;
+  holdfast restart gsts/arena --in-place
+  holdfast restart --pod lobby-x7k2p
+  holdfast restart --pod lobby-x7k2p --pod lobby-9fq4d --force`;
 
 export function addTemplateCommands(program: Command): void {
   const setImage = program
@@ -48,17 +57,49 @@ export function addTemplateCommands(program: Command): void {
     const args = toTargetArgs(first, hasName ? rest[0] : undefined);
     return runEdit(args, flags, 'image updated', (workload) => setImages(workload, images));
   });
-  const restart = addWorkloadArguments(program.command('restart'))
+  const restart = program
+    .command('restart')
     .description(
-      'Recreates all pods in a rollout, with its canary steps, hooks and maxUnavailable. Skips claimed pods.',
+      'Recreates all pods in a rollout, with its canary steps, hooks and maxUnavailable. Skips claimed pods. ' +
+        'With --pod, replaces only that server, once its match has ended, its hook has passed and its players have left.',
     )
+    .argument('[workload/name]', `${WORKLOAD_HELP}; not needed with --pod`)
+    .argument('[name]', 'name of the workload, if the first argument is only a kind')
     .option('--in-place', 'restart the containers, and keep each pod with its address and shared memory')
+    .option(
+      '--pod <name>',
+      'a pod of a game workload or a PlayerGuard; can be repeated',
+      (name, names: string[] = []) => [...names, name],
+    )
+    .option('--force', 'with --pod: delete it now, without its hook, and cut off its players')
     .addHelpText('after', RESTART_EXAMPLES);
-  addEditOptions(restart).action((kind: string, name: string | undefined, flags: EditFlags & { inPlace?: boolean }) =>
-    runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) =>
+  addEditOptions(restart).action((kind: string | undefined, name: string | undefined, flags: RestartFlags) => {
+    if (flags.pod !== undefined) return restartPods(flags.pod, flags, kind ? toTargetArgs(kind, name) : undefined);
+    if (flags.force) throw invalid('--force needs --pod: name each server whose players are to be cut off');
+    if (kind === undefined) throw invalid('Missing workload: name one, as in gd/lobby, or a pod with --pod');
+    return runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) =>
       (flags.inPlace ? requestInPlaceRestart : requestRestart)(workload, Date.now()),
-    ),
-  );
+    );
+  });
+}
+
+const invalid = (message: string): Error => new UserFacingError(message, { exitCode: 2 });
+
+async function restartPods(names: string[], flags: RestartFlags, workload: string[] | undefined): Promise<void> {
+  if (flags.inPlace) throw invalid('--in-place does not apply to --pod, which replaces the pod');
+  if (names.includes('')) throw invalid('--pod is "": must be the name of a pod');
+  const owner = workload ? parseWorkloadTarget(workload).name : undefined;
+  await withCluster(flags, async (client, namespace) => {
+    for (const pod of await readServers(client, namespace, names, owner)) {
+      const { name } = pod.metadata;
+      const result = await restartPod(client, pod, flags);
+      const note =
+        result === 'deleted'
+          ? 'deleted'
+          : `restarts as soon as it may stop. To see what it waits for: kubectl events -n ${namespace} --for pod/${name}`;
+      process.stdout.write(`pod/${name} ${flags.dryRun ? `${result} (dry run)` : note}\n`);
+    }
+  });
 }
 
 function addEditOptions(command: Command): Command {
@@ -68,7 +109,6 @@ function addEditOptions(command: Command): Command {
 
 /** Maps container names to images. @throws UserFacingError with exit code 2 for a malformed or repeated argument. */
 export function parseImages(args: readonly string[]): Map<string, string> {
-  const invalid = (message: string): Error => new UserFacingError(message, { exitCode: 2 });
   if (args.length === 0) throw invalid('Missing image: add <container>=<image> after the workload');
   const images = new Map<string, string>();
   for (const arg of args) {

@@ -31,8 +31,8 @@ interface ReplicaInput {
 export function decideLastReplica(input: ReplicaInput): 'budget' | 'block' | 'allow' {
   const { pod, replicas, isDrainWaiting, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
-  // An only replica gets no replacement until it is evicted. But until then, nothing would stand in for an admission server.
-  const isReplaceable = others.length === 0 && !isAdmissionServer(pod);
+  // An only replica gets no replacement until it is evicted. But a drain cannot go on without reviews or hooks.
+  const isReplaceable = others.length === 0 && isAllocator(pod);
   if (!isWorking(pod) || isReplaceable || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
   const mayStart = (other: Pod) => nowMs - toPodTimeMs(other, missingSince(other)) < RECOVERY_MS;
   return isDrainWaiting || others.some(mayStart) ? 'block' : 'allow';

@@ -25,7 +25,7 @@ const template = {
 
 const stop: Stop = { cause: 'eviction', pod, workload, isNodeReady: true, nowMs: NOW };
 const decide = (input: Partial<RemovalInput>, facts: Partial<Stop> = {}) =>
-  decideRemoval({ stop: { ...stop, ...facts }, template, resultValidMs: 60_000, ...input });
+  decideRemoval({ stop: { ...stop, ...facts }, template, resultValidMs: 60_000, requester: 'Drain', ...input });
 
 function run(phase: HookPhase, secondsAgo = 0, labels = {}): HookRun {
   const mark = { kind: 'scale-in', attempt: '1', hookRun: 'run' } as Mark;

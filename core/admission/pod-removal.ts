@@ -14,6 +14,7 @@ import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
 import { hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
+import { requestCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -40,6 +41,7 @@ export interface RemovalInput {
   removalRun?: HookRun;
   /** The request and its user, in words. */
   cause?: string;
+  /** Absent if nothing stored shows that the pod must go. Such a review may be forged, and starts no run. */
   requester?: Requester;
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
@@ -65,11 +67,6 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
     const warning = findStopWarning(decision.permit, pod.metadata.name, count)?.message;
     return { action: 'allow', ...(warning && { warning }) };
   }
-  // Without a controller, a run serves only to record since when the drain has waited.
-  const hasClock = options.some(({ run }) => run !== undefined && run.hookRun === input.removalRun);
-  const needsClock = stop.workload.spec.players?.maxWaitSeconds !== undefined && !hasClock;
-  if (stop.isUnattended) return needsClock ? startRun(input) : refuse('Repeat the request when its server is empty.');
-
   const awaited = options.flatMap(({ run, decision }) =>
     'needsRun' in decision && !decision.needsRun ? (run?.hookRun ?? []) : [],
   );
@@ -77,9 +74,10 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
   if (running !== undefined) return refuse(`HookRun ${running.metadata.name} is running. ${describeNextStep(input)}`);
   const [failed] = awaited;
   if (failed !== undefined) return refuse(describeFailure(input, failed));
+  if (input.requester === undefined) return refuse(describeRequest(pod));
   if (isCutOffFromGame(input)) return refuse('It has just answered a controller, so check the network policies.');
   const [wait] = options.flatMap(({ decision }) => (decision.next === 'players' ? [decision] : []));
-  return startRun(input, wait);
+  return startRun(input, input.requester, wait);
 }
 
 /** A new run would find the server empty too, and its result would bring the owner back at once, without end. */
@@ -156,17 +154,25 @@ function describeFailure(input: RemovalInput, run: HookRun): string {
 export const overrideCommand = ({ metadata: { name, namespace } }: Pick<Pod, 'metadata'>): string =>
   `kubectl annotate pod ${name} -n ${namespace} ${ALLOW_REMOVAL_ANNOTATION}=true`;
 
-export function describeRefusal(pod: Pod, reason: string, count: Count = 0): string {
+export const describeRequest = ({ metadata: { name, namespace } }: Pod): string =>
+  `To stop it as soon as it may: \`${requestCommand(namespace, name)}\`.`;
+
+/** `occupied` stands for a count that the requester is not to learn. */
+export function describeRefusal(pod: Pod, reason: string, count: Count | 'occupied' = 0): string {
   const { name } = pod.metadata;
   if (count === 0)
     return `Pod ${name} must pass its pre-delete hook first. ${reason} To skip the hook: ${overrideCommand(pod)}`;
   const finding =
-    count === 'silent' ? 'does not answer the admission server, and may have players' : `has ${describePlayers(count)}`;
+    count === 'silent'
+      ? 'does not answer the admission server, and may have players'
+      : `has ${count === 'occupied' ? 'players' : describePlayers(count)}`;
   return `Pod ${name} ${finding}. ${reason} To cut them off: ${overrideCommand(pod)}`;
 }
 
-export const describeClaimRefusal = (pod: Pod): string =>
-  `Pod ${pod.metadata.name} is claimed. ${isOpen(pod) ? 'It takes new matches unless you cordon its node. ' : ''}Repeat the request when its match has ended. To end the match: ${overrideCommand(pod)}`;
+export const describeClaimRefusal = (pod: Pod, requester: Requester | undefined): string =>
+  `Pod ${pod.metadata.name} is claimed, and stays until its match has ended. ` +
+  (isOpen(pod) ? 'It takes new matches unless you cordon its node. ' : '') +
+  `${requester === undefined ? `${describeRequest(pod)} ` : ''}To end the match: ${overrideCommand(pod)}`;
 
 const refuse = (reason: string): RemovalDecision => ({ action: 'refuse', reason });
 
@@ -182,7 +188,7 @@ const retryCommand = ({ stop: { workload, pod }, temporalNamespace }: RemovalInp
   holdfastCommand('retry', workload, ...temporalNamespaceFlags(temporalNamespace), `--pod ${pod.metadata.name}`);
 
 /** Starts the hook, unless `wait` is given. */
-function startRun(input: RemovalInput, wait?: { afterHook?: HookOutcome }): RemovalDecision {
+function startRun(input: RemovalInput, requester: Requester, wait?: { afterHook?: HookOutcome }): RemovalDecision {
   const { stop, removalRun } = input;
   const { pod, workload } = stop;
   const own = wait ? undefined : getLifecycleHook(workload, 'predelete');
@@ -194,7 +200,7 @@ function startRun(input: RemovalInput, wait?: { afterHook?: HookOutcome }): Remo
   if ('unresolved' in built) return refuse(`${fix}.args: ${built.message}`);
   const since = workload.spec.players && findWaitStart(input);
   const run = withWaitingSince(withHookOutcome(built.hookRun, wait?.afterHook), since);
-  const hookRun = isPlayerGuard(workload) ? withGuard(run, workload.metadata.name, input.requester ?? 'User') : run;
+  const hookRun = isPlayerGuard(workload) ? withGuard(run, workload.metadata.name, requester) : run;
   hookRun.metadata.name = removalRunName(pod, workload);
   const again = removalRun && hasFailed(removalRun) ? ` again, after it ended as ${removalRun.status?.phase}` : '';
   const reason = `HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;

@@ -47,7 +47,6 @@ test.each([
   ['is crash-looping', waiting('CrashLoopBackOff')],
   ['is stuck in an in-place update', waiting('ImagePullBackOff').condition(GATE_CLOSED)],
   ['is preempted', disrupted('PreemptionByScheduler')],
-  ['does not tolerate a taint', disrupted('DeletionByTaintManager')],
   ['has the override', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'true' })],
 ])('does not protect a pod that %s', (_, builder) => {
   for (const state of STATES)
@@ -60,7 +59,6 @@ test.each([node('Unknown'), node('False'), undefined])('does not protect a pod o
 
 test.each([
   ['has no hook', aWorkload()],
-  ['is being deleted', { ...workload, metadata: { ...workload.metadata, deletionTimestamp: iso(NOW) } }],
   ['was recreated', { ...workload, metadata: { ...workload.metadata, uid: 'other' } }],
 ])('does not protect a pod whose workload %s', (_, owner) => {
   expect(protectionOf(pod().build(), owner, node('True'))).toEqual({});

@@ -8,7 +8,7 @@ import { readServerState } from '../game-stop/server-state.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { isPlayerGuard } from '../kinds.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
-import { conditionOf, hasStarted, isActive, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { conditionOf, hasStarted, isActive, isNodeReady } from '../pods/predicates.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { KARPENTER_TAINT } from '../well-known-keys.ts';
 
@@ -35,7 +35,7 @@ export function toEviction(
   nowMs: number,
 ): Stop | undefined {
   const isOwn = isPlayerGuard(workload) || isControlledBy(pod, workload.metadata);
-  if (!isActive(pod) || isTerminating(workload) || !isOwn) return undefined;
+  if (!isActive(pod) || !isOwn) return undefined;
   const isOverridden = isRemovalAllowed(pod) || isDisruptedInvoluntarily(pod);
   return {
     cause: 'eviction',
@@ -76,8 +76,11 @@ export const KARPENTER_FIX = `Name the keys in spec.template.spec.tolerations, a
 
 export const isRemovalAllowed = (pod: Pod): boolean => pod.metadata.annotations?.[ALLOW_REMOVAL_ANNOTATION] === 'true';
 
-/** Schedulers, the taint manager and the pod garbage collector set this condition before they delete a pod. */
+/** These removals can wait. */
+const VOLUNTARY_REASONS: readonly unknown[] = ['EvictionByEvictionAPI', 'DeletionByTaintManager'];
+
+/** Schedulers, kubelets and the pod garbage collector set this condition before they delete a pod. */
 function isDisruptedInvoluntarily(pod: Pod): boolean {
   const condition = conditionOf(pod, 'DisruptionTarget');
-  return condition?.status === 'True' && condition.reason !== 'EvictionByEvictionAPI';
+  return condition?.status === 'True' && !VOLUNTARY_REASONS.includes(condition.reason);
 }

@@ -73,7 +73,10 @@ export function withHookOutcome(wait: HookRun, outcome: HookOutcome | undefined)
 export const isRemovalRun = (run: HookRun): boolean =>
   getLifecycleHookType(run) === 'predelete' && controllerOf(run)?.kind === 'Pod';
 
-/** Who wants a guarded pod gone. The leader ends the wait of an `Owner` or a `Drain` that no longer does. */
+/**
+ * Who wants a pod gone. An `Owner` repeats the deletion by itself: it is a ReplicaSet, a StatefulSet, or the leader for a
+ * stored request. The leader ends a guarded pod's wait for an `Owner` or a `Drain` that no longer wants that.
+ */
 export type Requester = 'Owner' | 'Drain' | 'User';
 
 export const requesterOf = ({ metadata }: HookRun): string | undefined => metadata.annotations?.[REQUESTER_ANNOTATION];

@@ -78,11 +78,6 @@ it('a hook runs again if its wait could not start soon after it', () => {
   expect(outcomeOf(HOOKS['pre-delete'], { run, nowMs: NOW + 120_000 })).toBe('hook');
 });
 
-it('without a controller, a label does not keep a silent pod on a lost node', () => {
-  const facts = { cause: 'eviction', isNodeReady: false, count: 'silent' } as const;
-  expect([outcomeOf({}, facts), outcomeOf({}, { ...facts, isUnattended: true })]).toEqual(['players', 'notOccupied']);
-});
-
 it('a Pending pod keeps its hook when that has just sent its players away', () => {
   const pod = aGamePod(0, 'occupied').phase('Pending').build();
   pod.spec.containers.unshift({ name: 'unpulled' });

@@ -4,7 +4,6 @@
  */
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
-import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
 import type { HookOutcome } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
@@ -65,21 +64,20 @@ function judgePlayers(stop: Stop, server: ServerState, hook: HookOutcome | undef
   if (isSilenceEmpty(server)) return 'notOccupied';
   // A hook that was bypassed has no result. A wait would get an answer, and so start that hook again.
   const run = hook === 'bypassed' && stop.run?.kind === 'hook' ? undefined : stop.run;
-  return seemsEmpty({ ...stop, run }) ? 'empty' : undefined;
+  return seemsEmpty({ ...stop, run }, hook) ? 'empty' : undefined;
 }
 
-function isWaived({ run, isUnattended, pod, workload, nowMs }: Stop): boolean {
+function isWaived({ run }: Stop): boolean {
   const { state, hookRun } = run ?? {};
   if (hookRun === undefined) return false;
-  // Nobody is left to end the run at its deadline.
-  if (isUnattended && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs)) return true;
   return state === 'skipped' ? skipEndsWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
 }
 
 /** Whether the last check is worth trying. Once a stop has a HookRun, its result says so, and until then the label. */
-function seemsEmpty({ pod, run, count, isUnattended }: Stop): boolean {
+function seemsEmpty({ pod, run, count }: Stop, hook: HookOutcome | undefined): boolean {
   if (count !== undefined && count !== 0) return false;
-  if (count === 0 && (run?.state === 'passed' || isUnattended === true)) return true;
+  // With a hook, only the wait tells whether people have played since.
+  if (count === 0 && (run?.state === 'passed' || hook === undefined)) return true;
   if (run === undefined) return playerStateOf(pod) === 'empty';
   return run.state === 'passed' && (run.kind === 'wait' || hasFoundEmpty(run.hookRun));
 }

@@ -53,8 +53,7 @@ type HookProgress = HookOutcome | 'due' | 'open';
 /** Undefined if the stop has no hook. */
 export function judgeHook(stop: Stop, server: ServerState): HookProgress | undefined {
   const need = findHookNeed(server, stop.cause);
-  if (findStopHookType(stop.workload, stop.cause) === undefined || stop.isUnattended || need === 'nothing')
-    return undefined;
+  if (findStopHookType(stop.workload, stop.cause) === undefined || need === 'nothing') return undefined;
   const progress = readProgress(stop, server);
   const isOpen = progress === 'due' || progress === 'open';
   return isOpen && (mayBypass(stop, server, need) || hasOutlastedDeadline(stop)) ? 'bypassed' : progress;

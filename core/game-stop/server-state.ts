@@ -129,9 +129,8 @@ function readPlayers(stop: Stop, process: ProcessState): PlayersState {
   const { pod, workload, run, count, nowMs } = stop;
   const label = playerStateOf(pod);
   const hasShutDown = retiredBy(pod) === 'shutdown';
-  // Such a server may never answer again, so only a recent player keeps it. Without a controller, even that is stale.
+  // Such a server may never answer again, so only a recent player keeps it.
   const isOver = process === 'lost' || hasShutDown || (process === 'down' && hasExitedCleanly(stop));
-  if (isOver && stop.isUnattended) return 'uncounted';
   // A failed run keeps its last count, and a game that has called Shutdown may never give another.
   const isStale = hasShutDown && isUnanswered(label) && isTerminal(run?.hookRun?.status?.phase);
   const wasCounted =

@@ -47,8 +47,6 @@ export interface Stop {
   isOverridden?: boolean;
   /** The hook lacks its template or an argument. */
   isHookBlocked?: boolean;
-  /** No controller is left to run a hook or a wait. */
-  isUnattended?: boolean;
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   HELD_LABEL,
   PLAYERS_LABEL,
   PLAYERS_SINCE_ANNOTATION,
+  RESTART_REQUESTED_ANNOTATION,
   SHARED_VOLUME_LABEL,
   UNPLAYED_ANNOTATION,
   WAKE_ANNOTATION,
@@ -28,6 +29,7 @@ import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { GuardWait, PlayerGuard } from '../../crds/player-guard.ts';
 import { isDraining } from '../admission/drains.ts';
 import { requesterOf } from '../admission/removal-run.ts';
+import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
 import { decideStop } from '../game-stop/decide.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { formatQuery } from '../players/recorded-query.ts';
@@ -74,7 +76,11 @@ export const queryHashOf = ({ spec }: PlayerGuard): string => {
 };
 
 /** Undefined once nobody wants the pod gone, as after a rollback or an uncordon. A user's request leaves no trace but its run. */
-export function findWaitCause({ pod, owner, deployment, node, runs }: GuardedPod): GuardWait['cause'] | undefined {
+export function findWaitCause(
+  { pod, owner, deployment, node, runs }: GuardedPod,
+  nowMs: number,
+): GuardWait['cause'] | undefined {
+  if (findStoredRequest(pod, owner, node, nowMs) !== undefined) return 'Deletion';
   const wish = owner && findOwnerWish(pod, owner, deployment);
   if (wish !== undefined) return wish;
   // A cordon alone is no request, so it must not keep the wait of an update that was rolled back.
@@ -102,7 +108,12 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
       [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
       ...(isNeverOccupied && { [PLAYERS_LABEL]: 'starting' }),
     },
-    { ...(isNeverOccupied && { [UNPLAYED_ANNOTATION]: 'true' }), ...(wake && { [WAKE_ANNOTATION]: wake }) },
+    {
+      ...(isNeverOccupied && { [UNPLAYED_ANNOTATION]: 'true' }),
+      ...(wake && { [WAKE_ANNOTATION]: wake }),
+      // The task pod-removals does not read owners until it has a request.
+      ...(isDeletedWithPods(server.owner) && { [RESTART_REQUESTED_ANNOTATION]: pod.metadata.uid ?? '' }),
+    },
   );
 }
 
@@ -122,7 +133,13 @@ export function planUnguard(pod: Pod): object | undefined {
   return toPatch(
     pod,
     remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL),
-    remove(WAKE_ANNOTATION, UNPLAYED_ANNOTATION, PLAYERS_SINCE_ANNOTATION, EVICTION_REFUSED_ANNOTATION),
+    remove(
+      WAKE_ANNOTATION,
+      UNPLAYED_ANNOTATION,
+      PLAYERS_SINCE_ANNOTATION,
+      EVICTION_REFUSED_ANNOTATION,
+      RESTART_REQUESTED_ANNOTATION,
+    ),
   );
 }
 

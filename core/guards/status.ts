@@ -74,7 +74,7 @@ function describeServer(guardState: GuardState, server: GuardedPod): GuardedServ
 }
 
 function describeWait({ guard, nowMs }: GuardState, server: GuardedPod): GuardWait | undefined {
-  const cause = findWaitCause(server);
+  const cause = findWaitCause(server, nowMs);
   const earlier = guard.status?.servers?.find(({ pod }) => pod === server.pod.metadata.name)?.waiting;
   // One run is deleted before the next is created, and that must not look like a new wait.
   if (server.runs.length === 0) return earlier?.cause === cause ? earlier : undefined;

@@ -43,14 +43,13 @@ function aDrain({ node = 0, server = 0, controller = 0 }, spec: object = HOOK) {
     () => NOW + elapsedMs + node,
     () => elapsedMs,
   );
-  const ports = { client, clocks, removalScope: 'drains', resultValidMs: 60_000 };
+  const ports = { client, clocks, resultValidMs: 60_000 };
   const plugin = createPodRemovalPlugin(ports as never);
   return {
     pod,
     objects,
-    async evictAfter(ms: number, { hasController = true } = {}) {
+    async evictAfter(ms: number) {
       elapsedMs += ms;
-      if (hasController) objects.Lease = { metadata: {}, spec: { renewTime: iso(NOW + elapsedMs + controller) } };
       return (await plugin(EVICTION, new AbortController().signal)).allowed;
     },
     passHook() {
@@ -64,11 +63,9 @@ function aDrain({ node = 0, server = 0, controller = 0 }, spec: object = HOOK) {
 const SKEWS = ['node', 'server', 'controller'].flatMap((name) => [{ [name]: RECOVERY_MS }, { [name]: -RECOVERY_MS }]);
 
 describe.each([{}, ...SKEWS])('with the clocks %j', (skews) => {
-  test('a hook is skipped only after five minutes without a controller', async () => {
+  test('a hook that nobody runs is never skipped', async () => {
     const { evictAfter } = aDrain(skews);
-    for (const ms of [0, RECOVERY_MS]) expect(await evictAfter(ms)).toBe(false);
-    expect(await evictAfter(RECOVERY_MS - 1, { hasController: false })).toBe(false);
-    expect(await evictAfter(1, { hasController: false })).toBe(true);
+    for (const ms of [0, RECOVERY_MS, 100 * RECOVERY_MS]) expect(await evictAfter(ms)).toBe(false);
   });
 
   test("a hook's result does not count after its time", async () => {

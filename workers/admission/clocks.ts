@@ -9,8 +9,6 @@ export interface Clocks {
   earliestMs: () => number;
   /** Takes the Date header of a response. */
   onServerTime: (ms: number) => void;
-  /** How long this process has seen this `renewTime` on the leader's Lease. Like client-go, it never reads that as a time. */
-  leaseUnchangedMs: (renewTime: string | undefined) => number;
 }
 
 /** The Date header has whole seconds and arrives late, so a clock that is this close to it is the better one. */
@@ -18,7 +16,6 @@ const TOLERANCE_MS = 3_000;
 
 export function createClocks(nodeMs: () => number, monotonicMs: () => number = () => performance.now()): Clocks {
   let serverOffsetMs: number | undefined;
-  let lease: { renewTime: string | undefined; seenMs: number } | undefined;
   const serverMs = (): number => {
     const ownMs = nodeMs();
     const estimateMs = serverOffsetMs === undefined ? ownMs : Math.round(monotonicMs() + serverOffsetMs);
@@ -30,10 +27,6 @@ export function createClocks(nodeMs: () => number, monotonicMs: () => number = (
     earliestMs: () => Math.min(nodeMs(), serverMs()),
     onServerTime(ms) {
       if (!Number.isNaN(ms)) serverOffsetMs = ms - monotonicMs();
-    },
-    leaseUnchangedMs(renewTime) {
-      if (lease === undefined || lease.renewTime !== renewTime) lease = { renewTime, seenMs: monotonicMs() };
-      return renewTime === undefined ? 0 : monotonicMs() - lease.seenMs;
     },
   };
 }

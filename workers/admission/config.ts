@@ -1,23 +1,21 @@
 /** The controller's settings for the admission server. */
 import { z } from 'zod';
 import { REMOVAL_RUN_TTL_SECONDS } from '../../core/admission/removal-run.ts';
-import { integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
+import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
 
 const PLUGIN_NAMES = ['pod-removal', 'hook-templates', 'canary-annotation', 'last-replica'] as const;
 export type PluginName = (typeof PLUGIN_NAMES)[number];
 
-export const FAILURE_POLICIES = ['Ignore', 'Fail'] as const;
-const REMOVAL_SCOPES = ['all', 'drains'] as const;
 /** `kubectl drain` retries every 5 s, and must not miss a result. */
 export const MIN_RESULT_SECONDS = 10;
+export const DEFAULT_RESULT_SECONDS = 60;
 
 export interface AdmissionConfig {
   plugins: PluginName[];
   listen: { host: string; port: number };
   certDir: string;
-  failurePolicy: (typeof FAILURE_POLICIES)[number];
   resultValidMs: number;
-  removalScope: (typeof REMOVAL_SCOPES)[number];
+  trustsRequests: boolean;
   maxDrainMs?: number;
 }
 
@@ -36,26 +34,19 @@ const CERT_DIR = setting(
   z.string().min(1, { error: 'must be a path' }),
   "directory with the admission server's tls.crt and tls.key, which are reloaded when they change",
 );
-const FAILURE_POLICY = setting(
-  '--admission-failure-policy',
-  'policy',
-  'Ignore',
-  z.enum(FAILURE_POLICIES, { error: 'must be Ignore or Fail' }),
-  'when a plugin cannot decide, Ignore allows the request and Fail refuses it',
-);
 const RESULT_SECONDS = setting(
   '--admission-result-seconds',
   'n',
-  '60',
+  String(DEFAULT_RESULT_SECONDS),
   integerBetween(MIN_RESULT_SECONDS, REMOVAL_RUN_TTL_SECONDS),
   "how long a pre-delete hook's result decides evictions and deletions; a later request runs the hook again",
 );
-const REMOVAL_SCOPE = setting(
-  '--admission-removal-scope',
-  'scope',
-  'all',
-  z.enum(REMOVAL_SCOPES, { error: 'must be all or drains' }),
-  'which pod removals wait for the pre-delete hook: `all`, or `drains` for only the evictions from a node that is cordoned or marked for removal',
+const TRUST_REQUESTS = setting(
+  '--admission-trust-requests',
+  undefined,
+  'false',
+  booleanValue,
+  "let any eviction or deletion start a pod's pre-delete hook, also without a cordon; so can anyone who reaches the admission server",
 );
 export const MAX_DRAIN_SECONDS = 30 * 86_400;
 const MAX_DRAIN = setting(
@@ -70,8 +61,12 @@ export const readMaxDrainMs = (read: <T>(definition: Setting) => T): number | un
   read<number>(MAX_DRAIN) * 1000 || undefined;
 
 export const ADMISSION_SETTINGS: readonly Setting[] = [
-  ...[PLUGINS, LISTEN, CERT_DIR, FAILURE_POLICY],
-  ...[RESULT_SECONDS, REMOVAL_SCOPE, MAX_DRAIN],
+  PLUGINS,
+  LISTEN,
+  CERT_DIR,
+  RESULT_SECONDS,
+  TRUST_REQUESTS,
+  MAX_DRAIN,
 ];
 
 /** Returns undefined if no plugin is enabled. The other settings are validated either way. */
@@ -80,9 +75,8 @@ export function readAdmissionConfig(read: <T>(definition: Setting) => T): Admiss
     plugins: read(PLUGINS),
     listen: read(LISTEN),
     certDir: read(CERT_DIR),
-    failurePolicy: read(FAILURE_POLICY),
     resultValidMs: read<number>(RESULT_SECONDS) * 1000,
-    removalScope: read(REMOVAL_SCOPE),
+    trustsRequests: read(TRUST_REQUESTS),
     maxDrainMs: readMaxDrainMs(read),
   };
   return config.plugins.length > 0 ? config : undefined;

@@ -30,7 +30,7 @@ export async function readDrainDeadline(
   if (ports.maxDrainMs === undefined || node === undefined || cordonMs === undefined) return undefined;
   const firstEvictionMs = await recordFirstEviction(ports, node, cordonMs, review).catch((error: unknown) => {
     if (review.signal.aborted || isApiServerOutage(error)) throw error;
-    // The failure policy could let every game go, and so could a count from a cordon that is days old.
+    // A count from a cordon that is days old could let every game go.
     ports.log.warn({ problem: formatErrorLine(error) }, 'failed to record a drain; the cap does not apply to it');
     return undefined;
   });

@@ -1,16 +1,16 @@
 /** Answers the review of one protected pod: retires it, asks for its players, and starts its pre-delete hook. */
-import { countPlayers, labelIfOccupied } from '../../activities/players/count.ts';
+import { countPlayers, labelIfOccupied, tryLabel } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
-import { RECOVERY_MS } from '../../core/admission/drains.ts';
 import {
   decideRemoval,
   describeClaimRefusal,
   describeRefusal,
+  describeRequest,
   overrideCommand,
   type RemovalInput,
 } from '../../core/admission/pod-removal.ts';
 import { getProtection } from '../../core/admission/protection.ts';
-import { type Requester, removalRunName } from '../../core/admission/removal-run.ts';
+import { removalRunName } from '../../core/admission/removal-run.ts';
 import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
@@ -19,7 +19,9 @@ import { buildRefusalPatch } from '../../core/players/drain.ts';
 import { withReadyWithoutCount } from '../../core/players/unseen.ts';
 import { hasFoundEmpty } from '../../core/players/wait.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -33,20 +35,23 @@ import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface PodRemovalPorts
   extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
-    Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'maxDrainMs'> {
+    Pick<AdmissionConfig, 'resultValidMs' | 'trustsRequests' | 'maxDrainMs'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
   ownNamespace: string;
   clocks: Clocks;
+  /** Called for each removal from a node that is being drained. */
+  onDrain?(): void;
 }
 
-export interface Review {
+interface Review extends Pick<RemovalInput, 'cause' | 'requester'> {
   isDryRun: boolean;
-  cause: string;
-  requester: Requester;
+  isEviction: boolean;
+  /** False if a query would wake a game that nobody is known to want gone. */
+  mayQuery: boolean;
   signal: AbortSignal;
 }
 
-/** Returns `changed` if the pod has changed before it was retired, and `mayRetry` is set. */
+/** Returns `changed` if the pod has changed before it was retired, and `mayRetry` is set. `stop.pod` follows its writes. */
 export async function judgeStop(
   ports: PodRemovalPorts,
   stop: Stop,
@@ -57,6 +62,8 @@ export async function judgeStop(
   const { signal } = review;
   const protection = getProtection(stop);
   if (protection.isBlockedByClaim) return await judgeClaim(ports, pod, review);
+  if (protection.mustAsk && !review.mayQuery)
+    return refuseUnrequested(pod, 'is asked for its players only while a stop waits');
   const failure = protection.mustRetire ? await retire(ports, stop, review, mayRetry) : undefined;
   if (failure !== undefined) return failure;
   const response = protection.mustAsk
@@ -68,15 +75,23 @@ export async function judgeStop(
   return (await retire(ports, stop, review, mayRetry)) ?? response;
 }
 
-/** Returns undefined if it has succeeded. */
+const refuseUnrequested = (pod: Pod, finding: string): AdmissionResponse => ({
+  allowed: false,
+  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To remove it anyway: ${overrideCommand(pod)}`,
+});
+
+/** Returns undefined if the pod cannot be claimed between the review and its removal. */
 async function retire(
   ports: PodRemovalPorts,
   stop: Stop,
-  { isDryRun, signal }: Review,
+  { isDryRun, isEviction, requester, signal }: Review,
   mayRetry: boolean,
 ): Promise<AdmissionResponse | 'changed' | undefined> {
   const { pod } = stop;
   if (isDryRun) return undefined;
+  // Forged reviews must not use up a fleet's buffer. The API server reviews a deletion again if the pod changes, but not an eviction.
+  if (requester === undefined)
+    return isEviction ? refuseUnrequested(pod, 'could be claimed while it is being evicted') : undefined;
   try {
     const body = buildRetirePatch(pod) as PatchBody;
     stop.pod = await ports.client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal });
@@ -101,7 +116,6 @@ const FAILURES = {
   },
 };
 
-/** The pod is known to be protected, so the failure policy must not let it go. */
 async function refuseAfterFailure(
   ports: PodRemovalPorts,
   pod: Pod,
@@ -119,11 +133,15 @@ async function refuseAfterFailure(
   return { allowed: false, message: FAILURES[step].describe(pod, problem), isError: true };
 }
 
-async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }: Review): Promise<AdmissionResponse> {
+async function judgeClaim(
+  ports: PodRemovalPorts,
+  pod: Pod,
+  { isDryRun, requester, signal }: Review,
+): Promise<AdmissionResponse> {
   const { namespace = '', name } = pod.metadata;
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} is claimed, and its match would have to end first.` };
-  return { allowed: false, message: describeClaimRefusal(pod) };
+  return { allowed: false, message: describeClaimRefusal(pod, requester) };
 }
 
 async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Promise<AdmissionResponse> {
@@ -132,7 +150,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const { pod, workload } = stop;
   const { namespace = '', name } = pod.metadata;
   // An override must work even if these reads do not.
-  const { isUnattended, ...runs }: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
+  const runs: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
   // The query comes last, to leave a player the least time to join.
   const { count, isNewlyReadyWithoutCount } =
     (workload.spec.players && (await countPlayers(ports, pod, workload))) ?? {};
@@ -140,7 +158,6 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
     ...stop,
     pod: isNewlyReadyWithoutCount ? withReadyWithoutCount(pod) : pod,
     count,
-    isUnattended,
     nowMs: clocks.earliestMs(),
   };
   const serverNowMs = clocks.serverMs();
@@ -154,8 +171,10 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
     temporalNamespace,
   });
   if (decision.action === 'allow') {
-    const skipped = isUnattended ? `No controller is left to run the pre-delete hook of pod ${name}.` : undefined;
-    return { allowed: true, warning: decision.warning ?? skipped };
+    // A label that lags would cause the Warning that players were cut off.
+    if (count === 0 && playerStateOf(pod) !== 'empty' && !isDryRun)
+      stop.pod = (await tryLabel(ports, pod, 'empty')) ?? pod;
+    return { allowed: true, warning: decision.warning };
   }
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
@@ -165,45 +184,39 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   else if (isOutdated) await replaceRun(ports, runs.removalRun, undefined, signal);
+  if (requester === undefined) {
+    const isOccupied = typeof count === 'number' && count > 0;
+    return { allowed: false, message: describeRefusal(pod, decision.reason, isOccupied ? 'occupied' : count) };
+  }
   const refusal = buildRefusalPatch(pod, workload, serverNowMs) as PatchBody | undefined;
   if (refusal !== undefined) await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal });
   return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
 }
 
-type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun'> & Pick<Stop, 'isUnattended'>;
+type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun'>;
 
-async function readHooks(ports: PodRemovalPorts, { pod, workload, cause }: Stop, signal: AbortSignal): Promise<Hooks> {
-  const { client, removalScope } = ports;
+async function readHooks(ports: PodRemovalPorts, { pod, workload }: Stop, signal: AbortSignal): Promise<Hooks> {
+  const { client } = ports;
   const { namespace = '' } = pod.metadata;
   const hook = getLifecycleHook(workload, 'predelete');
   const findRun = async (name?: string): Promise<HookRun | undefined> =>
     name ? await findObject(client, hookRuns, { namespace, name }, { signal }) : undefined;
-  const [markedRun, removalRun, template, outage] = await Promise.all([
+  const [markedRun, removalRun, template] = await Promise.all([
     findRun(getMoveMark(pod)?.hookRun),
     findRun(removalRunName(pod, workload)),
     hook && findObject(client, hookTemplates, { namespace, name: hook.templateName }, { signal }),
-    findOutage(ports, signal),
   ]);
-  // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A removal run does not.
-  const workloadRun = outage === 'temporal' && markedRun?.status?.phase !== 'Successful' ? undefined : markedRun;
-  // The protection that nobody has asked for must not let an outage of Holdfast stop the drains of empty servers.
-  // An update holds up no node, so it waits for its hook.
-  const isUnattended = outage === 'controllers' && removalScope === 'drains' && (cause === 'eviction' || !hook);
-  return { template, workloadRun, removalRun, isUnattended };
+  // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A deleted workload retries no run.
+  const isStuck =
+    markedRun !== undefined &&
+    markedRun.status?.phase !== 'Successful' &&
+    ((isTerminating(workload) && hasFailed(markedRun)) || (await isWithoutTemporal(ports, signal)));
+  return { template, workloadRun: isStuck ? undefined : markedRun, removalRun };
 }
 
-/** Reads the leader's Lease. A server that was set up by hand for the scope `all` may lack the permission. */
-export async function findOutage(
-  { client, ownNamespace, clocks, removalScope }: PodRemovalPorts,
-  signal: AbortSignal,
-): Promise<'controllers' | 'temporal' | undefined> {
-  const ref = { namespace: ownNamespace, name: LEASE_NAME };
-  const lease = await findObject(client, leases, ref, { signal }).catch((error: unknown) => {
-    if (removalScope === 'all' && isApiError(error, 'forbidden')) return undefined;
-    throw error;
-  });
-  if (clocks.leaseUnchangedMs(lease?.spec?.renewTime ?? undefined) >= RECOVERY_MS) return 'controllers';
-  return lease?.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true' ? 'temporal' : undefined;
+async function isWithoutTemporal({ client, ownNamespace }: PodRemovalPorts, signal: AbortSignal): Promise<boolean> {
+  const lease = await findObject(client, leases, { namespace: ownNamespace, name: LEASE_NAME }, { signal });
+  return lease?.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true';
 }
 
 /** Covers a namespace controller with a nonstandard user name. That is rare, so a failed read must not fail open. */

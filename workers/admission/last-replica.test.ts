@@ -18,43 +18,36 @@ const aServer = (name: string, status: object, component = 'admission') => ({
   status,
 });
 
-test.each([
-  ['drains', 1],
-  ['all', 0],
-])(
-  'in the scope %s, the last server outlasts the first evictions of each drain, and deletes itself %i times',
-  async (removalScope, deletions) => {
-    const last = aServer('holdfast-admission-a', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
-    const client = {
-      get: async ({ kind }: { kind: string }) =>
-        kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : last,
-      list: async () => ({ items: [last, aServer('holdfast-admission-b', { phase: 'Pending' })] }),
-      delete: vi.fn(),
-    };
-    let nowMs = NOW;
-    const ports = {
-      client,
-      removalScope,
-      ownNamespace: namespace,
-      resultValidMs: 60_000,
-      clocks: createClocks(
-        () => nowMs,
-        () => nowMs,
-      ),
-    };
-    const plugin = createLastReplicaPlugin(ports as never, () => false);
-    const evictAfter = async (seconds: number) => {
-      nowMs += seconds * 1_000;
-      const request = { namespace, subResource: 'eviction', object: { metadata: { name: last.metadata.name } } };
-      return (await plugin(request as never, new AbortController().signal)).allowed;
-    };
-    // The second request is that of another drain.
-    for (const seconds of [0, 120, 55]) expect(await evictAfter(seconds)).toBe(false);
-    expect(client.delete).not.toHaveBeenCalled();
-    expect(await evictAfter(5)).toBe(true);
-    expect(client.delete).toHaveBeenCalledTimes(deletions);
-  },
-);
+test('the last server outlasts the first evictions of each drain, and then deletes itself', async () => {
+  const last = aServer('holdfast-admission-a', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
+  const client = {
+    get: async ({ kind }: { kind: string }) =>
+      kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : last,
+    list: async () => ({ items: [last, aServer('holdfast-admission-b', { phase: 'Pending' })] }),
+    delete: vi.fn(),
+  };
+  let nowMs = NOW;
+  const ports = {
+    client,
+    ownNamespace: namespace,
+    resultValidMs: 60_000,
+    clocks: createClocks(
+      () => nowMs,
+      () => nowMs,
+    ),
+  };
+  const plugin = createLastReplicaPlugin(ports as never, () => false);
+  const evictAfter = async (seconds: number) => {
+    nowMs += seconds * 1_000;
+    const request = { namespace, subResource: 'eviction', object: { metadata: { name: last.metadata.name } } };
+    return (await plugin(request as never, new AbortController().signal)).allowed;
+  };
+  // The second request is that of another drain.
+  for (const seconds of [0, 120, 55]) expect(await evictAfter(seconds)).toBe(false);
+  expect(client.delete).not.toHaveBeenCalled();
+  expect(await evictAfter(5)).toBe(true);
+  expect(client.delete).toHaveBeenCalledOnce();
+});
 
 test('the last allocator outlasts a waiting drain, and is deleted before the last admission server', async () => {
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
@@ -72,7 +65,7 @@ test('the last allocator outlasts a waiting drain, and is deleted before the las
     delete: async (_: unknown, { name }: { name: string }) => deleted.push(name),
   };
   let nowMs = NOW;
-  const ports = { client, removalScope: 'drains', ownNamespace: namespace, resultValidMs: 60_000 };
+  const ports = { client, ownNamespace: namespace, resultValidMs: 60_000 };
   const lastMatchEndsMs = NOW + 120_000;
   const clocks = createClocks(
     () => nowMs,
@@ -103,7 +96,7 @@ test('an only controller that serves the webhooks outlasts a waiting drain', asy
     delete: vi.fn(),
   };
   let nowMs = NOW;
-  const ports = { client, removalScope: 'drains', ownNamespace: namespace, resultValidMs: 60_000 };
+  const ports = { client, ownNamespace: namespace, resultValidMs: 60_000 };
   const lastPlayerLeavesMs = NOW + 2 * RECOVERY_MS;
   const clocks = createClocks(
     () => nowMs,

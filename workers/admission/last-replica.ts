@@ -9,17 +9,18 @@ import {
   describeBlockedEviction,
   isAdmissionServer,
   isAllocator,
+  isDraining,
 } from '../../core/admission/drains.ts';
 import { COMPONENT_LABEL, podSelectorOf } from '../../crds/api.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { findPodOnDrainingNode } from './draining-node.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { type AdmissionPlugin, ALLOWED, isEviction, readTarget } from './plugin.ts';
+import { readPodAndNode } from './target.ts';
 
 const COMPONENTS = ['admission', 'controller', 'allocator'];
 
 export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
-  const { client, ownNamespace, clocks, resultValidMs, removalScope } = ports;
+  const { client, ownNamespace, clocks, resultValidMs } = ports;
   const { monotonicMs } = clocks;
   /** For each component, when the current series of requests began, and its latest. */
   const asked = new Map<string, { sinceMs: number; lastMs: number }>();
@@ -27,16 +28,17 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     if (!isEviction(request) || request.namespace !== ownNamespace) return ALLOWED;
     const target = readTarget(request);
     if (target.isDryRun) return ALLOWED;
-    const { pod } = (await findPodOnDrainingNode(ports, target, signal)) ?? {};
+    const { pod, node } = await readPodAndNode(ports, target, signal);
     const component = pod?.metadata.labels?.[COMPONENT_LABEL] ?? '';
-    if (pod === undefined || !COMPONENTS.includes(component)) return ALLOWED;
+    // Only someone who may change Nodes can start a drain, so that stands in for authentication.
+    if (pod === undefined || !isDraining(node) || !COMPONENTS.includes(component)) return ALLOWED;
     const labelSelector = podSelectorOf(component);
     const { items: replicas } = await client.list(pods, { namespace: ownNamespace, labelSelector, signal });
     if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
     const earlier = asked.get(component);
     const sinceMs = earlier && monotonicMs() - earlier.lastMs < resultValidMs ? earlier.sinceMs : monotonicMs();
     asked.set(component, { sinceMs, lastMs: monotonicMs() });
-    // A drain sends all its evictions at once, so those of its game servers may not have been refused yet.
+    // A drain sends all its evictions at once, so those of its game servers may not have arrived yet.
     const mayWait = isDrainWaiting() || monotonicMs() - sinceMs < resultValidMs;
     // Only an admission server can let the last allocator go, so it must not leave first.
     const allocatorAskedMs = asked.get('allocator')?.lastMs ?? Number.NEGATIVE_INFINITY;
@@ -48,8 +50,8 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
       nowMs: clocks.earliestMs(),
     });
     if (decision === 'block') return { allowed: false, message: describeBlockedEviction(pod) };
-    // The API server ignores the budget of a pod that is terminating. In the scope `all`, protection never gives up.
-    if (decision === 'allow' && (isAdmissionServer(pod) || isAllocator(pod)) && removalScope === 'drains') {
+    // The API server ignores the budget of a pod that is terminating.
+    if (decision === 'allow' && (isAdmissionServer(pod) || isAllocator(pod))) {
       await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });
       asked.delete(component);
     }

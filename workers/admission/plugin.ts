@@ -24,7 +24,7 @@ export type AdmissionResponse =
   /** `isError`: the request is refused because it could not be checked. */
   | { allowed: false; message: string; isError?: true };
 
-/** If a plugin throws, or has not returned when `signal` aborts, the failure policy decides. */
+/** If a plugin throws, or has not returned when `signal` aborts, the request is refused. */
 export type AdmissionPlugin = (
   request: AdmissionRequest,
   signal: AbortSignal,

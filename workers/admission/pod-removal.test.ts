@@ -1,7 +1,6 @@
-import { afterEach, describe, expect, test, vi } from 'vitest';
-import { formatErrorLine } from '../../core/errors.ts';
+import { describe, expect, test, vi } from 'vitest';
 import { ownerReference } from '../../core/pods/new-pod.ts';
-import { STATE_LABEL } from '../../crds/api.ts';
+import { PLAYERS_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
@@ -26,28 +25,14 @@ function pluginWith(
     log: { warn: () => {} },
     nowMs: () => Date.now(),
     clocks: createClocks(() => Date.now()),
-    removalScope: 'all',
+    trustsRequests: true,
     ...settings,
   };
   const plugin = createPodRemovalPlugin(ports as unknown as PodRemovalPorts);
   return (fields = {}) => Promise.resolve(plugin({ ...EVICTION, ...fields }, new AbortController().signal));
 }
 
-afterEach(() => vi.useRealTimers());
-
-test('while the API server does not answer, a drain is told to repeat its request, for two minutes', async () => {
-  vi.useFakeTimers();
-  const review = pluginWith(() => new Promise(() => {}));
-  const results = [];
-  for (let attempt = 0; attempt < 3; attempt += 1) {
-    results.push(review().catch(String));
-    await vi.advanceTimersByTimeAsync(60_000);
-  }
-  const refusal = { allowed: false, isError: true, message: expect.stringContaining('Repeat the request') };
-  expect(await Promise.all(results)).toEqual([refusal, refusal, 'Error: no decision within 6 s']);
-});
-
-test('a lasting error is left to the failure policy, so that it cannot block every eviction', async () => {
+test('a failed read is no permission', async () => {
   await expect(pluginWith(() => Promise.reject(new Error('forbidden')))()).rejects.toThrow('forbidden');
 });
 
@@ -90,7 +75,7 @@ describe('a pod of a fleet', () => {
       Node: { status: { conditions: [{ type: 'Ready', status: 'True' }] } },
       Namespace: { metadata: {} },
     };
-    const patch = vi.fn(async (..._: unknown[]) => {});
+    const patch = vi.fn(async (..._: unknown[]): Promise<unknown> => objects.Pod);
     const review = pluginWith(async ({ kind }) => objects[kind] ?? Promise.reject(apiError('notFound')), { patch });
     return { objects, patch, review };
   }
@@ -144,38 +129,107 @@ describe('a pod of a fleet', () => {
   });
 });
 
-describe('with the scope drains', () => {
-  const pod = aPod('r1', 'a').build();
-  pod.spec.nodeName = 'secret-node';
-  pod.metadata.ownerReferences = [ownerReference(aWorkload())];
+describe('a request that anybody could have sent', () => {
+  const HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'save' } } };
+  const PLAYERS = { players: { protocol: 'HTTP', port: 8080 } } as const;
+  const FLEET = { fleet: { maxPods: 9 } };
+  const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
 
-  function setUp(readNode: () => Promise<object>) {
-    const get = vi.fn(({ kind }: { kind: string }) => (kind === 'Pod' ? Promise.resolve(pod) : readNode()));
-    const readKinds = () => get.mock.calls.map(([{ kind }]) => kind);
-    return { readKinds, review: pluginWith(get, {}, { removalScope: 'drains' }) };
+  function setUp(spec: object, labels: Record<string, string> = {}, players = 0) {
+    const workload = aWorkload(spec);
+    const pod = aPod('r1', 'a').build();
+    Object.assign(pod.metadata, { ownerReferences: [ownerReference(workload)], annotations: {} });
+    Object.assign(pod.metadata.labels!, labels);
+    Object.assign(pod.status!, { podIP: '127.0.0.1' });
+    pod.spec.nodeName = 'node-1';
+    Object.assign(pod.spec.containers[0]!, { ports: [{ containerPort: 8080 }] });
+    const node = { metadata: {}, spec: {}, status: READY };
+    const objects: Record<string, object> = {
+      Pod: pod,
+      GameDeployment: workload,
+      Node: node,
+      HookTemplate: { metadata: { name: 'save' }, spec: { metrics: [] } },
+      Namespace: { metadata: {} },
+    };
+    const writes = { patch: vi.fn(async () => pod), create: vi.fn(async () => ({})) };
+    const review = pluginWith(async ({ kind }) => objects[kind] ?? Promise.reject(apiError('notFound')), writes, {
+      trustsRequests: false,
+      resultValidMs: 60_000,
+      queryPlayers: async () => ({ players }),
+    });
+    const remove = () => review({ operation: 'DELETE', subResource: undefined, oldObject: pod });
+    return { pod, node, workload, ...writes, evict: review, remove };
   }
+  const namesCommands = { allowed: false, message: expect.stringMatching(/restart --pod a -n .*allow-removal/) };
 
-  test('a request cannot claim that the node is cordoned', async () => {
-    const { review, readKinds } = setUp(async () => ({ spec: {} }));
+  test.each([
+    ['a hook', HOOK, {}, 0],
+    ['players', PLAYERS, { [PLAYERS_LABEL]: 'occupied' }, 7],
+    ['a claim', FLEET, { [STATE_LABEL]: 'claimed' }, 0],
+    ['an offer and a hook', { ...FLEET, ...HOOK }, { [STATE_LABEL]: 'free' }, 0],
+  ])('writes nothing for a server with %s, tells no count, and names the commands', async (_, spec, labels, count) => {
+    const { evict, remove, patch, create } = setUp(spec, labels, count);
     const object = { metadata: { name: 'a' }, spec: { nodeName: 'cordoned', unschedulable: true } };
-    expect(await review({ object })).toEqual({ allowed: true });
-    expect(readKinds()).toEqual(['Pod', 'Node']);
+    const responses = [await evict({ object }), await remove()];
+    expect(responses).toMatchObject([namesCommands, namesCommands]);
+    expect(JSON.stringify(responses)).not.toContain('7');
+    expect([patch.mock.calls, create.mock.calls]).toEqual([[], []]);
   });
 
-  test('a deletion is allowed unread', async () => {
-    const { review, readKinds } = setUp(async () => ({ spec: { unschedulable: true } }));
-    expect(await review({ operation: 'DELETE', subResource: undefined, oldObject: pod })).toEqual({ allowed: true });
-    expect(readKinds()).toEqual([]);
+  test.each(['empty', 'occupied', 'silent'])(
+    'removes an empty server at once, although it is labeled %s',
+    async (label) => {
+      const { evict, remove, create } = setUp(PLAYERS, { [PLAYERS_LABEL]: label });
+      expect([await evict(), await remove()]).toMatchObject([{ allowed: true }, { allowed: true }]);
+      expect(create).not.toHaveBeenCalled();
+    },
+  );
+
+  test('deletes an offered server, but does not evict it, because only a deletion is reviewed again after a claim', async () => {
+    const { evict, remove, patch } = setUp(FLEET, { [STATE_LABEL]: 'free' });
+    expect([await evict(), await remove()]).toMatchObject([namesCommands, { allowed: true }]);
+    expect(patch).not.toHaveBeenCalled();
   });
 
-  test('an error does not name the node', async () => {
-    const problem = 'the pod or its node could not be read';
-    const message = `Holdfast could not check whether the pod may be removed (${problem}). Repeat the request.`;
-    const { review } = setUp(() => Promise.reject(apiError('unavailable')));
-    expect(await review()).toEqual({ allowed: false, isError: true, message });
-    const failure = await setUp(() => Promise.reject(new Error('secret-node')))
-      .review()
-      .catch(formatErrorLine);
-    expect(failure).toBe(problem);
+  const taint = (timeAdded?: string) => ({ taints: [{ key: 'broken', effect: 'NoExecute', timeAdded }] });
+  const tolerate = (pod: Pod, tolerationSeconds?: number) =>
+    Object.assign(pod.spec, { tolerations: [{ operator: 'Exists', tolerationSeconds }] });
+  const ago = (seconds: number) => iso(Date.now() - seconds * 1000);
+  const ASKED = { type: 'DisruptionTarget', status: 'True', reason: 'DeletionByTaintManager' };
+  const DELETED = { deletionTimestamp: iso(NOW) };
+
+  test.each<[string, number, (objects: ReturnType<typeof setUp>) => unknown]>([
+    ['a cordon', 1, ({ node }) => Object.assign(node.spec, { unschedulable: true })],
+    [
+      'a request to restart',
+      1,
+      ({ pod }) => (pod.metadata.annotations![RESTART_REQUESTED_ANNOTATION] = pod.metadata.uid!),
+    ],
+    ['that request in a template', 0, ({ pod }) => (pod.metadata.annotations![RESTART_REQUESTED_ANNOTATION] = 'other')],
+    ['a deleted workload', 1, ({ workload }) => Object.assign(workload.metadata, DELETED)],
+    [
+      'a workload that orphans',
+      0,
+      ({ workload }) => Object.assign(workload.metadata, DELETED, { finalizers: ['orphan'] }),
+    ],
+    ['a NoExecute taint', 1, ({ node }) => Object.assign(node.spec, taint())],
+    ['a tolerated taint', 0, ({ node, pod }) => [Object.assign(node.spec, taint(ago(600))), tolerate(pod)]],
+    ['a taint within its time', 0, ({ node, pod }) => [Object.assign(node.spec, taint(ago(200))), tolerate(pod, 300)]],
+    ['a taint past its time', 1, ({ node, pod }) => [Object.assign(node.spec, taint(ago(301))), tolerate(pod, 300)]],
+    ['a taint without a time', 0, ({ node, pod }) => [Object.assign(node.spec, taint()), tolerate(pod, 300)]],
+    [
+      'that taint once its eviction is tried',
+      1,
+      ({ node, pod }) => [
+        Object.assign(node.spec, taint()),
+        tolerate(pod, 300),
+        pod.status!.conditions!.push(ASKED as never),
+      ],
+    ],
+  ])('is refused beside %s, and starts %i hooks', async (_, hooks, change) => {
+    const objects = setUp(HOOK);
+    change(objects);
+    expect(await objects.remove()).toMatchObject({ allowed: false });
+    expect(objects.create).toHaveBeenCalledTimes(hooks);
   });
 });

@@ -34,7 +34,6 @@ async function serve(options: Partial<AdmissionServerOptions> = {}) {
   const server = await startAdmissionServer({
     listen: { host: '127.0.0.1', port: 0 },
     plugins: PLUGINS,
-    failurePolicy: 'Ignore',
     timeoutMs: 50,
     certificatePollMs: 20,
     shutdownDelayMs: 0,
@@ -56,11 +55,10 @@ async function serve(options: Partial<AdmissionServerOptions> = {}) {
 test.each([
   ['throw', 'a bug'],
   ['hang', 'no decision within 0.05 s'],
-])('the failure policy decides for plugins that %s', async (path, problem) => {
-  const message = `Holdfast could not check this request: ${problem}`;
-  const [open, closed] = [await serve(), await serve({ failurePolicy: 'Fail' })];
-  expect(await open.post(path)).toMatchObject({ response: { uid: 'u', allowed: true, warnings: [message] } });
-  expect(await closed.post(path)).toMatchObject({ response: { allowed: false, status: { code: 429, message } } });
+])('a request is refused if its plugin does %s', async (path, problem) => {
+  const message = `Holdfast could not check this request (${problem}). Repeat it.`;
+  const { post } = await serve();
+  expect(await post(path)).toMatchObject({ response: { uid: 'u', allowed: false, status: { code: 429, message } } });
 });
 
 test.each([

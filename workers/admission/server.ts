@@ -53,7 +53,7 @@ export async function startAdmissionServer(options: AdmissionServerOptions): Pro
   const server = createServer({ ...TIMEOUTS, ...(await readKeyPair(certDir)) }, async (request, response) => {
     const { status, body } = await handle(request, options).catch((error) => reject(400, formatErrorLine(error)));
     // An idle connection breaks unnoticed if it leads through a node that a drain has removed. The API server does not
-    // repeat the call that finds this out, so a game server would be evicted without its hook.
+    // repeat the call that finds this out, so the drain would fail.
     response.writeHead(status, { 'content-type': 'application/json', connection: 'close' }).end(JSON.stringify(body));
   });
   try {
@@ -102,19 +102,19 @@ async function* limitSize(request: IncomingMessage): AsyncGenerator<Buffer> {
   }
 }
 
-interface ReviewOptions extends Pick<AdmissionConfig, 'failurePolicy'> {
+interface ReviewOptions {
   timeoutMs: number;
   log: Logger;
   isProbedGameSilent?(request: AdmissionRequest): Promise<boolean>;
   onResult(plugin: string, result: 'allowed' | 'refused' | 'error'): void;
 }
 
-/** Runs a plugin within its time limit, applies the failure policy, and builds the AdmissionReview response. */
+/** Runs a plugin within its time limit, and builds the AdmissionReview response. What it cannot decide is refused. */
 async function review(
   name: string,
   plugin: AdmissionPlugin,
   request: AdmissionRequest,
-  { timeoutMs, failurePolicy, log, onResult, isProbedGameSilent }: ReviewOptions,
+  { timeoutMs, log, onResult, isProbedGameSilent }: ReviewOptions,
 ): Promise<object> {
   if (isDoctorProbe(request)) {
     const { code, reason } = (await isProbedGameSilent?.(request)) ? GAME_PROBE : DOCTOR_PROBE;
@@ -128,10 +128,9 @@ async function review(
   } catch (error) {
     const problem = formatErrorLine(error);
     onResult(name, 'error');
-    log.warn({ plugin: name, namespace: request.namespace, failurePolicy, problem }, 'admission plugin failed');
-    const message = `Holdfast could not check this request: ${problem}`;
-    const isAllowed = failurePolicy === 'Ignore';
-    return buildReview(request, isAllowed ? { allowed: true, warning: message } : { allowed: false, message });
+    log.warn({ plugin: name, namespace: request.namespace, problem }, 'admission plugin failed');
+    const message = `Holdfast could not check this request (${problem}). Repeat it.`;
+    return buildReview(request, { allowed: false, message });
   }
 }
 

@@ -11,12 +11,11 @@ import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
-import { pause } from '../../kubernetes/deadline.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
+import { createLeaveBudgetPlugin } from './budget.ts';
 import { type Clocks, createClocks } from './clocks.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
-import { isOwnerDeletion } from './guarded-pods.ts';
-import { findOutage, type PodRemovalPorts } from './judge-stop.ts';
+import type { PodRemovalPorts } from './judge-stop.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 import { type AdmissionPlugin, type AdmissionRequest, type AdmissionResponse, ALLOWED } from './plugin.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
@@ -26,13 +25,14 @@ import { type AdmissionServer, startAdmissionServer } from './server.ts';
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
 const REVIEW_TIMEOUT_MS = 8_000;
 const WARM_UP_TIMEOUT_MS = 3_000;
-const LEASE_POLL_MS = 15_000;
 const CERTIFICATE_POLL_MS = 10_000;
 /**
  * A terminating pod gets requests until its endpoint is removed. A drain often evicts a replica together with game
- * servers, and one failed call would let a game server go without its hook.
+ * servers, and one failed call would end it with an error.
  */
 const SHUTDOWN_DELAY_MS = 5_000;
+
+type PathName = PluginName | 'leave-budget';
 
 export async function startAdmission(
   config: AdmissionConfig,
@@ -41,25 +41,23 @@ export async function startAdmission(
   clocks: Clocks = createClocks(ports.nowMs),
 ): Promise<AdmissionServer> {
   if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
-  const { resultValidMs, removalScope, maxDrainMs } = config;
-  const settings = { resultValidMs, removalScope, maxDrainMs };
-  const removalPorts = { ...ports, clocks, nowMs: clocks.serverMs, ...settings };
-  const reviewRemoval = createPodRemovalPlugin(removalPorts);
-  let refusedAtMs = Number.NEGATIVE_INFINITY;
-  const plugins: Record<PluginName, AdmissionPlugin> = {
-    'pod-removal': async (request, signal) => {
-      const response = await reviewRemoval(request, signal);
-      if (!response.allowed && !isOwnerDeletion(request)) refusedAtMs = clocks.monotonicMs();
-      return response;
-    },
-    // The last server sees every refusal, and a drain repeats its request before a hook's result expires.
-    'last-replica': createLastReplicaPlugin(removalPorts, () => clocks.monotonicMs() - refusedAtMs < resultValidMs),
+  const { resultValidMs, trustsRequests, maxDrainMs } = config;
+  let drainedAtMs = Number.NEGATIVE_INFINITY;
+  const onDrain = (): void => {
+    drainedAtMs = clocks.monotonicMs();
+  };
+  const removalPorts = { ...ports, clocks, nowMs: clocks.serverMs, resultValidMs, trustsRequests, maxDrainMs, onDrain };
+  const plugins: Record<PathName, AdmissionPlugin> = {
+    'pod-removal': createPodRemovalPlugin(removalPorts),
+    'leave-budget': createLeaveBudgetPlugin(ports),
+    // The last server sees every eviction that needs it, and a drain repeats its request before a hook's result expires.
+    'last-replica': createLastReplicaPlugin(removalPorts, () => clocks.monotonicMs() - drainedAtMs < resultValidMs),
     'hook-templates': reviewHookTemplate,
     'canary-annotation': reviewCanaryAnnotation,
   };
   // During an upgrade, the webhooks may select other namespaces than this server has permissions in.
   const isServed = ({ namespace = '' }: AdmissionRequest): boolean => ports.namespaces?.includes(namespace) ?? true;
-  const confine = (name: PluginName): AdmissionPlugin =>
+  const confine = (name: PathName): AdmissionPlugin =>
     name === 'last-replica'
       ? plugins[name]
       : (request, signal) => (isServed(request) ? plugins[name](request, signal) : ALLOWED);
@@ -69,9 +67,12 @@ export async function startAdmission(
     registers: [registry],
     labelNames: ['plugin', 'result'],
   });
-  const server = await startAdmissionServer({
+  const paths = config.plugins.flatMap((name): PathName[] =>
+    name === 'pod-removal' ? [name, 'leave-budget'] : [name],
+  );
+  return await startAdmissionServer({
     ...config,
-    plugins: new Map(config.plugins.map((name) => [name, confine(name)])),
+    plugins: new Map(paths.map((name) => [name, confine(name)])),
     timeoutMs: REVIEW_TIMEOUT_MS,
     certificatePollMs: CERTIFICATE_POLL_MS,
     shutdownDelayMs: SHUTDOWN_DELAY_MS,
@@ -79,22 +80,6 @@ export async function startAdmission(
     isProbedGameSilent: async (request) => isServed(request) && (await isProbedGameSilent(ports, request)),
     onResult: (plugin, result) => requests.inc({ plugin, result }),
   });
-  const stopped = new AbortController();
-  if (config.plugins.includes('pod-removal') && removalScope === 'drains')
-    void followLease(removalPorts, stopped.signal);
-  return {
-    ...server,
-    stop() {
-      stopped.abort();
-      return server.stop();
-    },
-  };
-}
-
-/** An outage of the controllers then counts from its start, and not from the first eviction. A review reports a failed read. */
-async function followLease(ports: PodRemovalPorts, signal: AbortSignal): Promise<void> {
-  do await findOutage(ports, signal).catch(() => undefined);
-  while (await pause(LEASE_POLL_MS, signal));
 }
 
 /**

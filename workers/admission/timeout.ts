@@ -1,11 +1,9 @@
 import { once } from 'node:events';
 
-export class ReviewTimeoutError extends Error {}
-
-/** Does not wait for `work` to notice the signal. @throws ReviewTimeoutError, or the error of `work`. */
+/** Does not wait for `work` to notice the signal. @throws after the time limit, or the error of `work`. */
 export async function runWithTimeout<T>(work: (signal: AbortSignal) => T | Promise<T>, timeoutMs: number): Promise<T> {
   const timeout = new AbortController();
-  const error = new ReviewTimeoutError(`no decision within ${timeoutMs / 1000} s`);
+  const error = new Error(`no decision within ${timeoutMs / 1000} s`);
   const timer = setTimeout(() => timeout.abort(error), timeoutMs);
   const timedOut = once(timeout.signal, 'abort').then(() => Promise.reject(error));
   try {

@@ -82,7 +82,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const own = selected.filter((pod) => listGuards(guards, pod)[0] === guard);
   const state = { guard, servers: await readServers(ports, guard, own, signal), nowMs: nowMs(), maxDrainMs };
   const syncPod = async (server: GuardedPod): Promise<void> => {
-    if (findWaitCause(server) === undefined) await withdraw(ports, server.runs, signal);
+    if (findWaitCause(server, state.nowMs) === undefined) await withdraw(ports, server.runs, signal);
     await patchPod(ports, server.pod, planPodPatch(state, server), signal);
   };
   // The status comes last, because it says that the pods are protected. A refused patch must not keep it from being written.

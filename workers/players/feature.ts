@@ -7,6 +7,8 @@ import { GUARD_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
+import { createClocks } from '../admission/clocks.ts';
+import { DEFAULT_RESULT_SECONDS } from '../admission/config.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
@@ -14,6 +16,7 @@ import { exposeClosedPaths } from '../metrics/paths.ts';
 import { exposePlayers } from '../metrics/players.ts';
 import { checkPaths, findClosedPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
+import { finishRemovals } from '../removals/task.ts';
 import { onLeader } from '../tasks.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
@@ -37,11 +40,17 @@ export function setUpPlayers(context: FeatureContext): Feature {
     isEnforced: webhookFailurePolicy !== undefined && check.covers(asWorkload(guard)),
     closedPath: joinPaths(findClosedPaths(ports, check, asWorkload(guard))),
   });
+  const review = {
+    clocks: createClocks(ports.nowMs),
+    resultValidMs: DEFAULT_RESULT_SECONDS * 1000,
+    trustsRequests: false,
+  };
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
     onLeader('player-labels', () => poller.lead()),
     onLeader('path-checks', () => checkPaths(ports, check)),
+    onLeader('pod-removals', () => finishRemovals({ ...ports, ...review })),
     onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];

@@ -22,7 +22,6 @@ export const excuses = new Excuses({
   joinedAfterLastCheck: stopping('Somebody who joins between the last check and SIGTERM is cut off.'),
   silentOnLostNode: stopping('its node is not Ready, and it has reported no player for 30 seconds.'),
   silentAfterShutdown: stopping('or it has called `Shutdown`, and it has reported no player for 30 seconds.'),
-  silentWithoutController: stopping('an eviction in the last two cases does not wait for those 30 seconds.'),
   halfRestarted: stopping(
     "An update has restarted some of the pod's containers, and no player has been counted since.",
   ),
@@ -42,7 +41,6 @@ export const excuses = new Excuses({
   // Hooks
   hotPatchWithoutPlayers: stopping('pre-update, or else pre-delete; only with `spec.players`'),
   laterStep: stopping('pre-update, or else pre-delete; only if it finds a player'),
-  evictedWithoutController: admission('After five minutes without any controller, evictions skip the hook,'),
   idleOnLostNode: fleets(
     'Holdfast deletes them without a hook, and only if they are spent or to stay within `maxPods`.',
   ),

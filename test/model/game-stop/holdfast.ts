@@ -160,16 +160,12 @@ export class Holdfast {
 
   /** Each request gets a new admission server. */
   async evict(pod: Pod): Promise<AdmissionResponse> {
-    // The server has watched the Lease since its last renewal.
-    let monotonicMs = this.#world.controllerSeenAtMs;
-    const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
-    clocks.leaseUnchangedMs(iso(monotonicMs));
-    monotonicMs = this.#world.api.nowMs;
+    const clocks = createClocks(this.#ports.nowMs);
     const { draw, api } = this.#world;
     // A pod without a node is no part of the drain.
     const drain = pod.spec.nodeName ? this.#world.drain : {};
     const maxDrainMs = draw.maxDrainSeconds && draw.maxDrainSeconds * 1000;
-    const settings = { clocks, removalScope: 'drains', resultValidMs: 60_000, maxDrainMs };
+    const settings = { clocks, resultValidMs: 60_000, maxDrainMs };
     drain.askedAtMs ??= api.nowMs;
     const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
     const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;

@@ -32,9 +32,6 @@ function isOverdue(world: World, pod: Pod): boolean {
   return world.draw.maxWait && wantedSinceMs + MAX_WAIT_SECONDS * 1000 <= world.api.nowMs;
 }
 
-const isUnattended = (world: World, { cause }: Stop) =>
-  cause === 'eviction' && world.controllerSeenAtMs + 300_000 <= world.api.nowMs;
-
 const isFleetCleanup = ({ draw }: World, { cause }: Stop) => cause === 'scaleIn' && draw.kind === 'fleet';
 
 export const seemsToHang = (world: World, pod: Pod) => world.serverOf(pod).isUnproven && !world.showsLife(pod);
@@ -56,7 +53,6 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   const isExcused = excuses.apply({
     silentOnLostNode: isLost && isCountOld,
     silentAfterShutdown: hasShutDown && isCountOld,
-    silentWithoutController: (isLost || hasShutDown) && isUnattended(world, stop),
     countNotStored: world.serverOf(pod).isCountUnstored,
   });
   if (isExcused) return undefined;
@@ -99,7 +95,6 @@ function mayOmitHook(world: World, stop: Stop): boolean {
   return excuses.apply({
     hotPatchWithoutPlayers: isHotPatch && draw.players === 'none',
     annotated: isOverridden(stop),
-    evictedWithoutController: isUnattended(world, stop),
     evictedFromLostNode: cause === 'eviction' && isLost,
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,
     hookOutOfReach:

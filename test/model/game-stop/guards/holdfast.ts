@@ -110,13 +110,10 @@ export class Holdfast {
     for (const stop of this.#stops.splice(0)) stop();
   }
 
-  /** Each request gets a new admission server, with the chart's defaults, that has watched the Lease since its last renewal. */
+  /** Each request gets a new admission server, with the chart's defaults. */
   async review(pod: Pod, username: string | undefined): Promise<AdmissionResponse> {
-    let monotonicMs = this.#world.controllerSeenAtMs;
-    const clocks = createClocks(this.#ports.nowMs, () => monotonicMs);
-    clocks.leaseUnchangedMs(iso(monotonicMs));
-    monotonicMs = this.#world.api.nowMs;
-    const settings = { clocks, removalScope: 'drains', resultValidMs: 60_000, stores: undefined };
+    const clocks = createClocks(this.#ports.nowMs);
+    const settings = { clocks, resultValidMs: 60_000, stores: undefined };
     const closed = !this.reachesGames && { queryPlayers: async () => ({ problem: 'the connection is refused' }) };
     const plugin = createPodRemovalPlugin({ ...this.#ports, ...settings, ...closed } as unknown as PodRemovalPorts);
     const request: Partial<AdmissionRequest> = username

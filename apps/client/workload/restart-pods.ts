@@ -1,0 +1,53 @@
+/** `holdfast restart --pod`. The leader's task pod-removals acts on the request. */
+import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/admission/protection.ts';
+import { UserFacingError } from '../../../core/errors.ts';
+import { isGuarded } from '../../../core/guards/select.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import { controllerOf } from '../../../core/util/ownership.ts';
+import { API_GROUP, RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { pods } from '../../../kubernetes/resource-types.ts';
+
+/** Reads all pods before any is changed, so that a typo stops nothing. @throws UserFacingError */
+export const readServers = (
+  client: KubernetesClient,
+  namespace: string,
+  names: readonly string[],
+  workload?: string,
+): Promise<Pod[]> =>
+  Promise.all(
+    [...new Set(names)].map(async (name) => {
+      const pod = await findObject(client, pods, { namespace, name });
+      if (pod === undefined) throw new UserFacingError(`Pod ${name} does not exist in namespace ${namespace}`);
+      // A Deployment's pod belongs to the ReplicaSet `<Deployment>-<hash>`.
+      const { kind, name: owner } = controllerOf(pod) ?? {};
+      if (workload !== undefined && workload !== (kind === 'ReplicaSet' ? owner?.replace(/-[^-]*$/, '') : owner))
+        throw new UserFacingError(`Pod ${name} does not belong to ${workload}`);
+      if (isGuarded(pod) || controllerOf(pod)?.apiVersion.startsWith(`${API_GROUP}/`)) return pod;
+      throw new UserFacingError(
+        `Pod ${name} belongs to no GameDeployment, GameStatefulSet or PlayerGuard: use kubectl delete pod`,
+      );
+    }),
+  );
+
+/** With `force` it deletes the pod itself, which the webhook lets pass even while Holdfast is down. */
+export async function restartPod(
+  client: KubernetesClient,
+  pod: Pod,
+  { force = false, dryRun = false }: { force?: boolean; dryRun?: boolean },
+): Promise<'deleted' | 'requested'> {
+  const { metadata } = pod;
+  if (isTerminating(pod)) return 'deleted';
+  const annotations = force ? { [ALLOW_REMOVAL_ANNOTATION]: 'true' } : { [RESTART_REQUESTED_ANNOTATION]: metadata.uid };
+  await client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, { metadata: { annotations } }), { dryRun });
+  if (!force) return 'requested';
+  await client.delete(pods, metadata, { uid: metadata.uid, dryRun }).catch((error: unknown) => {
+    // The annotation has let whoever waited for the pod remove it first.
+    if (!isApiError(error, 'notFound', 'conflict')) throw error;
+  });
+  return 'deleted';
+}

@@ -1,0 +1,37 @@
+/**
+ * The stored requests to remove a pod that nobody repeats, so that the leader must finish them. Like a cordon and an
+ * owner's wish, they let a review start a hook: anybody can send a review, but not store one of these.
+ */
+import { RESTART_REQUESTED_ANNOTATION } from '../../crds/api.ts';
+import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
+import { findTaintEvictionMs } from '../pods/node-taints.ts';
+import { isTerminating } from '../pods/predicates.ts';
+
+/** The value is the pod's UID, so that a copy of the annotation in a template restarts nothing. */
+export const isRestartRequested = ({ metadata }: Pod): boolean =>
+  metadata.uid !== undefined && metadata.annotations?.[RESTART_REQUESTED_ANNOTATION] === metadata.uid;
+
+/** Whether an owner is gone or going, and takes its pods with it. */
+export const isDeletedWithPods = (owner: KubernetesObject | undefined): boolean =>
+  owner === undefined || (isTerminating(owner) && !owner.metadata.finalizers?.includes('orphan'));
+
+export type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
+
+/** `owner` is the pod's controller. The garbage collector repeats a refused deletion only after minutes, and taint eviction never. */
+export function findStoredRequest(
+  pod: Pod,
+  owner: KubernetesObject | undefined,
+  node: Node | undefined,
+  nowMs: number,
+): StoredRequest | undefined {
+  if (isDeletedWithPods(owner)) return 'deletedOwner';
+  if (isRestartRequested(pod)) return 'restart';
+  return findTaintEvictionMs(pod, node) <= nowMs ? 'taint' : undefined;
+}
+
+/** Follows "by" in the cause of a HookRun. */
+export const REQUESTERS: Record<StoredRequest, string> = {
+  restart: 'a request to restart the pod',
+  deletedOwner: "the deletion of the pod's owner",
+  taint: 'a NoExecute taint of its node',
+};
