@@ -197,9 +197,7 @@ export const COMPONENT_LABEL = 'app.kubernetes.io/component';
 export const podSelectorOf = (component: string): string =>
   `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL}=${component}`;
 
-export const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
-/** On the webhook configuration: `all` or `drains`. */
-export const REMOVAL_SCOPE_ANNOTATION = 'holdfast.dev/removal-scope';
+export const EVICTION_WEBHOOK = 'game-pod-eviction.holdfast.dev';
 /** On the webhook configuration: the name of the Secret, if the chart generates the certificate. */
 export const CERTIFICATE_SECRET_ANNOTATION = 'holdfast.dev/certificate-secret';
 

@@ -72,6 +72,7 @@ const vm = z.strictObject({
 const podRemoval = z.strictObject({
   enabled: flag,
   resultSeconds: z.int32().min(MIN_RESULT_SECONDS).max(REMOVAL_RUN_TTL_SECONDS),
+  disruptionBudget: flag,
   exemptUsers: z.array(name),
   deletionExemptUsers: z.array(name),
 });
@@ -84,7 +85,8 @@ const admissionTls = z.strictObject({
 
 const admission = z.strictObject({
   enabled: flag,
-  failurePolicy: z.enum(['Ignore', 'Fail']),
+  // Has no effect. Stored values may have it.
+  failurePolicy: text,
   hostNetwork: flag,
   // The server is not root, and on a node's network it also takes the next port.
   port: z.int32().min(1024).max(65_534),

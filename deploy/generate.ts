@@ -31,7 +31,7 @@ import {
   HOOK_KIND_VERBS,
   JOB_HOOK_RULES,
   LEADER_ELECTION_RULES,
-  pathCheckRules,
+  protectionRules,
   RULES,
   rbacObjects,
 } from './manifests/rbac.ts';
@@ -108,7 +108,7 @@ const chartRules = {
   leaderElection: LEADER_ELECTION_RULES,
   writePaused: WRITE_PAUSED_RULES,
   execHooks: EXEC_HOOK_RULES,
-  pathCheck: pathCheckRules('clusterroles'),
+  protection: protectionRules('clusterroles'),
   hookKindVerbs: HOOK_KIND_VERBS,
   deployments: DEPLOYMENT_RULES,
   vms: VM_CONTROLLER_RULES,

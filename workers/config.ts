@@ -58,6 +58,8 @@ export interface ControllerConfig {
   hasEvictionWebhook: boolean;
   /** The webhooks for evictions and deletions are installed, with the role `holdfast-protection`. Only the chart sets this. */
   hasWebhooks: boolean;
+  /** A PodDisruptionBudget selects the servers in use. Only the chart turns this off. */
+  hasBudget: boolean;
   /** The size of the trial Temporal's volume, as a quantity. Empty with any other Temporal. Only the chart sets this. */
   trialVolumeSize: string;
   /** The names for the allocator's certificate. If empty, the controller issues none. Only the chart sets this. */
@@ -273,6 +275,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),
     admissionSecret: read<string>(ADMISSION_SECRET),
     hasWebhooks: env.HOLDFAST_WEBHOOKS === 'true',
+    hasBudget: env.HOLDFAST_DISRUPTION_BUDGET !== 'false',
     hasEvictionWebhook: env.HOLDFAST_EVICTION_WEBHOOK === 'true',
     trialVolumeSize: env.HOLDFAST_TRIAL_VOLUME_SIZE ?? '',
     allocatorNamespaces: (env.HOLDFAST_ALLOCATOR_CLIENTS ?? '').split(',').filter(Boolean),

@@ -35,11 +35,11 @@ export const TASKS = {
     file: 'removals/task.ts',
     writes: 'starts the hook of a server, and deletes it, for `restart --pod`, a deleted workload or a NoExecute taint',
   },
-  'path-checks': {
-    runsOn: 'leader',
-    file: 'paths/task.ts',
-    writes: "a workload's condition `PathClosed`, and the PodDisruptionBudgets that stand in for the eviction webhook",
-  },
+  'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
+  'webhook-check': { runsOn: 'leader', file: 'paths/webhook-check.ts' },
+  'protection-labels': { runsOn: 'leader', file: 'protection/labels.ts', writes: "a pod's labels `protected` and `held`" },
+  'eviction-namespaces': { runsOn: 'leader', file: 'protection/namespace-list.ts', writes: "a webhook's namespaces" },
+  'disruption-budgets': { runsOn: 'leader', file: 'protection/budgets.ts', writes: 'the budget `holdfast-in-use`' },
   'readiness-gates': {
     runsOn: 'everyReplica',
     file: 'workload/readiness-gates.ts',

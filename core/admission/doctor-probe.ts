@@ -11,5 +11,5 @@ export const GAME_PROBE = {
   reason: 'HoldfastProbeUnanswered',
 } as const;
 
-/** It gets only these dry runs, and fails closed, so that the API server reports a call that has failed. */
-export const PROBE_WEBHOOK = { name: 'path-check.holdfast.dev', timeoutMs: 10_000 } as const;
+/** How long the API server waits for the eviction webhook, which also gets these dry runs. */
+export const PROBE_WEBHOOK = { timeoutMs: 25_000 } as const;

@@ -5,12 +5,11 @@
  * | Key                   | While                                                     | So that                                |
  * | --------------------- | --------------------------------------------------------- | -------------------------------------- |
  * | `GUARD_LABEL`         | the guard selects it                                      | the webhook reviews its removal        |
- * | `HELD_LABEL`          | it may have players, and a drain would have to wait       | the guards' budget refuses that too    |
  * | `SHARED_VOLUME_LABEL` | its replacement would write to the same volume            | an outage does not refuse its deletion |
  * | `WAKE_ANNOTATION`     | its owner wants it gone, with a value that keeps changing | the owner tries the deletion again     |
  *
  * For example, a Deployment's rollout wants an occupied pod gone, and the webhook refuses. When the wait for its players
- * ends, the pod loses `HELD_LABEL` and gets a new `WAKE_ANNOTATION`, so its ReplicaSet deletes it at once.
+ * ends, the pod gets a new `WAKE_ANNOTATION`, so its ReplicaSet deletes it at once.
  */
 import {
   EVICTION_REFUSED_ANNOTATION,
@@ -30,12 +29,10 @@ import type { GuardWait, PlayerGuard } from '../../crds/player-guard.ts';
 import { isDraining } from '../admission/drains.ts';
 import { requesterOf } from '../admission/removal-run.ts';
 import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
-import { decideStop } from '../game-stop/decide.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { formatQuery } from '../players/recorded-query.ts';
-import { findDrainDeadline } from '../pods/drain-cap.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
-import { mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
+import { playerStateOf } from '../pods/player-state.ts';
 import { hasStarted } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
@@ -43,7 +40,6 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
 import { guardNameOf } from './select.ts';
 import { findSharedVolume } from './shared-volume.ts';
-import { toGuardedStop } from './stop.ts';
 
 /** Results expire, and a hook is bypassed after a time. Only a new deletion finds that out. */
 export const WAKE_INTERVAL_MS = 30_000;
@@ -104,7 +100,6 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
     pod,
     {
       [GUARD_LABEL]: state.guard.metadata.name,
-      [HELD_LABEL]: blocksEviction(state, server) ? 'true' : null,
       [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
       ...(isNeverOccupied && { [PLAYERS_LABEL]: 'starting' }),
     },
@@ -119,16 +114,16 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
 
 const remove = (...keys: string[]): Changes => Object.fromEntries(keys.map((key) => [key, null]));
 
-/** For a pod that has lost its ReplicaSet or StatefulSet. Nobody counts its players for the guard, so the budget must let it go. */
+/** For a pod that has lost its ReplicaSet or StatefulSet. */
 export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
   // The label of its players now belongs to the game workload that has adopted it.
   if (hasController(pod))
-    return toPatch(pod, remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
+    return toPatch(pod, remove(GUARD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
   // A StatefulSet that is created again may delete the pod as soon as it has adopted it.
-  return hasGuard ? toPatch(pod, remove(HELD_LABEL), {}) : planUnguard(pod);
+  return hasGuard ? undefined : planUnguard(pod);
 }
 
-/** Removes all that Holdfast has written on a pod. That change also wakes its controller. */
+/** Removes all that Holdfast has written on a pod. No cache has the pod afterwards. That change also wakes its controller. */
 export function planUnguard(pod: Pod): object | undefined {
   return toPatch(
     pod,
@@ -157,12 +152,6 @@ function isAfterAnswer(guard: PlayerGuard, { metadata }: Pod): boolean {
   const { hash, since } = guard.status?.answeredQuery ?? {};
   const isLater = parseTimestampMs(since) <= parseTimestampMs(metadata.creationTimestamp);
   return hash === queryHashOf(guard) && isLater && isQueried(guard, []);
-}
-
-function blocksEviction({ guard, nowMs, maxDrainMs }: GuardState, { pod, node }: GuardedPod): boolean {
-  if (!mayHavePlayers(pod) || findDrainDeadline(node, maxDrainMs, nowMs)?.hasPassed) return false;
-  const stop = toGuardedStop(pod, guard, { node, nowMs });
-  return stop !== undefined && decideStop(stop).next !== 'stop';
 }
 
 /**

@@ -11,6 +11,7 @@ export const CLUSTER_RESOURCES: readonly string[] = [
   'nodes',
   'persistentvolumes',
   'storageclasses',
+  'validatingwebhookconfigurations',
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ];

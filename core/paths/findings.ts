@@ -2,11 +2,9 @@
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findWebhookPort, isAdmissionServer } from '../admission/drains.ts';
-import { isPlayerGuard } from '../kinds.ts';
 import { findQueryProxy } from '../players/query-proxy.ts';
 import { findProxyBefore } from '../pods/mesh.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
-import { hasFallbackBudget } from './fallback-budgets.ts';
 import type { QueryFailure, UnreachedServer } from './unreached-server.ts';
 
 export interface ClosedPath {
@@ -50,20 +48,9 @@ export function explainWebhookFailure({ pods, hasTimedOut }: WebhookFailure): st
   );
 }
 
-function describeDrains(workload: WorkloadOrGuard, failurePolicy: string | undefined): string {
-  if (isPlayerGuard(workload)) return 'no guarded pod is updated or scaled in, and drains run no hook';
-  if (failurePolicy === 'Fail') return 'it refuses every eviction';
-  if (!hasFallbackBudget(workload)) return 'drains skip the pre-delete hook, and do not wait';
-  return 'drains run no hook, and only a PodDisruptionBudget keeps the servers that have players or claims';
-}
-
-export const describeWebhookPath = (
-  workload: WorkloadOrGuard,
-  failurePolicy: string | undefined,
-  explanation: string,
-): ClosedPath => ({
+export const describeWebhookPath = (explanation: string): ClosedPath => ({
   reason: 'WebhookUnreachable',
-  message: `The API server cannot reach the admission server, so ${describeDrains(workload, failurePolicy)}. ${explanation}`,
+  message: `The API server cannot reach the admission server, so it refuses every eviction in this namespace, and the deletion of its servers. ${explanation}`,
 });
 
 export const describeSidecarPath = ({ metadata }: Pod): ClosedPath => ({

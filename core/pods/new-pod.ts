@@ -2,10 +2,11 @@
  * Builds a pod from a revision's template, adding the workload's labels, owner reference and readiness gate. The caller
  * chooses the name and the revision.
  */
-import { API_VERSION } from '../../crds/api.ts';
+import { API_VERSION, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { holdsUpDrains } from '../admission/protection.ts';
 import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
@@ -46,6 +47,7 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string,
       ...template.metadata?.labels,
       [REVISION_LABEL]: revision.name,
       ...labelsOf(workload, name),
+      ...(holdsUpDrains(workload) && { [PROTECTED_LABEL]: 'true' }),
     },
     annotations: { ...template.metadata?.annotations, ...recordOwnContainers(template), ...buildFirstValues(template) },
     ownerReferences: [ownerReference(workload)],

@@ -127,11 +127,9 @@ maxDrainSeconds: 0
 
 # Validating webhooks, served by two pods of their own. See docs/guides/admission.md.
 admission:
-  # If false, only drains wait for players. If true, so do all other evictions and pod deletions, and HookTemplates and
-  # canary annotations are checked. Anyone who can reach the server can then start a pod's hook.
+  # Evictions and deletions of servers wait either way. If true, each of them starts the pod's hook, also without a cordon,
+  # and so can anyone who reaches the server. HookTemplates and canary annotations are then checked too.
   enabled: false
-  # While neither of those pods answers, Ignore allows requests and Fail refuses them.
-  failurePolicy: Ignore
   # The port at which the API server calls the pods, from 1024 to 65534. The Service keeps 443. Private GKE admits 10250.
   port: 9443
   # Runs the pods on their nodes' network, for a control plane that cannot reach pods, such as EKS with an overlay. Metrics
@@ -144,6 +142,9 @@ admission:
     enabled: true
     # How long a hook's result counts, from 10 to 3600. A later request runs the hook again.
     resultSeconds: 60
+    # Keeps the PodDisruptionBudget holdfast-in-use on the servers with claims or players, so that preemption takes other
+    # pods first. Set it to false on AKS, which refuses to upgrade beside it.
+    disruptionBudget: true
     # More users who never wait, for example [system:serviceaccount:games:matchmaker].
     exemptUsers: []
     # Users whose deletions never wait, but whose evictions and drains do.

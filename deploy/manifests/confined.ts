@@ -11,7 +11,7 @@ import {
   HOLDFAST_GROUP,
 } from '../../crds/api.ts';
 import { policyObjects } from './objects.ts';
-import { BCS_LOCK_RULES, pathCheckRules, rule } from './rbac.ts';
+import { BCS_LOCK_RULES, protectionRules, rule } from './rbac.ts';
 
 const matching = (apiGroups: string[], resources: string[]): object => ({
   apiGroups,
@@ -46,7 +46,7 @@ export const CONFINED = {
   ownNamespace: [rule('', ['pods'], ['list'])],
   /** A pod of Temporal that has the certificate of a lost CA is replaced. */
   builtInTemporal: [rule('', ['pods'], ['delete'])],
-  pathCheck: pathCheckRules('roles'),
+  protection: protectionRules('roles'),
   bcsNamespace: BCS_LOCKS.namespace,
   bcsLocks: BCS_LOCK_RULES,
   gameApiVersion: API_VERSION,

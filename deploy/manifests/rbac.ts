@@ -1,7 +1,7 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
 import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
 import { BCS_LOCKS } from '../../core/installation/confinement.ts';
-import { FALLBACK_BUDGETS, PATH_CHECK_ROLE } from '../../core/paths/fallback-budgets.ts';
+import { BUDGET, PROTECTION_ROLE } from '../../core/protection/budget.ts';
 import {
   AGONES_SDK_ACCOUNT,
   API_GROUP,
@@ -161,12 +161,13 @@ export function rbacObjects({ jobHooks = true, agonesSdk = true } = {}): Kuberne
   ];
 }
 
-/** For the check of the eviction webhook, and the budgets that stand in for it. The role that has these rules owns the budgets. */
-export const pathCheckRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] => [
+/** For the eviction webhook's check and its list of namespaces, and for the budgets. The role that has these rules owns the budgets. */
+export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] => [
   { ...rule('', ['pods/eviction'], ['create']), resourceNames: [DOCTOR_PROBE.podName] },
+  { ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch']), resourceNames: [NAME] },
   rule('policy', ['poddisruptionbudgets'], ['create']),
-  { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: FALLBACK_BUDGETS },
-  { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PATH_CHECK_ROLE] },
+  { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [BUDGET] },
+  { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },
 ];
 
 /** A WebSocket upgrade is authorized as `get`, and since Kubernetes 1.35 also as `create`. */

@@ -95,7 +95,7 @@ describeWith(VM_PREREQUISITES, 'the chart for two namespaces', () => {
     await cluster.stack.api('POST', `/api/v1/namespaces/holdfast-system/pods/${name}/eviction`, eviction);
     await cluster.kubectl('scale', 'deployment/holdfast-admission', SYSTEM, '--replicas=0');
     const listBudgets = async () => (await cluster.get('poddisruptionbudgets')).items;
-    const budget = { metadata: { ownerReferences: [{ kind: 'Role', name: 'holdfast-path-check' }] } };
+    const budget = { metadata: { ownerReferences: [{ kind: 'Role', name: 'holdfast-protection' }] } };
     await expect.poll(listBudgets).toMatchObject([budget, budget]);
     await cluster.kubectl('scale', 'deployment/holdfast-admission', SYSTEM, '--replicas=2');
     await expect.poll(listBudgets).toEqual([]);

@@ -1,26 +1,29 @@
-/** The leader's real checks and poller, over a network whose paths close and open. */
+/** The leader's real checks, poller, labels and budgets, over a network whose paths close and open. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlayerQuery } from '../../activities/players/types.ts';
 import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
-import { GUARD_BUDGET, PATH_CHECK_ROLE } from '../../core/paths/fallback-budgets.ts';
+import { PROTECTION_ROLE } from '../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
 import { findPathCondition } from '../../core/workload/status/leader-conditions.ts';
-import { STATE_LABEL } from '../../crds/api.ts';
+import { HELD_LABEL, PROTECTED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
-import type { DisruptionBudget } from '../../crds/gateway.ts';
+import type { DisruptionBudget, Service } from '../../crds/gateway.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { errorFromStatus } from '../../kubernetes/error-classification.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
-import { checkPaths } from '../../workers/paths/task.ts';
+import { reportPaths } from '../../workers/paths/task.ts';
 import { WebhookCheck } from '../../workers/paths/webhook-check.ts';
 import { PlayerPoller } from '../../workers/players/poller.ts';
-import type { GuardStores } from '../../workers/players/servers.ts';
+import { keepBudgets } from '../../workers/protection/budgets.ts';
+import { keepLabels } from '../../workers/protection/labels.ts';
+import { trimBudgetToSelector } from '../../workers/trim.ts';
 import { FakeCluster } from '../support/fixtures/fake-cluster.ts';
-import { aPod, aWorkload, iso, NOW } from '../support/fixtures/pods.ts';
+import { aPod, aWorkload, NOW } from '../support/fixtures/pods.ts';
 import { useTestClock } from '../support/test-clock.ts';
 import { describeSeed, freshSeeds } from '../support/tier.ts';
 import { Random } from './random.ts';
@@ -37,9 +40,9 @@ class World {
   /** By namespace: whom a NetworkPolicy keeps out. */
   readonly keptOut = new Map<string, 'nobody' | 'admission' | 'all'>();
   readonly players = new Map<string, number>();
-  maxDrainMs?: number;
-  failurePolicy = 'Ignore';
-  guardStores?: GuardStores;
+  hasBudget = true;
+  readonly #guardStores = { guards: new ObjectStore<PlayerGuard>(), pods: new ObjectStore<Pod>() };
+  readonly #readers = { services: new ObjectStore<Service>(), budgets: new ObjectStore({ trim: trimBudgetToSelector }) };
   #calls = 0;
   #stop = () => {};
 
@@ -47,7 +50,11 @@ class World {
     vi.setSystemTime(NOW);
     const { cluster } = this;
     cluster.put('nodes', { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
-    cluster.put('clusterroles', { metadata: { name: PATH_CHECK_ROLE } });
+    cluster.put('clusterroles', { metadata: { name: PROTECTION_ROLE } });
+    for (const store of Object.values({ ...this.#guardStores, ...this.#readers })) store.replace([], '1');
+    cluster.server.listeners.push((plural, type, object) => {
+      if (plural === 'poddisruptionbudgets') this.#readers.budgets.apply(type, structuredClone(object) as never);
+    });
     for (const namespace of NAMESPACES) this.#addFleet(namespace);
     const create = cluster.create.bind(cluster);
     cluster.create = (type, object, options) =>
@@ -96,13 +103,14 @@ class World {
     const options = {
       players: poller.records,
       ownNamespace: 'holdfast-system',
-      webhookFailurePolicy: this.failurePolicy,
-      guardStores: this.guardStores,
-      maxDrainMs: this.maxDrainMs,
+      guardStores: this.#guardStores,
+      readers: this.#readers,
       isStandby: () => false,
     };
     const all = { ...ports, ...options };
-    const stops = [poller.lead(), checkPaths(all, new WebhookCheck(all))];
+    const check = new WebhookCheck(all);
+    const hasBudget = (workload: WorkloadOrGuard) => this.hasBudget && check.covers(workload);
+    const stops = [poller.lead(), check.start(), reportPaths(all, check), keepLabels(all, hasBudget), keepBudgets(all)];
     this.#stop = () => {
       for (const stop of stops) stop();
     };
@@ -132,13 +140,18 @@ class World {
       );
       const mayPlay =
         labels![STATE_LABEL] === 'claimed' || this.players.get(name) || this.keptOut.get(namespace) === 'all';
-      const blocksEviction = this.webhook !== 'open' && namespace !== UNCOVERED && mayPlay;
-      return {
-        name,
-        is: selecting.length,
-        should: blocksEviction && annotations![ALLOW_REMOVAL_ANNOTATION] !== 'true' ? 1 : 0,
-      };
+      const isHeld = namespace !== UNCOVERED && mayPlay && annotations![ALLOW_REMOVAL_ANNOTATION] !== 'true';
+      return { name, is: selecting.length, should: isHeld ? 1 : 0 };
     });
+  }
+
+  /** For each namespace, how many pods its budget demands, and how many it should. */
+  listMinimums() {
+    return NAMESPACES.map((namespace) => ({
+      namespace,
+      is: this.#readers.budgets.in(namespace).list()[0]?.spec?.minAvailable,
+      should: this.countBudgets().filter(({ name, should }) => name.startsWith(namespace) && should).length || undefined,
+    }));
   }
 
   /** For each workload, the reason that it shows, and the one that it should. */
@@ -159,64 +172,84 @@ class World {
 const isWrong = ({ is, should }: { is: unknown; should: unknown }) => is !== should;
 
 test.each(freshSeeds(400, { atLeast: 4 }))(
-  'within a minute, exactly the closed paths show, and exactly the servers that may have players are held (seed %i)',
+  'within 90 s, exactly the closed paths show, and exactly the servers that may have players are held (seed %i)',
   async (seed) => {
     const [world, random] = [new World(), new Random(seed)];
     for (let step = 0; step < 6; step++) {
       await vi.advanceTimersByTimeAsync(random.pick([0, 700, 4_300, 9_100])!);
       world.change(random);
-      await vi.advanceTimersByTimeAsync(60_000);
-      expect([...world.countBudgets(), ...world.listReasons()].filter(isWrong), describeSeed(seed)).toEqual([]);
+      await vi.advanceTimersByTimeAsync(90_000);
+      const findings = [...world.countBudgets(), ...world.listMinimums(), ...world.listReasons()];
+      expect(findings.filter(isWrong), describeSeed(seed)).toEqual([]);
     }
   },
 );
 
-test('a drain behind a new firewall finds the budgets before its own call to the webhook has timed out', async () => {
+async function withPlayer() {
   const world = new World();
   world.players.set('eu-a', 1);
-  await vi.advanceTimersByTimeAsync(10_001);
-  world.webhook = 'dropped';
-  world.cluster.put('nodes', { ...world.cluster.stores.nodes.list()[0]!, spec: { unschedulable: true } });
-  await vi.advanceTimersByTimeAsync(PROBE_WEBHOOK.timeoutMs + 100);
-  expect(world.countBudgets().filter(({ is }) => is > 0)).toMatchObject([{ name: 'eu-a' }]);
-});
-
-test('a new leader keeps the budgets until it has a result, and they belong to the role of the check', async () => {
-  const world = new World();
-  world.webhook = 'dropped';
   await vi.advanceTimersByTimeAsync(30_000);
-  const before = structuredClone(world.cluster.all('poddisruptionbudgets'));
-  expect(before[0]?.metadata.ownerReferences).toMatchObject([{ kind: 'ClusterRole', name: PATH_CHECK_ROLE }]);
+  const listBudgets = () => structuredClone(world.cluster.all<DisruptionBudget>('poddisruptionbudgets'));
+  const isHeld = () => world.cluster.pod('eu-a')!.metadata.labels![HELD_LABEL] === 'true';
+  expect([isHeld(), listBudgets().length]).toEqual([true, 1]);
+  return { world, listBudgets, isHeld };
+}
+
+test('a budget belongs to the role of the protection, and a new leader leaves it as it is', async () => {
+  const { world, listBudgets } = await withPlayer();
+  const before = listBudgets();
+  expect(before[0]?.metadata.ownerReferences).toMatchObject([{ kind: 'ClusterRole', name: PROTECTION_ROLE }]);
   world.lead();
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(world.cluster.all('poddisruptionbudgets')).toEqual(before);
+  expect(listBudgets()).toEqual(before);
 });
 
-test('the budgets hold no pod of a node whose cap on drains has passed, until it is uncordoned', async () => {
-  const world = Object.assign(new World(), { maxDrainMs: 60_000, webhook: 'dropped' });
-  world.lead();
-  world.players.set('eu-a', 1);
-  const heldAfter = async (ms: number, unschedulable: boolean) => {
-    const taints = [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule', timeAdded: iso(NOW) }];
-    world.cluster.put('nodes', { ...world.cluster.stores.nodes.list()[0]!, spec: { unschedulable, taints } });
-    await vi.advanceTimersByTimeAsync(ms);
-    return world.countBudgets().filter(({ is }) => is > 0).length;
-  };
-  expect([await heldAfter(59_000, true), await heldAfter(4_000, true), await heldAfter(4_000, false)]).toEqual([
-    1, 0, 1,
-  ]);
+test('the budget holds no pod of a cordoned node, and returns with the uncordon', async () => {
+  const { world, listBudgets, isHeld } = await withPlayer();
+  for (const unschedulable of [true, false]) {
+    world.cluster.put('nodes', { ...world.cluster.stores.nodes.list()[0]!, spec: { unschedulable } });
+    await vi.advanceTimersByTimeAsync(8_000);
+    expect([isHeld(), listBudgets().length]).toEqual(unschedulable ? [false, 0] : [true, 1]);
+  }
 });
 
-test('with the failure policy Fail, only guards get a budget, which holds the evictions that are no drain', async () => {
-  const guardStores = { guards: new ObjectStore<PlayerGuard>(), pods: new ObjectStore<Pod>() };
-  const spec = { selector: {}, players: { protocol: 'A2S', port: 27015 } };
-  const guard = { kind: 'PlayerGuard', metadata: { namespace: 'eu', name: 'world', uid: 'world' }, spec };
-  guardStores.guards.replace([guard as PlayerGuard], '1');
-  guardStores.pods.replace([], '1');
-  const world = Object.assign(new World(), { failurePolicy: 'Fail', webhook: 'refused', guardStores });
+test('turning the budget off removes it and its label', async () => {
+  const { world, listBudgets, isHeld } = await withPlayer();
+  world.hasBudget = false;
   world.lead();
-  await vi.advanceTimersByTimeAsync(30_000);
-  expect(world.cluster.all('poddisruptionbudgets')).toMatchObject([{ metadata: { name: GUARD_BUDGET } }]);
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect([isHeld(), listBudgets()]).toEqual([false, []]);
+});
+
+test('a pod that the admission server takes out of the budget stays out for a second, also across a scan', async () => {
+  const { world, isHeld } = await withPlayer();
+  await vi.advanceTimersByTimeAsync(4_900);
+  world.cluster.touch('eu-a', ({ metadata }) => delete metadata.labels![HELD_LABEL]);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(isHeld()).toBe(false);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(isHeld()).toBe(true);
+});
+
+test('pods from before the label `protected` get it, and lose it with the last reason to wait', async () => {
+  const { world } = await withPlayer();
+  const readLabel = () => world.cluster.pod('us-a')!.metadata.labels![PROTECTED_LABEL];
+  expect(readLabel()).toBe('true');
+  const workload = world.cluster.stores.gameDeployments.get({ namespace: 'us', name: 'lobby' })!;
+  world.cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, players: undefined, fleet: undefined } });
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(readLabel()).toBeUndefined();
+});
+
+test('an orphaned pod loses both labels, but the pod of a deleted workload keeps them', async () => {
+  const { world } = await withPlayer();
+  const readLabels = () => [PROTECTED_LABEL, HELD_LABEL].map((key) => world.cluster.pod('eu-a')!.metadata.labels![key]);
+  world.cluster.server.remove({ plural: 'gamedeployments' }, world.cluster.stores.gameDeployments.in('eu').list()[0]!);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(readLabels()).toEqual(['true', 'true']);
+  world.cluster.touch('eu-a', ({ metadata }) => delete metadata.ownerReferences);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(readLabels()).toEqual([undefined, undefined]);
 });
 
 test('one failed call changes no status', async () => {

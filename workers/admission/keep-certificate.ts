@@ -1,8 +1,6 @@
 /** The setup Job's work for the admission server. See deploy/chart/templates/setup.yaml. */
 
-import { PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
 import { UserFacingError } from '../../core/errors.ts';
-import { EVICTION_WEBHOOK } from '../../crds/api.ts';
 import type { Secret } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -12,8 +10,6 @@ import { CONFIGURATION, issueAdmissionCertificate, readAuthority, webhookConfigu
 
 const KEYS = ['ca.crt', 'tls.crt', 'tls.key'];
 const JOB_ANNOTATION = 'holdfast.dev/certificate-job';
-/** The Job of 0.8.0 may have turned these off with an objectSelector, which applying the chart does not remove. */
-const WITHOUT_SELECTOR = [EVICTION_WEBHOOK, PROBE_WEBHOOK.name];
 /** The Secret of a Helm release that Argo CD or `kubectl apply` takes over. */
 const EARLIER_SECRET = 'holdfast-admission';
 export const KEPT_SECRET = 'holdfast-admission-kept';
@@ -26,13 +22,7 @@ export async function keepCertificate(client: KubernetesClient, ref: Required<Ob
   // `kubectl apply` creates the Job first, and could add a webhook after this patch. The Job's pod restarts.
   if (metadata.annotations?.[JOB_ANNOTATION] !== job)
     throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
-  const body = {
-    webhooks: webhooks.map(({ name }) => ({
-      name,
-      clientConfig: { caBundle },
-      ...(WITHOUT_SELECTOR.includes(name) && { objectSelector: null }),
-    })),
-  };
+  const body = { webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } })) };
   await client.patch(webhookConfigurations, metadata, strategicPatch(metadata, body));
 }
 

@@ -15,7 +15,7 @@ import { type Key, type Queue, startLoop } from '../reconcile-loop.ts';
 import { trimToIdentity } from '../trim.ts';
 import { type GuardPorts, syncGuard } from './sync.ts';
 
-/** The admission server takes a pod out of the guards' budget just before its eviction. The leader must not put it back at once. */
+/** Several changes of a guard's pods cause one reconcile. */
 const POD_DELAY_MS = 500;
 const FIRST_LIST_MS = 200;
 const CONCURRENT_GUARDS = 8;

@@ -3,8 +3,6 @@ import { accountKeyOf } from '../../activities/pods/agones-sdk.ts';
 import { listControlled, type Ports, type RecorderPorts } from '../../activities/ports.ts';
 import { listCachedWorkloads, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { fleetOf } from '../../core/claims/claim.ts';
-import { isPlayerGuard } from '../../core/kinds.ts';
-import { isInGuardBudget } from '../../core/paths/fallback-budgets.ts';
 import {
   type ClosedPath,
   describeAdmissionPath,
@@ -23,65 +21,26 @@ import {
 } from '../../core/workload/status/leader-conditions.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
-import type { Unsubscribe } from '../../kubernetes/listeners.ts';
-import { hasChanged } from '../dispatch/predicates.ts';
 import type { ServerRecords } from '../players/server-records.ts';
-import type { GuardStores, ServerPorts } from '../players/servers.ts';
+import type { ServerPorts } from '../players/servers.ts';
 import { startLoop } from '../reconcile-loop.ts';
-import { syncFallbackBudgets } from './fallback-budgets.ts';
 import type { WebhookCheck } from './webhook-check.ts';
 
 const RESYNC_MS = 5_000;
 const CONCURRENT_WRITES = 8;
 /** A new leader needs this long to find again what its predecessor knew. */
 const RELEARN_MS = 45_000;
-const BUDGETS = { name: 'holdfast-fallback' };
 
-type PathPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs' | 'served'> &
+type PathPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs'> &
   Pick<Ports, 'agonesSdk'> &
   ServerPorts & {
     players: Pick<ServerRecords, 'findAnswering' | 'findUnreached'>;
     ownNamespace: string;
-    /** Absent if the webhook is not to be checked. */
-    webhookFailurePolicy?: string;
-    maxDrainMs?: number;
     isStandby(): boolean;
   };
 
 /** Returns the function that ends the leader's term. */
-export function checkPaths(ports: PathPorts, check: WebhookCheck): () => void {
-  const stops = [
-    reportPaths(ports, check),
-    ...(ports.webhookFailurePolicy ? [protectWithoutWebhook(ports, check)] : []),
-  ];
-  return () => {
-    for (const stop of stops) stop();
-  };
-}
-
-function protectWithoutWebhook(ports: PathPorts, check: WebhookCheck): () => void {
-  // With Fail, the API server refuses evictions by itself.
-  // But only the guards' budget holds the evictions that are no drain.
-  const covers = (workload: WorkloadOrGuard): boolean =>
-    (ports.webhookFailurePolicy !== 'Fail' || isPlayerGuard(workload)) && check.covers(workload);
-  return startLoop({
-    log: ports.log,
-    failureMessage: 'failed to write the fallback PodDisruptionBudgets; retrying',
-    isUrgent: true,
-    watch: ({ add, interrupt }) => [
-      check.start(() => interrupt(BUDGETS)),
-      ...(ports.guardStores ? watchGuardBudgetPods(ports.guardStores, () => add(BUDGETS)) : []),
-    ],
-    reconcile: (_, signal) => syncFallbackBudgets(ports, { failures: check.failures, covers }, signal),
-  });
-}
-
-const watchGuardBudgetPods = ({ guards, pods }: GuardStores, onChange: () => void): Unsubscribe[] => [
-  guards.onChange(({ kind }) => kind !== 'modified' && onChange()),
-  pods.onChange((change) => hasChanged(change, isInGuardBudget) && onChange()),
-];
-
-function reportPaths(ports: PathPorts, check: WebhookCheck): () => void {
+export function reportPaths(ports: PathPorts, check: WebhookCheck): () => void {
   const { client, stores, recorder, nowMs } = ports;
   const relearnedAtMs = nowMs() + RELEARN_MS;
   const plan = (workload: GameWorkload) => {
@@ -117,7 +76,7 @@ export function findClosedPaths(ports: PathPorts, check: WebhookCheck, workload:
   const sidecar = findSidecarPath(ports, workload);
   const unreached = ports.players.findUnreached(workload);
   return [
-    explanation !== undefined && describeWebhookPath(workload, ports.webhookFailurePolicy, explanation),
+    explanation !== undefined && describeWebhookPath(explanation),
     sidecar !== undefined && sidecar,
     unreached !== undefined && describeGamePath(unreached, workload),
     check.cannotReachGame(workload) && describeAdmissionPath(ports.ownNamespace),

@@ -4,7 +4,6 @@
  */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
-import { isDraining } from '../../core/admission/drains.ts';
 import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
@@ -12,20 +11,19 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { tryEviction } from '../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { hasChanged } from '../dispatch/predicates.ts';
 import type { ServerRecords } from '../players/server-records.ts';
 import { listWorkloadsAndGuards, type ServerPorts } from '../players/servers.ts';
 import { type Requeue, startLoop } from '../reconcile-loop.ts';
 
 const INTERVAL_MS = 10_000;
-/** During a drain, which repeats its eviction every 5 s, and while a result awaits its confirmation. */
+/** While a result awaits its confirmation. */
 const SHORT_INTERVAL_MS = 2_000;
 const WORKLOADS_PER_ROUND = 16;
 /** One of two admission servers may be the only one that cannot be reached. */
 const SUCCESSES_TO_REOPEN = 10;
 /** By then the leader has noticed a game that answers nobody, and no longer names its pod. */
 const LEADER_NOTICES_MS = 15_000;
-const KEY = { name: PROBE_WEBHOOK.name };
+const KEY = { name: DOCTOR_PROBE.podName };
 
 type CheckPorts = Pick<RecorderPorts, 'client' | 'stores' | 'log' | 'nowMs'> &
   ServerPorts & {
@@ -42,8 +40,8 @@ interface Turn {
 const isConfirmedSilent = ({ atMs, silentSinceMs = atMs }: Turn): boolean => atMs - silentSinceMs >= LEADER_NOTICES_MS;
 
 export class WebhookCheck {
-  /** The rounds that have failed since the path was last open. Undefined before the first result. */
-  failures: number | undefined;
+  /** The rounds that have failed since the path was last open. */
+  #failures = 0;
   #successes = 0;
   #explanation = '';
   readonly #ports: CheckPorts;
@@ -56,24 +54,18 @@ export class WebhookCheck {
     this.#ports = ports;
   }
 
-  /** Calls `onChange` when `failures` changes. Returns the function that stops it. */
-  start(onChange: () => void): () => void {
-    const { log, stores } = this.#ports;
+  /** Returns the function that stops it. */
+  start(): () => void {
     // What an earlier term has found no longer holds.
-    this.failures = undefined;
+    this.#failures = 0;
     this.#turns.clear();
     this.#uncovered.clear();
     return startLoop({
-      log,
+      log: this.#ports.log,
       failureMessage: 'failed to check the eviction webhook; retrying',
       isUrgent: true,
       list: () => [KEY],
-      watch: ({ add }) => [
-        stores.nodes.onChange((change) => {
-          if (isDraining(change.object) && hasChanged(change, isDraining)) add(KEY);
-        }),
-      ],
-      reconcile: (_, signal) => this.#runRound(onChange, signal),
+      reconcile: (_, signal) => this.#runRound(signal),
     });
   }
 
@@ -81,9 +73,9 @@ export class WebhookCheck {
   covers = (workload: WorkloadOrGuard): boolean =>
     holdsUpDrains(workload) && !this.#uncovered.has(workload.metadata.namespace);
 
-  /** The cause and the remedy. One failure starts the protection, but only a second one is worth a write to every status. */
+  /** The cause and the remedy. Only a second failure is worth a write to every status. */
   explainFailure(workload: WorkloadOrGuard): string | undefined {
-    return (this.failures ?? 0) > 1 && this.covers(workload) ? this.#explanation : undefined;
+    return this.#failures > 1 && this.covers(workload) ? this.#explanation : undefined;
   }
 
   cannotReachGame({ metadata }: WorkloadOrGuard): boolean {
@@ -91,9 +83,8 @@ export class WebhookCheck {
     return turn !== undefined && isConfirmedSilent(turn);
   }
 
-  async #runRound(onChange: () => void, signal: AbortSignal): Promise<Requeue> {
-    const { stores, nowMs } = this.#ports;
-    const before = this.failures;
+  async #runRound(signal: AbortSignal): Promise<Requeue> {
+    const { nowMs } = this.#ports;
     const startMs = nowMs();
     const answers = await Promise.all(this.#chooseWorkloads().map((workload) => this.#probe(workload, signal)));
     const failure = answers.find((answer) => answer?.status === 500);
@@ -102,13 +93,12 @@ export class WebhookCheck {
       answers.some((answer) => answer?.status === DOCTOR_PROBE.code || answer?.status === GAME_PROBE.code) ||
       !listWorkloadsAndGuards(this.#ports).some(this.covers);
     if (failure !== undefined) {
-      this.failures = (before ?? 0) + 1;
+      this.#failures += 1;
       this.#successes = 0;
-    } else if (isOpen && (!before || ++this.#successes >= SUCCESSES_TO_REOPEN)) this.failures = 0;
-    if (this.failures !== before) onChange();
-    if (failure !== undefined) await this.#explain(failure, nowMs() - startMs, signal);
-    const isConfirming = failure === undefined ? Boolean(this.failures) : this.failures === 1;
-    return { afterMs: isConfirming || stores.nodes.list().some(isDraining) ? SHORT_INTERVAL_MS : INTERVAL_MS };
+      await this.#explain(failure, nowMs() - startMs, signal);
+    } else if (isOpen && ++this.#successes >= SUCCESSES_TO_REOPEN) this.#failures = 0;
+    const isConfirming = failure === undefined ? this.#failures > 0 : this.#failures === 1;
+    return { afterMs: isConfirming ? SHORT_INTERVAL_MS : INTERVAL_MS };
   }
 
   /** Those whose turn it is, and at least one that the webhook covers. */
@@ -152,7 +142,7 @@ export class WebhookCheck {
     const listed = await client.list(pods, { namespace, labelSelector: ADMISSION_PODS, signal }).catch(() => undefined);
     const hasTimedOut = elapsedMs >= PROBE_WEBHOOK.timeoutMs;
     const explanation = explainWebhookFailure({ pods: listed?.items, hasTimedOut });
-    if (this.failures === 1 || explanation !== this.#explanation)
+    if (this.#failures === 1 || explanation !== this.#explanation)
       log.warn({ problem: formatErrorLine(failure), explanation }, 'the API server cannot reach the admission server');
     this.#explanation = explanation;
   }

@@ -14,30 +14,36 @@ import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
 import { exposeClosedPaths } from '../metrics/paths.ts';
 import { exposePlayers } from '../metrics/players.ts';
-import { checkPaths, findClosedPaths } from '../paths/task.ts';
+import { findClosedPaths, reportPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
 import { finishRemovals } from '../removals/task.ts';
+import { keepBudgets } from '../protection/budgets.ts';
+import { keepLabels } from '../protection/labels.ts';
+import { keepNamespaceList } from '../protection/namespace-list.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { onLeader } from '../tasks.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 
 export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
-  const { hasWebhooks, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
-  const webhookFailurePolicy = hasWebhooks ? 'Ignore' : undefined;
+  const { hasWebhooks, hasBudget, namespaces, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
   const guardStores = {
     guards: caches.watch(playerGuards, { trim: noteBareSelector }),
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL }),
   };
   const poller = new PlayerPoller({ ...context.ports, guardStores });
   const players = poller.records;
-  const ports = { ...context.ports, guardStores, players, webhookFailurePolicy, ownNamespace, maxDrainMs, isStandby };
+  const ports = { ...context.ports, guardStores, players, namespaces, ownNamespace, maxDrainMs, isStandby };
   const check = new WebhookCheck(ports);
+  const unlisted = new Set<string | undefined>();
+  const isEnforced = (workload: WorkloadOrGuard): boolean =>
+    hasWebhooks && check.covers(workload) && !unlisted.has(workload.metadata.namespace);
   const countPlayers = () => poller.totals();
   exposePlayers(ports.metrics, countPlayers);
   exposeClosedPaths(ports.metrics.registry, () => listCachedWorkloads(ports.stores));
   const checkGuardPaths = (guard: PlayerGuard) => ({
-    isEnforced: webhookFailurePolicy !== undefined && check.covers(asWorkload(guard)),
+    isEnforced: isEnforced(asWorkload(guard)),
     closedPath: joinPaths(findClosedPaths(ports, check, asWorkload(guard))),
   });
   const review = {
@@ -49,10 +55,18 @@ export function setUpPlayers(context: FeatureContext): Feature {
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
     onLeader('player-labels', () => poller.lead()),
-    onLeader('path-checks', () => checkPaths(ports, check)),
+    onLeader('path-checks', () => reportPaths(ports, check)),
+    // Only the admission server takes a pod out of the budget before its eviction.
+    onLeader('protection-labels', () => keepLabels(ports, (workload) => hasBudget && isEnforced(workload))),
     onLeader('pod-removals', () => finishRemovals({ ...ports, ...review })),
     onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];
+  if (hasWebhooks)
+    tasks.push(
+      onLeader('webhook-check', () => check.start()),
+      onLeader('eviction-namespaces', () => keepNamespaceList(ports, unlisted)),
+      onLeader('disruption-budgets', () => keepBudgets(ports)),
+    );
   return { tasks, workers: () => [], controllers: () => [], countPlayers };
 }

@@ -28,7 +28,7 @@ import {
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { AGONES_SDK_PREFIX, EVICTION_REFUSED_ANNOTATION, READY_ANNOTATION } from '../../crds/api.ts';
+import { AGONES_SDK_PREFIX, EVICTION_REFUSED_ANNOTATION, HELD_LABEL, READY_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
@@ -94,7 +94,7 @@ export function podProjection(pod: Pod): string {
     deletionTimestamp,
     // The planner sees a shared pod as claimed, however many matches it has. A game may set labels every second.
     Object.entries(labels)
-      .filter(([key]) => !isSharedClaimKey(key) && !key.startsWith(AGONES_SDK_PREFIX))
+      .filter(([key]) => !isSharedClaimKey(key) && !key.startsWith(AGONES_SDK_PREFIX) && key !== HELD_LABEL)
       .sort(),
     controller,
     status?.phase,

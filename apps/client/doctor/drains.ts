@@ -3,22 +3,23 @@ import { holdsUpDrains, isExposedToKarpenter, KARPENTER_FIX } from '../../../cor
 import { asWorkload } from '../../../core/guards/select.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
 import { isSkippedByKarpenter } from '../../../core/pods/autoscaler-annotations.ts';
+import { findList, parseList } from '../../../core/protection/namespace-list.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import type { WorkloadOrGuard } from '../../../crds/game-workload.ts';
 import type { LabelSelector } from '../../../crds/kubernetes.ts';
 import { gameDeployments, gameStatefulSets, namespaces } from '../../../kubernetes/resource-types.ts';
 import { describeSetValues } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
-import { type Finding, limitWarnings, listSome, ok, orOk, skipped, warning } from './findings.ts';
+import { type Finding, limitWarnings, listSome, ok, orOk, problem, skipped, warning } from './findings.ts';
 import { listGuardedWorkloads, listReadableGuards } from './guards.ts';
 import type { Installation } from './installation.ts';
 import { argsOf, ignoreForbidden } from './resources.ts';
 import { checkVisible, type List } from './visible.ts';
-import { type Configuration, evictionWebhookOf, removalScopeOf } from './webhook.ts';
+import { type Configuration, evictionWebhookOf } from './webhook.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-type Protection = { isOn: true; covers: string; selector: LabelSelector } | { isOn: false; fix: string };
+type Protection = { isOn: true; selector: LabelSelector; list?: string } | { isOn: false; fix: string };
 
 export async function checkDrains(
   context: DoctorContext,
@@ -55,19 +56,28 @@ async function checkWebhook(
   const names = listSome(workloads.map(argsOf));
   if (protection?.isOn) {
     const leftOut = await findLeftOut(context, protection.selector, workloads);
-    return orOk(leftOut, `The webhook makes ${protection.covers} wait for matches and pre-delete hooks`);
+    const findings = [...checkList(protection.list, workloads), ...leftOut];
+    return orOk(findings, 'Evictions and deletions wait for matches and pre-delete hooks');
   }
   if (workloads.length === 0) return [ok('No workload has a fleet or a pre-delete hook for a drain to wait for')];
   if (protection === undefined) return [skipped(`You may not read whether drains wait for ${names}`)];
   return [warning(`Drains do not wait, so they end the matches and skip the hooks of ${names}`, protection.fix)];
 }
 
+function checkList(list: string | undefined, workloads: WorkloadOrGuard[]): Finding[] {
+  if (list === undefined) return [];
+  const listed = parseList(list);
+  const lacking = workloads.map(({ metadata }) => metadata.namespace ?? '').filter((name) => !listed.includes(name));
+  if (lacking.length === 0) return [];
+  const message = `The eviction webhook's list of namespaces lacks ${listSome([...new Set(lacking)])}, so evictions there do not wait`;
+  return [problem(message, 'The leader keeps that list. See that a controller runs, and read its log.')];
+}
+
 function readProtection(installation: Installation, configuration: Configuration | undefined): Protection {
   const webhook = evictionWebhookOf(configuration);
   if (webhook === undefined)
     return { isOn: false, fix: describeSetValues(installation, 'admission.podRemoval.enabled=true') };
-  const covers = removalScopeOf(configuration) === 'all' ? 'all evictions' : 'evictions from cordoned or marked nodes';
-  return { isOn: true, covers, selector: webhook.namespaceSelector ?? {} };
+  return { isOn: true, selector: webhook.namespaceSelector ?? {}, list: findList(webhook) };
 }
 
 async function listVulnerable(list: List): Promise<WorkloadOrGuard[]> {

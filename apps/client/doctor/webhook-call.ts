@@ -7,7 +7,6 @@ import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import { tryEviction } from '../../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../../kubernetes/errors.ts';
 import { namespaces, pods } from '../../../kubernetes/resource-types.ts';
-import { reviewSelf } from '../../../kubernetes/self-review.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, problem, skipped } from './findings.ts';
 import { ignoreForbidden } from './resources.ts';
@@ -29,23 +28,11 @@ export async function checkWebhookCall(
   const startMs = performance.now();
   const refusal = await evictProbe(context, namespace);
   const hasTimedOut = performance.now() - startMs >= PROBE_WEBHOOK.timeoutMs;
-  const fail = async (message: string): Promise<Finding[]> => [
-    problem(message, await describeFix(context, hasTimedOut)),
-  ];
   if (refusal?.status === DOCTOR_PROBE.code) return [REACHED];
-  const failsClosed = webhook.failurePolicy !== 'Ignore';
-  if (refusal !== undefined && refusal.reason !== 'notFound') {
-    const cause = formatErrorLine(refusal);
-    const isReported = failsClosed || configuration?.webhooks?.some(({ name }) => name === PROBE_WEBHOOK.name);
-    // Otherwise the refusal is that of another webhook.
-    if (!isReported || refusal.status !== 500) return [skipped(`The dry run of an eviction was refused: ${cause}`)];
-    return await fail(
-      `The API server ${failsClosed ? 'refuses evictions' : 'does not reach the admission server'}: ${cause}`,
-    );
-  }
-  if (await isUserExempt(context, webhook)) return [skipped('The eviction webhook is not called for your user')];
-  if (failsClosed) return [REACHED];
-  return await fail('The API server does not reach the admission server, so drains do not wait');
+  const cause = refusal === undefined ? 'no refusal' : formatErrorLine(refusal);
+  // The webhook fails closed, so another answer is that of another webhook, or comes before this one is loaded.
+  if (refusal?.status !== 500) return [skipped(`No admission server answered the dry run of an eviction: ${cause}`)];
+  return [problem(`The API server refuses evictions: ${cause}`, await describeFix(context, hasTimedOut))];
 }
 
 /** For a user who may not read the webhook. Only an answer of the admission server means anything then. */
@@ -55,16 +42,15 @@ export async function checkOwnNamespace(context: DoctorContext): Promise<Finding
   return [skipped(`No admission server answered a dry run in ${context.userNamespace}, and you may not read why`)];
 }
 
-/** Prefers the user's namespace, where they most likely may evict. The webhook ignores `holdfast-` pods in Holdfast's. */
+/** Prefers the user's namespace, where they most likely may evict. */
 async function chooseNamespace(context: DoctorContext, webhook: Webhook): Promise<string | undefined> {
-  const { client, installation, userNamespace } = context;
+  const { client, userNamespace } = context;
   const listed = await client.list(namespaces).catch(ignoreForbidden);
   const selected = (listed?.items ?? [await client.get(namespaces, { name: userNamespace })])
     .filter(
       (each) => !isTerminating(each) && matchesLabelSelector(webhook.namespaceSelector ?? {}, each.metadata.labels),
     )
-    .map(({ metadata }) => metadata.name)
-    .filter((name) => name !== installation.namespace && name !== webhook.clientConfig.service?.namespace);
+    .map(({ metadata }) => metadata.name);
   return selected.includes(userNamespace) ? userNamespace : selected[0];
 }
 
@@ -73,13 +59,6 @@ async function evictProbe({ client }: DoctorContext, namespace: string): Promise
   const refusal = await tryEviction(client, { namespace, name: DOCTOR_PROBE.podName }, { timeoutMs: TIMEOUT_MS });
   if (refusal?.reason === 'forbidden') throw refusal;
   return refusal;
-}
-
-/** The chart lists the exempt users as JSON in a match condition, and exempts all nodes. */
-async function isUserExempt({ client }: DoctorContext, { matchConditions = [] }: Webhook): Promise<boolean> {
-  const { user } = await reviewSelf(client);
-  const quoted = JSON.stringify(user);
-  return user.startsWith('system:node:') || matchConditions.some(({ expression }) => expression.includes(quoted));
 }
 
 async function describeFix({ client, installation }: DoctorContext, hasTimedOut: boolean): Promise<string> {

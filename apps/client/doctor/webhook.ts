@@ -1,6 +1,5 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
-import { PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
-import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../../crds/api.ts';
+import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import type { KubernetesObject, LabelSelector } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { pods, secrets } from '../../../kubernetes/resource-types.ts';
@@ -14,8 +13,6 @@ import { builtIn } from './resources.ts';
 const CONFIGURATION = 'holdfast';
 const ADMISSION_SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
-/** It always has `failurePolicy: Fail`, but gets only the deletions of guarded pods. */
-const GUARD_WEBHOOK = 'guarded-pod.holdfast.dev';
 const TLS_VOLUME = 'admission-tls';
 
 interface ServiceRef {
@@ -25,10 +22,8 @@ interface ServiceRef {
 
 export interface Webhook {
   name: string;
-  failurePolicy?: string;
   namespaceSelector?: LabelSelector;
-  objectSelector?: LabelSelector;
-  matchConditions?: { expression: string }[];
+  matchConditions?: { name: string; expression: string }[];
   clientConfig: { service?: ServiceRef; caBundle?: string };
 }
 
@@ -52,14 +47,8 @@ const services = builtIn('', 'Service', true);
 export const readConfiguration = ({ client }: DoctorContext): Promise<Configuration | undefined> =>
   findObject(client, configurations, { name: CONFIGURATION });
 
-/** An Eviction has no labels, so a webhook that selects by them is never called. */
 export const evictionWebhookOf = (configuration: Configuration | undefined): Webhook | undefined =>
-  configuration?.webhooks?.find(
-    ({ name, objectSelector }) => name === EVICTION_WEBHOOK && !objectSelector?.matchLabels,
-  );
-
-export const removalScopeOf = (configuration: Configuration | undefined): string | undefined =>
-  configuration?.metadata.annotations?.[REMOVAL_SCOPE_ANNOTATION];
+  configuration?.webhooks?.find(({ name }) => name === EVICTION_WEBHOOK);
 
 /** All webhooks share one Service and one CA. */
 export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]): Promise<Finding[]> {
@@ -80,18 +69,10 @@ export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]):
     ? `${installation.controller?.kind?.toLowerCase()}/holdfast`
     : `deployment/${service.name}`;
   const fix = `See why its pods are not ready: \`kubectl describe --namespace ${service.namespace} service/${service.name} ${server}\`.`;
-  return [problem(`${subject} has no ready endpoint, so ${describeOutage(webhooks)}`, fix)];
-}
-
-function describeOutage(webhooks: Webhook[]): string {
-  const failClosed = webhooks.filter(({ failurePolicy }) => failurePolicy !== 'Ignore').map(({ name }) => name);
-  if (failClosed.some((name) => name !== PROBE_WEBHOOK.name && name !== GUARD_WEBHOOK))
-    return 'the requests that it should review are refused';
-  const guards = failClosed.includes(GUARD_WEBHOOK)
-    ? '. The pods of a PlayerGuard are neither updated nor scaled in'
-    : '';
-  const drains = webhooks.some(({ name }) => name === EVICTION_WEBHOOK) ? ', and drains run no hook' : '';
-  return `requests pass without its review${drains}${guards}`;
+  const effect = webhooks.some(({ name }) => name === EVICTION_WEBHOOK)
+    ? 'evictions in namespaces with game servers, and deletions of those servers, are refused'
+    : 'requests pass without its review';
+  return [problem(`${subject} has no ready endpoint, so ${effect}`, fix)];
 }
 
 async function listEndpoints({ client }: DoctorContext, { namespace, name }: ServiceRef): Promise<Endpoint[]> {

@@ -2,6 +2,7 @@
  * Decides whether a restart in place closes the readiness gate. That costs two writes and two syncs of the kubelet, and
  * protects only those who read the pod's condition Ready. See docs/adr/0058-leave-the-gate-open.md.
  */
+import { BUDGET } from '../../protection/budget.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
@@ -38,8 +39,9 @@ function toServiceReader(service: Service): ReadyReader[] {
   ];
 }
 
+/** Holdfast's own budget allows no disruption, whether or not its pods are ready. */
 const toBudgetReader = ({ metadata, spec }: DisruptionBudget): ReadyReader[] =>
-  spec?.selector
+  spec?.selector && metadata.name !== BUDGET
     ? [{ reason: `PodDisruptionBudget ${metadata.name} selects the pod`, selector: withSteadyKeys(spec.selector) }]
     : [];
 

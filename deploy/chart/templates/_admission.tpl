@@ -1,16 +1,14 @@
 {{/* Defaults are repeated in the templates, because `helm upgrade --reuse-values` ignores those that a newer chart adds. */}}
 
-{{/* Which removals of a pod wait: "all" or "drains". Empty if none does. */}}
-{{- define "holdfast.removalScope" -}}
-{{- if and (include "holdfast.hasController" .) (dig "podRemoval" "enabled" true (.Values.admission | default dict)) }}
-  {{- if (.Values.admission).enabled }}all{{ else }}drains{{ end }}
-{{- end }}
+{{/* Not empty if evictions and deletions of servers wait. */}}
+{{- define "holdfast.protectsPods" -}}
+{{- if and (include "holdfast.hasController" .) (dig "podRemoval" "enabled" true (.Values.admission | default dict)) }}true{{ end }}
 {{- end }}
 
 {{/* The enabled plugins, comma-separated. Empty if the admission server is off. A value can only add to the list. */}}
 {{- define "holdfast.admissionPlugins" -}}
 {{- $names := list }}
-{{- if include "holdfast.removalScope" . }}
+{{- if include "holdfast.protectsPods" . }}
   {{- $names = append $names "pod-removal" }}
   {{- if .Values.podDisruptionBudget.enabled }}
     {{- $names = append $names "last-replica" }}
@@ -34,29 +32,25 @@
 
 {{/* The flags of the plugins, for whichever process serves them. */}}
 {{- define "holdfast.admissionArgs" -}}
-{{- $scope := include "holdfast.removalScope" . -}}
 - --admission-plugins={{ include "holdfast.admissionPlugins" . }}
-{{- if eq $scope "drains" }}
-- --admission-removal-scope=drains
-{{- end }}
-{{- if $scope }}
+{{- if include "holdfast.protectsPods" . }}
 - --leader-election-namespace={{ .Release.Namespace }}
 {{- end }}
-{{- with (.Values.admission).failurePolicy }}
-- --admission-failure-policy={{ . }}
+{{- if (.Values.admission).enabled }}
+- --admission-trust-requests
 {{- end }}
 {{- with ((.Values.admission).podRemoval).resultSeconds }}
 - --admission-result-seconds={{ . }}
 {{- end }}
 {{- end }}
 
-{{/* Fields common to all webhooks. Takes root, plugin and caBundle, and optionally failurePolicy, timeoutSeconds and namespaceSelector. */}}
+{{/* Fields common to all webhooks. Takes root, path and caBundle, and optionally namespaceSelector. */}}
 {{- define "holdfast.webhook" -}}
 {{- $admission := .root.Values.admission | default dict -}}
 admissionReviewVersions: [v1]
-failurePolicy: {{ .failurePolicy | default $admission.failurePolicy | default "Ignore" }}
-{{- /* With Ignore, a timeout on a busy node would end a match. */}}
-timeoutSeconds: {{ .timeoutSeconds | default (eq .plugin "pod-removal" | ternary 25 10) }}
+failurePolicy: {{ eq .path "pod-removal" | ternary "Fail" "Ignore" }}
+{{- /* A timeout on a busy node would fail a drain. */}}
+timeoutSeconds: {{ eq .path "pod-removal" | ternary 25 10 }}
 {{- $default := dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system"))) }}
 namespaceSelector:
   {{- with .namespaceSelector }}
@@ -65,24 +59,10 @@ namespaceSelector:
   {{- include "holdfast.confineSelector" (list .root ($admission.namespaceSelector | default $default)) | nindent 2 }}
   {{- end }}
 clientConfig:
-  service: { name: holdfast-admission, namespace: {{ quote .root.Release.Namespace }}, path: /{{ .plugin }} }
+  service: { name: holdfast-admission, namespace: {{ quote .root.Release.Namespace }}, path: /{{ .path }} }
   {{- with .caBundle }}
   caBundle: {{ quote . }}
   {{- end }}
-{{- end }}
-
-{{/*
-The match condition for users who never wait for a hook. It does not exempt all of kube-system, because node
-autoscalers run there.
-*/}}
-{{- define "holdfast.exemptUsersCondition" -}}
-{{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) "system:kube-controller-manager" "system:kube-scheduler" }}
-{{- range list "namespace-controller" "generic-garbage-collector" "pod-garbage-collector" "node-controller" "device-taint-eviction-controller" }}
-  {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
-{{- end }}
-{{- $users = concat $users (((.Values.admission).podRemoval).exemptUsers | default list) -}}
-- name: user-is-not-exempt
-  expression: {{ printf "!(request.userInfo.username in %s) && !request.userInfo.username.startsWith('system:node:')" (toJson $users) | quote }}
 {{- end }}
 
 {{/* The Secret that the Job of setup.yaml creates. Empty if there is no such Job. */}}

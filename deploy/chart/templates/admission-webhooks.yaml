@@ -2,8 +2,7 @@
 {{- $plugins := include "holdfast.admissionPlugins" . }}
 {{- if $plugins }}
 {{- $tls := (.Values.admission).tls | default dict }}
-{{- $owners := list "system:serviceaccount:kube-system:replicaset-controller" "system:serviceaccount:kube-system:statefulset-controller" "system:kube-controller-manager" | toJson }}
-{{- $scope := include "holdfast.removalScope" . }}
+{{- $exempt := ((.Values.admission).podRemoval).exemptUsers | default list }}
 {{- $caBundle := $tls.caBundle | default "" | b64enc }}
 {{- $kept := include "holdfast.keptCertificate" . }}
 {{- if not (or $tls.secretName $kept) }}
@@ -32,9 +31,6 @@ metadata:
   annotations:
     # AKS would add to each namespaceSelector and then own it, which fails the next server-side apply.
     admissions.enforcer/disabled: "true"
-    {{- with $scope }}
-    holdfast.dev/removal-scope: {{ . }}
-    {{- end }}
     {{- with include "holdfast.generatedCertificate" . }}
     holdfast.dev/certificate-secret: {{ . }}
     {{- end }}
@@ -49,67 +45,86 @@ metadata:
 # The API server evaluates matchConditions itself, so they also hold while the admission server is down.
 webhooks:
   {{- if contains "pod-removal" $plugins }}
-  {{- $common := include "holdfast.webhook" (dict "root" . "plugin" "pod-removal" "caBundle" $caBundle) }}
-  {{- if eq $scope "all" }}
+  {{- $common := include "holdfast.webhook" (dict "root" . "path" "pod-removal" "caBundle" $caBundle) }}
+  {{- /* Not all of kube-system, where node autoscalers run. The leader finishes for the garbage collector and for taint eviction. */}}
+  {{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) "system:kube-scheduler" }}
+  {{- range list "namespace-controller" "pod-garbage-collector" "device-taint-eviction-controller" }}
+    {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
+  {{- end }}
+  {{- $users = concat $users $exempt (((.Values.admission).podRemoval).deletionExemptUsers | default list) }}
   - name: pod-deletion.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
     rules:
       - { operations: [DELETE], apiGroups: [""], apiVersions: [v1], resources: [pods] }
     matchConditions:
-      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
-      {{- with (.Values.admission.podRemoval).deletionExemptUsers }}
-      - name: user-is-not-exempt-from-deletions
-        expression: {{ printf "!(request.userInfo.username in %s)" (toJson .) | quote }}
-      {{- end }}
-      - name: pod-has-game-workload
+      # A pod from 0.8.0 lacks the label `protected` until the leader has added it.
+      - name: pod-is-a-server
         expression: >-
-          has(oldObject.metadata.ownerReferences) &&
-          oldObject.metadata.ownerReferences.exists(owner, owner.kind in ['GameDeployment', 'GameStatefulSet']) ||
-          oldObject.metadata.?labels[?'holdfast.dev/guard'].hasValue() && !(request.userInfo.username in {{ $owners }})
-      # A sidecar that cannot start keeps its pod Pending, although the game runs.
-      - name: pod-is-running
+          oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) && (
+          owner.apiVersion == 'apps/v1' && owner.kind in ['ReplicaSet', 'StatefulSet'] &&
+          oldObject.metadata.?labels[?'holdfast.dev/guard'].hasValue() ||
+          owner.apiVersion.startsWith('tkex.tencent.com/') && owner.kind in ['GameDeployment', 'GameStatefulSet'] &&
+          ['protected', 'players', 'state'].exists(key, oldObject.metadata.?labels[?('holdfast.dev/' + key)].hasValue())))
+      - name: user-is-not-exempt
+        expression: {{ printf "!(request.userInfo.username in %s) && !request.userInfo.username.startsWith('system:node:')" (toJson $users) | quote }}
+      # Where all controllers have one name. Only this one names no pod, and after an error it repeats the same request.
+      - name: user-is-not-the-namespace-controller
+        expression: request.userInfo.username != 'system:kube-controller-manager' || request.?name.orValue('') != ''
+      - name: pod-has-not-ended
+        expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed'])"
+      # A sidecar that cannot start keeps its pod Pending, although the game runs or is between two restarts.
+      - name: pod-has-started
         expression: >-
-          !has(oldObject.metadata.deletionTimestamp) && (oldObject.status.phase == 'Running' || (oldObject.status.phase == 'Pending' &&
-          oldObject.status.?containerStatuses.orValue([]).exists(each, each.?state.?running.hasValue())))
+          oldObject.status.?phase.orValue('') != 'Pending' || oldObject.metadata.?labels[?'holdfast.dev/state'].orValue('') == 'claimed' ||
+          oldObject.status.?containerStatuses.orValue([]).exists(each, !each.?state.?waiting.hasValue() || each.?lastState.?terminated.hasValue())
+      - name: pod-is-not-lost
+        expression: >-
+          !oldObject.status.?conditions.orValue([]).exists(each, each.type == 'DisruptionTarget' && each.?status.orValue('') == 'True' &&
+          each.?reason.orValue('') in ['PreemptionByScheduler', 'DeletionByPodGC', 'TerminationByKubelet', 'DeletionByDeviceTaintManager'])
       - name: pod-has-no-override
         expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
-  {{- end }}
-  # An Eviction has only the pod's name, so the API server cannot select game servers.
-  - name: pod-eviction.holdfast.dev
+  # An Eviction has only the pod's name, so the leader adds a match condition with the namespaces that have servers.
+  # The chart of 0.8.0 has another name for this webhook, so a rollback keeps no stale list.
+  - name: game-pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
     rules:
       - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
     matchConditions:
-      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
+      # Nodes are not exempt, because Talos drains with a kubelet's credentials.
+      - name: user-is-not-exempt
+        expression: {{ printf "request.name == 'holdfast-doctor-probe' || !(request.userInfo.username in %s)" (toJson $exempt) | quote }}
       - name: pod-is-not-holdfast
-        expression: request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
-  # It gets only the dry runs of the controller and the doctor. With Fail, they learn of a call that did not arrive.
-  - name: path-check.holdfast.dev
-    {{- include "holdfast.webhook" (dict "root" . "plugin" "pod-removal" "caBundle" $caBundle "failurePolicy" "Fail" "timeoutSeconds" 10) | nindent 4 }}
-    sideEffects: None
-    rules:
-      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
-    matchConditions:
-      - name: is-probe
-        expression: request.name == 'holdfast-doctor-probe' && request.dryRun
-  {{- end }}
-  {{- if contains "last-replica" $plugins }}
-  {{- $own := dict "matchLabels" (dict "kubernetes.io/metadata.name" .Release.Namespace) }}
-  - name: last-replica.holdfast.dev
-    {{- include "holdfast.webhook" (dict "root" . "plugin" "last-replica" "caBundle" $caBundle "failurePolicy" "Ignore" "namespaceSelector" $own) | nindent 4 }}
+        expression: request.name == 'holdfast-doctor-probe' || request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  {{- if $exempt }}
+  # The budget of the servers in use must not hold these users.
+  - name: leave-budget.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "path" "leave-budget" "caBundle" $caBundle) | nindent 4 }}
     sideEffects: NoneOnDryRun
     rules:
       - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
     matchConditions:
-      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
+      - name: user-is-exempt
+        expression: {{ printf "request.userInfo.username in %s" (toJson $exempt) | quote }}
+  {{- end }}
+  {{- end }}
+  {{- if contains "last-replica" $plugins }}
+  {{- $own := dict "matchLabels" (dict "kubernetes.io/metadata.name" .Release.Namespace) }}
+  - name: last-replica.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "path" "last-replica" "caBundle" $caBundle "namespaceSelector" $own) | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      - name: user-is-not-exempt
+        expression: {{ printf "!(request.userInfo.username in %s)" (toJson $exempt) | quote }}
       - name: pod-is-holdfast
-        expression: request.name.startsWith('holdfast-')
+        expression: request.name.startsWith('holdfast-') && request.name != 'holdfast-doctor-probe'
   {{- end }}
   {{- if contains "hook-templates" $plugins }}
   - name: hook-templates.holdfast.dev
-    {{- include "holdfast.webhook" (dict "root" . "plugin" "hook-templates" "caBundle" $caBundle) | nindent 4 }}
+    {{- include "holdfast.webhook" (dict "root" . "path" "hook-templates" "caBundle" $caBundle) | nindent 4 }}
     sideEffects: None
     rules:
       - { operations: [CREATE, UPDATE], apiGroups: [tkex.tencent.com], apiVersions: [v1alpha1], resources: [hooktemplates] }
@@ -119,7 +134,7 @@ webhooks:
   {{- end }}
   {{- if contains "canary-annotation" $plugins }}
   - name: canary-annotation.holdfast.dev
-    {{- include "holdfast.webhook" (dict "root" . "plugin" "canary-annotation" "caBundle" $caBundle) | nindent 4 }}
+    {{- include "holdfast.webhook" (dict "root" . "path" "canary-annotation" "caBundle" $caBundle) | nindent 4 }}
     sideEffects: None
     rules:
       - { operations: [CREATE, UPDATE], apiGroups: [apps], apiVersions: [v1], resources: [deployments] }
@@ -133,37 +148,5 @@ webhooks:
         expression: >-
           oldObject == null ||
           object.metadata.?annotations[?'holdfast.dev/canary'] != oldObject.metadata.?annotations[?'holdfast.dev/canary']
-  {{- end }}
-  {{- if contains "pod-removal" $plugins }}
-  {{- /* A controller repeats its deletion, so with Ignore any outage would cut the players off. But a refusal must not keep two servers on one volume. */}}
-  {{- range $name, $case := dict "guarded-pod" (list "Fail" "DoesNotExist") "guarded-shared-volume" (list "Ignore" "Exists") }}
-  - name: {{ $name }}.holdfast.dev
-    {{- include "holdfast.webhook" (dict "root" $ "plugin" "pod-removal" "caBundle" $caBundle "failurePolicy" (first $case)) | nindent 4 }}
-    sideEffects: NoneOnDryRun
-    rules:
-      - { operations: [DELETE], apiGroups: [""], apiVersions: [v1], resources: [pods] }
-    objectSelector:
-      matchExpressions:
-        - { key: holdfast.dev/guard, operator: Exists }
-        - { key: holdfast.dev/shared-volume, operator: {{ last $case }} }
-    matchConditions:
-      - name: user-is-the-owner
-        expression: {{ printf "request.userInfo.username in %s" $owners | quote }}
-      # Where all controllers have one name: a namespace is emptied without naming its pods, and the garbage collector sets a policy.
-      - name: user-is-no-other-controller
-        expression: >-
-          request.userInfo.username != 'system:kube-controller-manager' ||
-          (has(request.name) && request.name != '' && !has(request.options.propagationPolicy))
-      - name: pod-has-a-running-container
-        expression: >-
-          !has(oldObject.metadata.deletionTimestamp) &&
-          oldObject.status.?containerStatuses.orValue([]).exists(each, each.?state.?running.hasValue())
-      - name: pod-is-not-lost
-        expression: >-
-          !oldObject.status.?conditions.orValue([]).exists(each,
-          each.type == 'DisruptionTarget' && each.status == 'True' && each.?reason.orValue('') != 'EvictionByEvictionAPI')
-      - name: pod-has-no-override
-        expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
-  {{- end }}
   {{- end }}
 {{- end }}

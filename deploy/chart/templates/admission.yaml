@@ -1,7 +1,5 @@
 {{- /* Apart from the controllers, to outlast their restarts. With singleNode, the controller gets the Service and the roles. */}}
 {{- $plugins := include "holdfast.admissionPlugins" . }}
-{{- $scope := include "holdfast.removalScope" . }}
-{{- $isForDrains := eq $scope "drains" }}
 {{- $isInController := include "holdfast.admissionIsInController" . }}
 {{- $account := $isInController | empty | ternary "holdfast-admission" "holdfast" }}
 {{- if $plugins }}
@@ -123,7 +121,7 @@ spec:
             # A slow pod still protects. One without traffic does not.
             failureThreshold: 10
           # Drains are rare, and the default installation must fit on a small cluster with room for an upgrade.
-          resources: {{ include "holdfast.resources" (list . ($admission.resources | default (dict "requests" (dict "cpu" (ternary "100m" "250m" $isForDrains) "memory" "128Mi") "limits" (dict "memory" "512Mi")))) }}
+          resources: {{ include "holdfast.resources" (list . ($admission.resources | default (dict "requests" (dict "cpu" (empty $admission.enabled | ternary "100m" "250m") "memory" "128Mi") "limits" (dict "memory" "512Mi")))) }}
           volumeMounts:
             - { name: admission-tls, mountPath: /etc/admission-tls, readOnly: true }
       volumes:
@@ -150,8 +148,6 @@ spec:
 {{- /* In the release's namespace, which may be listed, another Role has the first name. */}}
 {{- $name := empty (include "holdfast.namespaces" .) | ternary "holdfast-admission" "holdfast-pod-removal" }}
 {{- include "holdfast.grant" (dict "root" . "name" $name "account" $account "rules" (include "holdfast.podRemovalRules" . | fromYamlArray)) }}
-{{- end }}
-{{- if $scope }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -170,10 +166,8 @@ rules:
   {{- if include "holdfast.namespaces" . }}
   - { apiGroups: [""], resources: [pods], verbs: [get] }
   {{- end }}
-  {{- if $isForDrains }}
   # The last admission server deletes itself, and the last allocator, if a PodDisruptionBudget would block a drain forever.
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
-  {{- end }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

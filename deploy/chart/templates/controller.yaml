@@ -137,13 +137,15 @@ spec:
               value: {{ quote .Values.trialTemporal.storage.size }}
             {{- end }}
             {{- /* The controller may not read the labels of namespaces, so it cannot evaluate a custom selector. */}}
-            {{- if and (not (.Values.admission).namespaceSelector) (include "holdfast.removalScope" .) }}
+            {{- if and (not (.Values.admission).namespaceSelector) (include "holdfast.protectsPods" .) }}
             - name: HOLDFAST_EVICTION_WEBHOOK
               value: "true"
             {{- end }}
-            {{- if include "holdfast.removalScope" . }}
+            {{- if include "holdfast.protectsPods" . }}
             - name: HOLDFAST_WEBHOOKS
               value: "true"
+            - name: HOLDFAST_DISRUPTION_BUDGET
+              value: {{ dig "podRemoval" "disruptionBudget" true (.Values.admission | default dict) | quote }}
             {{- end }}
             {{- with include "holdfast.generatedCertificate" . }}
             - name: HOLDFAST_ADMISSION_SECRET

@@ -22,8 +22,8 @@
 {{- with get $generated.deployments (include "holdfast.deploymentMode" .) }}
   {{- $_ := set $roles "holdfast-deployments" . }}
 {{- end }}
-{{- if include "holdfast.removalScope" . }}
-  {{- $_ := set $roles "holdfast-path-check" $generated.pathCheck }}
+{{- if include "holdfast.protectsPods" . }}
+  {{- $_ := set $roles "holdfast-protection" $generated.protection }}
 {{- end }}
 {{- if (.Values.vm).enabled }}
   {{- $_ := set $roles "holdfast-vms" $generated.vms }}
@@ -69,8 +69,8 @@ subjects:
     {{- if eq $name "holdfast" }}
       {{- /* namespaces.yaml grants these in their own namespace. */}}
       {{- $_ := set $grant "rules" (without $rules (first $generated.confined.bcsLocks) (last $generated.confined.bcsLocks)) }}
-    {{- else if eq $name "holdfast-path-check" }}
-      {{- $_ := set $grant "rules" $generated.confined.pathCheck }}
+    {{- else if eq $name "holdfast-protection" }}
+      {{- $_ := set $grant "rules" $generated.confined.protection }}
     {{- else if eq $name "holdfast-vms" }}
       {{- $_ := set $grant "alsoIn" (list "holdfast-vm-system") }}
     {{- end }}

@@ -17,11 +17,11 @@ import { renderChart } from '../install/render-chart.ts';
 import { gameDeployment, type Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
 
-/** Returns the server's environment. By default the webhooks fail closed, so a broken one cannot look like an allowed request. */
+/** Returns the server's environment. */
 export async function installWebhooks(
   installation: Installation,
   namespaceSelector: object = {},
-  { enabled = true, name = 'holdfast', failurePolicy = 'Fail', values = {} } = {},
+  { enabled = true, name = 'holdfast', values = {} } = {},
 ): Promise<Record<string, string>> {
   const { env } = installation.stack;
   const dir = mkdtempSync(join(installation.stack.dir, 'admission-'));
@@ -31,7 +31,7 @@ export async function installWebhooks(
   writeFileSync(join(dir, 'tls.key'), key);
   const tls = { secretName: 'unused', caBundle: cert };
   const podRemoval = { exemptUsers: ['match"maker'], deletionExemptUsers: ['janitor'] };
-  const admission = { enabled, failurePolicy, podRemoval, tls, namespaceSelector };
+  const admission = { enabled, podRemoval, tls, namespaceSelector };
   const objects = await renderChart(cluster, {
     admission,
     deployments: { mode: 'replace' },
@@ -53,7 +53,7 @@ export async function installWebhooks(
   return {
     KUBECONFIG: await writeServiceAccountKubeconfig(installation, 'holdfast-admission'),
     HOLDFAST_ADMISSION_PLUGINS: flags['--admission-plugins'],
-    HOLDFAST_ADMISSION_REMOVAL_SCOPE: flags['--admission-removal-scope'] ?? '',
+    HOLDFAST_ADMISSION_TRUST_REQUESTS: String('--admission-trust-requests' in flags),
     HOLDFAST_MAX_DRAIN_SECONDS: flags['--max-drain-seconds'] ?? '',
     HOLDFAST_ADMISSION_LISTEN: listen,
     HOLDFAST_ADMISSION_CERT_DIR: dir,

@@ -48,7 +48,7 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     cluster = commandsFor(installation.stack.env);
     await cluster.holdfast('install');
     const chart = await renderChart(cluster);
-    for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-path-check`]);
+    for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-protection`]);
     const serverEnv = await installWebhooks(installation, {}, { enabled: false });
     node = await openGameNode(cluster, 'node-1');
     processes = [await installation.admission(serverEnv)];

@@ -57,7 +57,7 @@ beforeAll(async () => {
   cluster = commandsFor(installation.stack.env);
   await cluster.holdfast('install');
   const chart = await renderChart(cluster);
-  for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-path-check`]);
+  for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-protection`]);
   const values = { enabled: false, failurePolicy: 'Ignore' };
   serverEnv = await installWebhooks(installation, {}, values);
   node = await openGameNode(cluster, NODE);
@@ -371,7 +371,7 @@ test('without the webhooks and the role, nothing holds a pod', async () => {
   const world = await createWorld('uninstalled');
   await poll(async () => (await world.current())?.metadata.labels?.[HELD_LABEL]).toEqual('true');
   await stopHoldfast();
-  await cluster.kubectl('delete', 'validatingwebhookconfiguration/holdfast', 'clusterrole/holdfast-path-check');
+  await cluster.kubectl('delete', 'validatingwebhookconfiguration/holdfast', 'clusterrole/holdfast-protection');
   await cluster.kubectl('wait', 'pdb/holdfast-guards', '--for=delete');
   await poll(world.evict).toMatchObject({ status: 201 });
 });

@@ -1,9 +1,6 @@
 /** The API server accepts the change from a release's chart to this one, and back. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Webhook } from '../../../apps/client/doctor/webhook.ts';
-import { PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
-import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
@@ -13,7 +10,6 @@ import { listOf } from '../release/fixture.ts';
 import { checkOut } from './release.ts';
 
 const SYSTEM = '--namespace=holdfast-system';
-const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 
 async function startCluster(): Promise<Commands & { stack: Devstack }> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
@@ -95,19 +91,11 @@ test('an open Temporal is closed only with consent, and keeps its volume', async
   expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
 });
 
-test('without lookup, the setup Job turns on the webhooks that were off, and keeps the selectors of the others', async () => {
+test('without lookup, the setup Job issues the certificates of Temporal, and safeDefaults=false is refused', async () => {
   const cluster = await startCluster();
   const objects = Object.values(await renderChart(cluster, { crds: { install: false } }));
   await cluster.apply(listOf(objects));
-  const readSelectors = async () =>
-    (await cluster.get(WEBHOOKS)).webhooks.map(({ objectSelector }: Webhook) => objectSelector);
-  const rendered = await readSelectors();
-  const objectSelector = { matchLabels: { 'holdfast.dev/waits-for-safe-defaults': 'true' } };
-  const webhooks = [EVICTION_WEBHOOK, PROBE_WEBHOOK.name].map((name) => ({ name, objectSelector }));
-  await cluster.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks })}`);
-
   await runSetupPod(cluster.stack, 'holdfast-system', objects.find(({ kind }) => kind === 'Job').spec.template.spec);
-  expect(await readSelectors()).toEqual(rendered);
   expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
   await expect(renderChart(cluster, { safeDefaults: false })).rejects.toThrow('safeDefaults=false');
 });

@@ -1,35 +1,19 @@
 /** What the API server does with a deletion or an eviction besides calling Holdfast: the chart's webhooks, and the guards' budget. */
-import { readFileSync } from 'node:fs';
-import type { planGuardBudget } from '../../../../core/paths/fallback-budgets.ts';
+import type { planBudget } from '../../../../core/protection/budget.ts';
 import { isReady } from '../../../../core/pods/predicates.ts';
 import { matchesLabelSelector } from '../../../../core/util/label-selector.ts';
-import type { LabelSelector, Pod } from '../../../../crds/kubernetes.ts';
-
-const TEMPLATE = new URL('../../../../deploy/chart/templates/admission-webhooks.yaml', import.meta.url);
-
-/** Read from the template, because a model has no Helm. */
-const WEBHOOKS = [...readFileSync(TEMPLATE, 'utf8').matchAll(/"guarded-[\w-]+" \(list "(\w+)" "(\w+)"\)/g)].map(
-  ([, failurePolicy, operator]) => {
-    const matchExpressions = [
-      { key: 'holdfast.dev/guard', operator: 'Exists' },
-      { key: 'holdfast.dev/shared-volume', operator },
-    ];
-    return { failurePolicy, objectSelector: { matchExpressions } as LabelSelector };
-  },
-);
-if (WEBHOOKS.length === 0) throw new Error(`found no webhook for guarded pods in ${TEMPLATE.pathname}`);
+import type { Pod } from '../../../../crds/kubernetes.ts';
 
 export const isAnnotated = ({ metadata }: Pod): boolean =>
   metadata.annotations?.['holdfast.dev/allow-removal'] === 'true';
 
 /** The failure policy of the webhook that gets an owner's deletion of this pod, if any does. */
 export function findDeletionPolicy(pod: Pod): string | undefined {
-  if (isAnnotated(pod) || !pod.status?.containerStatuses?.some(({ state }) => state?.running)) return undefined;
-  return WEBHOOKS.find(({ objectSelector }) => matchesLabelSelector(objectSelector, pod.metadata.labels))
-    ?.failurePolicy;
+  const hasStarted = pod.status?.phase !== 'Pending' || pod.status.containerStatuses?.some(({ state }) => state?.running);
+  return hasStarted && !isAnnotated(pod) && pod.metadata.labels?.['holdfast.dev/guard'] ? 'Fail' : undefined;
 }
 
-type Budget = ReturnType<typeof planGuardBudget>;
+type Budget = ReturnType<typeof planBudget>;
 
 const isInBudget = ({ metadata }: Pod, { selector }: Budget): boolean =>
   matchesLabelSelector(selector, metadata.labels);

@@ -1,6 +1,6 @@
 /** The game world with a native workload, guards and a drain. Scripts and seeds act through this, and each step checks all promises. */
 import { vi } from 'vitest';
-import { planGuardBudget } from '../../../../core/paths/fallback-budgets.ts';
+import { planBudget } from '../../../../core/protection/budget.ts';
 import { conditionOf } from '../../../../core/pods/predicates.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
@@ -38,7 +38,7 @@ export class Cluster {
   /** The UIDs of the pods that the drain keeps evicting. Their replacements start in spite of the cordon, as on another node. */
   readonly evicting = new Set<string | undefined>();
   #steps = 0;
-  #budget = planGuardBudget([]);
+  #budget = planBudget([]);
 
   constructor(draw: GuardDraw, random: Random) {
     this.draw = draw;
@@ -164,7 +164,7 @@ export class Cluster {
     for (const pod of this.pods) this.#completeStatus(pod);
     await this.holdfast.step();
     await vi.advanceTimersByTimeAsync(STEP_MS);
-    if (!world.faults.has('controllerOutage')) this.#budget = planGuardBudget(this.pods);
+    if (!world.faults.has('controllerOutage')) this.#budget = planBudget(this.pods);
     await this.native.step((pod) => this.#remove(pod, 'owner'));
     if ((this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0)
       for (const pod of this.pods) if (this.evicting.has(pod.metadata.uid)) await this.#remove(pod, 'drain');
