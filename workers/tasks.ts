@@ -37,7 +37,11 @@ export const TASKS = {
   },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
   'webhook-check': { runsOn: 'leader', file: 'paths/webhook-check.ts' },
-  'protection-labels': { runsOn: 'leader', file: 'protection/labels.ts', writes: "a pod's labels `protected` and `held`" },
+  'protection-labels': {
+    runsOn: 'leader',
+    file: 'protection/labels.ts',
+    writes: "a pod's labels `protected` and `held`",
+  },
   'eviction-namespaces': { runsOn: 'leader', file: 'protection/namespace-list.ts', writes: "a webhook's namespaces" },
   'disruption-budgets': { runsOn: 'leader', file: 'protection/budgets.ts', writes: 'the budget `holdfast-in-use`' },
   'readiness-gates': {

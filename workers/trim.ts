@@ -54,7 +54,7 @@ export const trimServiceToSelector = (service: Service): Service => ({
 export const trimBudgetToSelector = (budget: DisruptionBudget): DisruptionBudget => ({
   kind: budget.kind,
   metadata: identityOf(budget),
-  spec: { selector: budget.spec?.selector, minAvailable: budget.spec?.minAvailable },
+  spec: { selector: budget.spec?.selector },
 });
 
 /** The similarity key of revisions and ReplicaSets, whose templates mostly differ in an image. */

@@ -117,8 +117,7 @@ const remove = (...keys: string[]): Changes => Object.fromEntries(keys.map((key)
 /** For a pod that has lost its ReplicaSet or StatefulSet. */
 export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
   // The label of its players now belongs to the game workload that has adopted it.
-  if (hasController(pod))
-    return toPatch(pod, remove(GUARD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
+  if (hasController(pod)) return toPatch(pod, remove(GUARD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
   // A StatefulSet that is created again may delete the pod as soon as it has adopted it.
   return hasGuard ? undefined : planUnguard(pod);
 }

@@ -28,6 +28,21 @@ const revision = (readinessGates?: { conditionType: string }[]): Revision => ({
 });
 
 describe('newPod', () => {
+  it.each([
+    [{}, undefined],
+    [{ preInplaceUpdateStrategy: { hook: { templateName: 'save' } } }, undefined],
+    [{ preDeleteUpdateStrategy: { hook: { templateName: 'save' } } }, 'true'],
+    [{ players: { protocol: 'A2S', port: 27_015 } }, 'true'],
+    [{ fleet: { maxPods: 1 } }, 'true'],
+  ])('with %j, the label `protected` is %s', (spec, value) => {
+    const { labels } = newPod(
+      { ...workload(), spec: { ...workload().spec, ...(spec as object) } },
+      revision(),
+      'lobby-a',
+    ).metadata;
+    expect(labels?.['holdfast.dev/protected']).toBe(value);
+  });
+
   it('sets the template fields, revision, instance ID and owner', () => {
     const pod = newPod(workload(), revision(), 'lobby-x7k2p');
     expect(pod.metadata).toEqual({

@@ -164,7 +164,10 @@ export function rbacObjects({ jobHooks = true, agonesSdk = true } = {}): Kuberne
 /** For the eviction webhook's check and its list of namespaces, and for the budgets. The role that has these rules owns the budgets. */
 export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] => [
   { ...rule('', ['pods/eviction'], ['create']), resourceNames: [DOCTOR_PROBE.podName] },
-  { ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch']), resourceNames: [NAME] },
+  {
+    ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch']),
+    resourceNames: [NAME],
+  },
   rule('policy', ['poddisruptionbudgets'], ['create']),
   { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [BUDGET] },
   { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },

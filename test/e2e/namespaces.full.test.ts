@@ -87,17 +87,20 @@ describeWith(VM_PREREQUISITES, 'the chart for two namespaces', () => {
     expect(JSON.stringify(await readAuditLog(cluster.stack.auditLogPath))).not.toContain('/team-c');
   });
 
-  test('without an admission server, the budgets that stand in for it belong to the Role of their namespace', async () => {
+  test('the leader lists the namespaces with servers, and a budget belongs to the Role of its namespace', async () => {
     const [server] = (await cluster.get('pods', SYSTEM, '--selector=app.kubernetes.io/component=admission')).items;
     const { name } = server.metadata;
     // The webhook for the last replica reads the pod in Holdfast's own namespace.
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     await cluster.stack.api('POST', `/api/v1/namespaces/holdfast-system/pods/${name}/eviction`, eviction);
-    await cluster.kubectl('scale', 'deployment/holdfast-admission', SYSTEM, '--replicas=0');
+    expect(JSON.stringify(await cluster.get('validatingwebhookconfiguration/holdfast'))).toMatch(
+      /namespace in \[\\"default\\"/,
+    );
+    const { player } = await claimAndJoin(cluster, 'match');
     const listBudgets = async () => (await cluster.get('poddisruptionbudgets')).items;
     const budget = { metadata: { ownerReferences: [{ kind: 'Role', name: 'holdfast-protection' }] } };
-    await expect.poll(listBudgets).toMatchObject([budget, budget]);
-    await cluster.kubectl('scale', 'deployment/holdfast-admission', SYSTEM, '--replicas=2');
+    await expect.poll(listBudgets).toMatchObject([budget]);
+    player.close();
     await expect.poll(listBudgets).toEqual([]);
   });
 

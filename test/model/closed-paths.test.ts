@@ -9,8 +9,8 @@ import { controllerReferenceTo } from '../../core/util/ownership.ts';
 import { findPathCondition } from '../../core/workload/status/leader-conditions.ts';
 import { HELD_LABEL, PROTECTED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
-import type { DisruptionBudget, Service } from '../../crds/gateway.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
+import type { DisruptionBudget } from '../../crds/gateway.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { pause } from '../../kubernetes/deadline.ts';
@@ -21,7 +21,6 @@ import { WebhookCheck } from '../../workers/paths/webhook-check.ts';
 import { PlayerPoller } from '../../workers/players/poller.ts';
 import { keepBudgets } from '../../workers/protection/budgets.ts';
 import { keepLabels } from '../../workers/protection/labels.ts';
-import { trimBudgetToSelector } from '../../workers/trim.ts';
 import { FakeCluster } from '../support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, NOW } from '../support/fixtures/pods.ts';
 import { useTestClock } from '../support/test-clock.ts';
@@ -42,7 +41,7 @@ class World {
   readonly players = new Map<string, number>();
   hasBudget = true;
   readonly #guardStores = { guards: new ObjectStore<PlayerGuard>(), pods: new ObjectStore<Pod>() };
-  readonly #readers = { services: new ObjectStore<Service>(), budgets: new ObjectStore({ trim: trimBudgetToSelector }) };
+  readonly #budgets = new ObjectStore<DisruptionBudget>();
   #calls = 0;
   #stop = () => {};
 
@@ -51,9 +50,9 @@ class World {
     const { cluster } = this;
     cluster.put('nodes', { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
     cluster.put('clusterroles', { metadata: { name: PROTECTION_ROLE } });
-    for (const store of Object.values({ ...this.#guardStores, ...this.#readers })) store.replace([], '1');
+    for (const store of [...Object.values(this.#guardStores), this.#budgets]) store.replace([], '1');
     cluster.server.listeners.push((plural, type, object) => {
-      if (plural === 'poddisruptionbudgets') this.#readers.budgets.apply(type, structuredClone(object) as never);
+      if (plural === 'poddisruptionbudgets') this.#budgets.apply(type, structuredClone(object) as never);
     });
     for (const namespace of NAMESPACES) this.#addFleet(namespace);
     const create = cluster.create.bind(cluster);
@@ -104,13 +103,18 @@ class World {
       players: poller.records,
       ownNamespace: 'holdfast-system',
       guardStores: this.#guardStores,
-      readers: this.#readers,
       isStandby: () => false,
     };
     const all = { ...ports, ...options };
     const check = new WebhookCheck(all);
     const hasBudget = (workload: WorkloadOrGuard) => this.hasBudget && check.covers(workload);
-    const stops = [poller.lead(), check.start(), reportPaths(all, check), keepLabels(all, hasBudget), keepBudgets(all)];
+    const stops = [
+      poller.lead(),
+      check.start(),
+      reportPaths(all, check),
+      keepLabels(all, hasBudget),
+      keepBudgets(all, this.#budgets),
+    ];
     this.#stop = () => {
       for (const stop of stops) stop();
     };
@@ -149,8 +153,9 @@ class World {
   listMinimums() {
     return NAMESPACES.map((namespace) => ({
       namespace,
-      is: this.#readers.budgets.in(namespace).list()[0]?.spec?.minAvailable,
-      should: this.countBudgets().filter(({ name, should }) => name.startsWith(namespace) && should).length || undefined,
+      is: this.#budgets.in(namespace).list()[0]?.spec?.minAvailable,
+      should:
+        this.countBudgets().filter(({ name, should }) => name.startsWith(namespace) && should).length || undefined,
     }));
   }
 
@@ -236,7 +241,10 @@ test('pods from before the label `protected` get it, and lose it with the last r
   const readLabel = () => world.cluster.pod('us-a')!.metadata.labels![PROTECTED_LABEL];
   expect(readLabel()).toBe('true');
   const workload = world.cluster.stores.gameDeployments.get({ namespace: 'us', name: 'lobby' })!;
-  world.cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, players: undefined, fleet: undefined } });
+  world.cluster.put('gamedeployments', {
+    ...workload,
+    spec: { ...workload.spec, players: undefined, fleet: undefined },
+  });
   await vi.advanceTimersByTimeAsync(2_000);
   expect(readLabel()).toBeUndefined();
 });

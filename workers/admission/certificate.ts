@@ -4,7 +4,11 @@ import type { KubernetesObject, Secret } from '../../crds/kubernetes.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 
 export interface WebhookConfiguration extends KubernetesObject {
-  webhooks?: { name: string; clientConfig: { caBundle?: string }; matchConditions?: { name: string; expression: string }[] }[];
+  webhooks?: {
+    name: string;
+    clientConfig: { caBundle?: string };
+    matchConditions?: { name: string; expression: string }[];
+  }[];
 }
 
 export const webhookConfigurations: ResourceType<WebhookConfiguration> = {

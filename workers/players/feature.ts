@@ -4,6 +4,7 @@ import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { asWorkload } from '../../core/guards/select.ts';
 import { joinPaths } from '../../core/paths/findings.ts';
 import { GUARD_LABEL } from '../../crds/api.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
@@ -16,11 +17,10 @@ import { exposeClosedPaths } from '../metrics/paths.ts';
 import { exposePlayers } from '../metrics/players.ts';
 import { findClosedPaths, reportPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
-import { finishRemovals } from '../removals/task.ts';
-import { keepBudgets } from '../protection/budgets.ts';
+import { keepBudgets, watchBudgets } from '../protection/budgets.ts';
 import { keepLabels } from '../protection/labels.ts';
 import { keepNamespaceList } from '../protection/namespace-list.ts';
-import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
+import { finishRemovals } from '../removals/task.ts';
 import { onLeader } from '../tasks.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
@@ -62,11 +62,12 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];
-  if (hasWebhooks)
+  const budgets = hasWebhooks && watchBudgets(caches);
+  if (budgets)
     tasks.push(
       onLeader('webhook-check', () => check.start()),
       onLeader('eviction-namespaces', () => keepNamespaceList(ports, unlisted)),
-      onLeader('disruption-budgets', () => keepBudgets(ports)),
+      onLeader('disruption-budgets', () => keepBudgets(ports, budgets)),
     );
   return { tasks, workers: () => [], controllers: () => [], countPlayers };
 }

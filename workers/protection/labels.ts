@@ -46,7 +46,8 @@ export function keepLabels(ports: LabelPorts, hasBudget: (workload: WorkloadOrGu
         ...[stores.pods, guardStores.pods].map((store) => store.onChange(({ object }) => check(object))),
         ...[stores.gameDeployments, stores.gameStatefulSets].map((store) =>
           store.onChange((change) => {
-            if (hasChanged<WorkloadOrGuard>(change, holdsUpDrains)) listControlled(stores.pods, change.object).forEach(check);
+            if (hasChanged<WorkloadOrGuard>(change, holdsUpDrains))
+              listControlled(stores.pods, change.object).forEach(check);
           }),
         ),
       ];

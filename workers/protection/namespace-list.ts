@@ -5,9 +5,9 @@ import { isClaimed } from '../../core/claims/claim.ts';
 import { findList, formatList, LIST_CONDITION, parseList } from '../../core/protection/namespace-list.ts';
 import { EVICTION_WEBHOOK } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { strategicPatch } from '../../kubernetes/patches.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { CONFIGURATION, webhookConfigurations } from '../admission/certificate.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { listServers, listWorkloadsAndGuards, type ServerPorts } from '../players/servers.ts';
@@ -18,8 +18,11 @@ const POLL_MS = 2_000;
 
 type ListPorts = Pick<Ports, 'client' | 'log'> & Required<ServerPorts> & { namespaces?: readonly string[] };
 
-const storesOf = ({ stores, guardStores }: ListPorts): StoreReader<KubernetesObject>[] =>
-  [stores.gameDeployments, stores.gameStatefulSets, guardStores.guards];
+const storesOf = ({ stores, guardStores }: ListPorts): StoreReader<KubernetesObject>[] => [
+  stores.gameDeployments,
+  stores.gameStatefulSets,
+  guardStores.guards,
+];
 
 /** `unlisted` has the namespaces that the leader has failed to add. Returns the function that ends the leader's term. */
 export const keepNamespaceList = (ports: ListPorts, unlisted: Set<string | undefined>): (() => void) =>
@@ -55,7 +58,9 @@ async function syncList(ports: ListPorts, unlisted: Set<string | undefined>, sig
   const expression = formatList(wanted);
   const condition = { name: LIST_CONDITION, ...(expression === undefined ? { $patch: 'delete' } : { expression }) };
   // Not an apply, which would own the whole webhook, and so keep Helm from removing it.
-  const patch = strategicPatch(configuration.metadata, { webhooks: [{ name: EVICTION_WEBHOOK, matchConditions: [condition] }] });
+  const patch = strategicPatch(configuration.metadata, {
+    webhooks: [{ name: EVICTION_WEBHOOK, matchConditions: [condition] }],
+  });
   try {
     if (expression !== stored) await ports.client.patch(webhookConfigurations, CONFIGURATION, patch, { signal });
     unlisted.clear();

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import {
   aNamespace,
@@ -16,6 +17,9 @@ const HOOKED = anObject('GameStatefulSet', 'default/world', { spec: { preDeleteU
 const WORKLOADS = [aNamespace('default'), fleet('default'), PLAIN, HOOKED];
 const HURT = 'gamedeployment/arena -n default, gamestatefulset/world -n default';
 
+const withList = (...namespaces: string[]) =>
+  webhookConfiguration({ matchConditions: [{ name: LIST_CONDITION, expression: formatList(new Set(namespaces)) }] });
+
 async function check(objects: KubernetesObject[], options = {}): Promise<string[]> {
   const context = doctorContext(objects, options);
   return linesOf(await checkDrains(context, readConfiguration(context)));
@@ -23,14 +27,10 @@ async function check(objects: KubernetesObject[], options = {}): Promise<string[
 
 test.each([
   ['no webhook', [], `^warning: .* of ${HURT} Fix: .*admission.podRemoval.enabled=true`],
-  ['the default', [webhookConfiguration('drains')], '^ok: .* cordoned'],
-  ['admission.enabled', [webhookConfiguration('all')], '^ok: .* all evictions'],
-  [
-    'a selector of labels',
-    [webhookConfiguration('drains', { objectSelector: { matchLabels: { a: 'b' } } })],
-    '^warning',
-  ],
-  ['only other webhooks', [webhookConfiguration(undefined, { name: 'other' })], '^warning: .*podRemoval.enabled'],
+  ['no list of namespaces', [webhookConfiguration()], '^ok: Evictions and deletions wait'],
+  ['a list that has the namespace', [withList('eu', 'default')], '^ok'],
+  ['a list that lacks it', [withList('default-2')], '^problem: .* lacks default, .* Fix: The leader'],
+  ['only other webhooks', [webhookConfiguration({ name: 'other' })], '^warning: .*podRemoval.enabled'],
 ])('%s', async (_, objects, pattern) => {
   expect(await check([...WORKLOADS, ...objects])).toEqual([expect.stringMatching(pattern)]);
 });
@@ -57,7 +57,7 @@ test.each<[object, object, boolean]>([
 ])('%j with the toleration %j warns of Karpenter: %s', async (spec, toleration, warns) => {
   const template = { spec: { tolerations: [toleration] } };
   const workload = anObject('GameDeployment', 'default/arena', { spec: { ...spec, template } });
-  const lines = await check([aNamespace('default'), workload, webhookConfiguration('drains')]);
+  const lines = await check([aNamespace('default'), workload, webhookConfiguration()]);
   const warning = expect.stringMatching(
     /^warning: .*gamedeployment\/arena .*Karpenter.* Fix: .*spec.template.spec.tolerations/,
   );
@@ -75,7 +75,7 @@ test.each([
   ['kube-system', except('kube-system'), 'Move these workloads'],
 ])('names the workloads in %s, which %j leaves out', async (name, namespaceSelector, fix) => {
   const selected = [aNamespace('default', { games: 'true' }), fleet('default')];
-  const configuration = webhookConfiguration('drains', { namespaceSelector });
+  const configuration = webhookConfiguration({ namespaceSelector });
   expect(await check([...selected, aNamespace(name), fleet(name), configuration])).toEqual([
     expect.stringMatching(`^warning: .* of gamedeployment/arena -n ${name} Fix: .*${fix}`),
   ]);
@@ -83,7 +83,7 @@ test.each([
 
 test('bounds the warnings', async () => {
   const names = Array.from({ length: 40 }, (_, index) => `team-${index}`);
-  const configuration = webhookConfiguration('all', { namespaceSelector: { matchLabels: { games: 'true' } } });
+  const configuration = webhookConfiguration({ namespaceSelector: { matchLabels: { games: 'true' } } });
   const lines = await check([configuration, ...names.flatMap((name) => [aNamespace(name), fleet(name)])]);
   expect(lines.slice(5)).toEqual([expect.stringMatching(/^warning: 35 more/)]);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { doctorContext } from '../../../test/support/fixtures/doctor.ts';
 import type { DoctorContext } from './context.ts';
 import { checkCertificate, checkWebhook } from './webhook.ts';
@@ -14,14 +15,12 @@ test('one webhook without a caBundle is a problem, and the fix covers the certif
   ]);
 });
 
-test('without an endpoint, the webhooks that fail closed only for probes and guarded pods do not make evictions look refused', async () => {
+test.each([
+  [EVICTION_WEBHOOK, 'evictions in namespaces with game servers, and deletions of those servers, are refused'],
+  ['hook-templates.holdfast.dev', 'requests pass without its review'],
+])('without an endpoint for %s, %s', async (name, effect) => {
   const clientConfig = { service: { namespace: 'holdfast-system', name: 'holdfast-admission' } };
-  const webhooks = [
-    { name: 'guarded-pod.holdfast.dev', failurePolicy: 'Fail', clientConfig },
-    { name: 'pod-eviction.holdfast.dev', failurePolicy: 'Ignore', clientConfig },
-    { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', clientConfig },
-  ];
-  expect(await checkWebhook(doctorContext([]), webhooks)).toMatchObject([
-    { status: 'problem', message: expect.stringMatching(/requests pass without its review.*PlayerGuard are neither/) },
+  expect(await checkWebhook(doctorContext([]), [{ name, clientConfig }])).toMatchObject([
+    { status: 'problem', message: expect.stringContaining(effect) },
   ]);
 });

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import { aReadyPod } from '../../../test/support/fixtures/plans.ts';
 import { aWorkload } from '../../../test/support/fixtures/pods.ts';
+import { BUDGET, planBudget } from '../../protection/budget.ts';
 import { findWhyGateCloses, listReadyReaders } from './gate-need.ts';
 
 const service = (spec: Service['spec'], name = 'front'): Service => ({
@@ -35,6 +36,7 @@ it.each([
   ['a Service is only a name', { services: [service({ type: 'ExternalName' })] }],
   ["the only Service is the API server's", { services: [service({}, 'kubernetes')] }],
   ['a budget has no selector', { budgets: [budget()] }],
+  ["the only budget is Holdfast's", { budgets: [{ ...budget(planBudget([]).selector), metadata: { name: BUDGET } }] }],
   ['there is only a pre-update hook', { spec: { preInplaceUpdateStrategy: { hook: { templateName: 'save' } } } }],
 ])('the gate stays open if %s', (_, cluster) => {
   expect(explain(cluster)).toBeUndefined();

@@ -2,11 +2,12 @@
  * Decides whether a restart in place closes the readiness gate. That costs two writes and two syncs of the kubelet, and
  * protects only those who read the pod's condition Ready. See docs/adr/0058-leave-the-gate-open.md.
  */
-import { BUDGET } from '../../protection/budget.ts';
+
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { getLifecycleHook } from '../../hooks/lifecycle.ts';
+import { BUDGET } from '../../protection/budget.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { READINESS_GATE, REVISION_LABEL } from '../../well-known-keys.ts';
 

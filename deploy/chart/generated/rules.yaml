@@ -402,7 +402,7 @@ execHooks:
     verbs:
       - get
       - create
-pathCheck:
+protection:
   - apiGroups:
       - ""
     resources:
@@ -411,6 +411,15 @@ pathCheck:
       - create
     resourceNames:
       - holdfast-doctor-probe
+  - apiGroups:
+      - admissionregistration.k8s.io
+    resources:
+      - validatingwebhookconfigurations
+    verbs:
+      - get
+      - patch
+    resourceNames:
+      - holdfast
   - apiGroups:
       - policy
     resources:
@@ -425,9 +434,7 @@ pathCheck:
       - patch
       - delete
     resourceNames:
-      - holdfast-fallback-claims
-      - holdfast-fallback-players
-      - holdfast-guards
+      - holdfast-in-use
   - apiGroups:
       - rbac.authorization.k8s.io
     resources:
@@ -435,7 +442,7 @@ pathCheck:
     verbs:
       - get
     resourceNames:
-      - holdfast-path-check
+      - holdfast-protection
 hookKindVerbs:
   - get
   - patch
@@ -779,6 +786,7 @@ confined:
     - nodes
     - persistentvolumes
     - storageclasses
+    - validatingwebhookconfigurations
     - validatingadmissionpolicies
     - validatingadmissionpolicybindings
   ownNamespace:
@@ -795,7 +803,7 @@ confined:
         - pods
       verbs:
         - delete
-  pathCheck:
+  protection:
     - apiGroups:
         - ""
       resources:
@@ -804,6 +812,15 @@ confined:
         - create
       resourceNames:
         - holdfast-doctor-probe
+    - apiGroups:
+        - admissionregistration.k8s.io
+      resources:
+        - validatingwebhookconfigurations
+      verbs:
+        - get
+        - patch
+      resourceNames:
+        - holdfast
     - apiGroups:
         - policy
       resources:
@@ -818,9 +835,7 @@ confined:
         - patch
         - delete
       resourceNames:
-        - holdfast-fallback-claims
-        - holdfast-fallback-players
-        - holdfast-guards
+        - holdfast-in-use
     - apiGroups:
         - rbac.authorization.k8s.io
       resources:
@@ -828,7 +843,7 @@ confined:
       verbs:
         - get
       resourceNames:
-        - holdfast-path-check
+        - holdfast-protection
   bcsNamespace: bcs-system
   bcsLocks:
     - apiGroups:

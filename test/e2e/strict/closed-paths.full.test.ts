@@ -1,6 +1,7 @@
 /** Closed network paths. These tests break and finally uninstall Holdfast, so they have a cluster of their own. */
 import { expect, test } from 'vitest';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { BUDGET } from '../../../core/protection/budget.ts';
 import { findPathCondition } from '../../../core/workload/status/leader-conditions.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Player } from '../../../tools/devstack/arena/client.ts';
@@ -66,7 +67,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
   }
 
   const listBudgets = async () =>
-    (await cluster.get('pdb', '--all-namespaces', '--selector=app.kubernetes.io/component=holdfast-fallback')).items;
+    (await cluster.get('pdb', '--all-namespaces', `--field-selector=metadata.name=${BUDGET}`)).items;
   const diagnose = async (check: string) =>
     JSON.parse((await cluster.tryHoldfast('doctor', '--output=json')).stdout).findings.filter(
       (finding: { check: string }) => finding.check === check,
@@ -105,7 +106,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
     await game.remove();
   });
 
-  test('behind a new firewall a drain keeps the player and takes the empty server, until a person overrides that', async () => {
+  test('behind a new firewall a drain fails and keeps the player, and a person can still delete a server', async () => {
     const game = await open('firewall', server(2));
     const [occupied, empty] = (await game.pods()) as [Pod, Pod];
     const player = await game.join(occupied);
@@ -113,40 +114,34 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
       (await game.pods()).some((pod) => playerStateOf(pod) === 'occupied'),
     );
     const unblock = await cluster.stack.strict().blockControlPlane(9443);
-    const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=hall', '--delete-emptydir-data');
+    const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=hall', '--delete-emptydir-data').catch(String);
 
     expect((await game.untilClosed('WebhookUnreachable'))?.message).toMatch(/A firewall .* admission\.hostNetwork/);
     expect(await diagnose('webhook-call')).toMatchObject([
       { status: 'problem', fix: expect.stringMatching(/^A firewall/) },
     ]);
-    await eventually('the empty server is gone', async () =>
-      (await game.pods()).every(({ metadata }) => metadata.uid !== empty.metadata.uid),
-    );
+    expect(await drain).toContain('failed calling webhook');
     expect(await player.send('still here')).toBe('still here');
 
-    await cluster.kubectl(
-      'annotate',
-      'pod',
-      occupied.metadata.name,
-      game.inNamespace,
-      'holdfast.dev/allow-removal=true',
-    );
-    expect(await drain).toContain(`pod/${occupied.metadata.name} evicted`);
+    await cluster.kubectl('annotate', 'pod', empty.metadata.name, game.inNamespace, 'holdfast.dev/allow-removal=true');
+    await cluster.kubectl('delete', 'pod', empty.metadata.name, game.inNamespace);
     await Promise.all([unblock(), cluster.kubectl('uncordon', 'real-1')]);
     await game.untilOpen();
+    player.close();
     await expect.poll(listBudgets).toEqual([]);
     await game.remove();
   });
 
   test('a proxy in front of the admission server is named, and uninstalling removes the budgets', async () => {
     const game = await open('proxy', server(1));
+    await game.join((await game.pods())[0]!);
     await cluster.stack.strict().configure('holdfast-system', { proxy: 'native', mtls: true });
     const patch = { spec: { template: { metadata: { annotations: { [EXCLUDED_PORTS]: '10251' } } } } };
     await cluster.kubectl('patch', 'deployment/holdfast-admission', SYSTEM, '--patch', JSON.stringify(patch));
     await expect
       .poll(async () => (await game.condition())?.message)
       .toMatch(new RegExp(`container istio-proxy .* Add 9443 to the annotation ${EXCLUDED_PORTS}`));
-    expect(await listBudgets()).not.toEqual([]);
+    await expect.poll(listBudgets).not.toEqual([]);
     await cluster.helm(['uninstall', 'holdfast', SYSTEM]);
     await expect.poll(listBudgets).toEqual([]);
   });

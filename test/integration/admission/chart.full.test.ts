@@ -6,8 +6,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { findCertificateFault } from '../../../apps/client/doctor/certificate.ts';
 import type { Webhook } from '../../../apps/client/doctor/webhook.ts';
+import { PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL } from '../../../core/well-known-keys.ts';
-import { GUARD_LABEL } from '../../../crds/api.ts';
+import { EVICTION_WEBHOOK, GUARD_LABEL } from '../../../crds/api.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { repairCertificate } from '../../../workers/admission/repair-certificate.ts';
@@ -40,7 +41,7 @@ test('can be enabled on a release that predates the values, and keeps its certif
     cluster.helm(['upgrade', 'holdfast', 'deploy/chart', '--reuse-values', '--set', set]);
 
   await upgrade('logLevel=warn');
-  expect((await cluster.get(WEBHOOKS)).metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'drains' });
+  expect((await cluster.get(WEBHOOKS)).webhooks).toHaveLength(3);
   await upgrade('admission.enabled=true');
   const { data } = await cluster.get('secret/holdfast-admission');
   const read = (key: string) => new X509Certificate(Buffer.from(data[key], 'base64'));
@@ -50,10 +51,8 @@ test('can be enabled on a release that predates the values, and keeps its certif
   await upgrade('logLevel=debug');
   expect((await cluster.get('secret/holdfast-admission')).data).toEqual(data);
   const webhook = { failurePolicy: 'Ignore', clientConfig: { caBundle: data['ca.crt'] } };
-  const forProbes = { ...webhook, name: 'path-check.holdfast.dev', failurePolicy: 'Fail' };
-  const forGuards = [{ ...webhook, failurePolicy: 'Fail' }, webhook];
-  const all = [webhook, webhook, forProbes, webhook, webhook, ...forGuards];
-  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject(all);
+  const lock = { ...webhook, failurePolicy: 'Fail' };
+  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([lock, lock, webhook, webhook]);
 });
 
 test('the controller replaces a lost Secret or caBundle without a gap, and Helm can still roll back', async () => {
@@ -101,31 +100,28 @@ test('the controller replaces a lost Secret or caBundle without a gap, and Helm 
   expect(await readTrust(await readSecret(), first)).toEqual([true, true]);
 });
 
-test('without admission.enabled, there are webhooks only for evictions and guarded pods', async () => {
-  const objects = await render({ enabled: false, failurePolicy: 'Fail' });
-  const rules = [{ resources: ['pods/eviction'] }];
-  const objectSelector = { matchExpressions: [{ key: 'holdfast.dev/guard', operator: 'Exists' }, {}] };
-  expect(objects[WEBHOOKS]).toMatchObject({
-    metadata: { annotations: { 'holdfast.dev/removal-scope': 'drains' } },
-    webhooks: [
-      { name: 'pod-eviction.holdfast.dev', failurePolicy: 'Fail', rules },
-      { name: 'path-check.holdfast.dev', failurePolicy: 'Fail', rules },
+test.each([true, false])(
+  'with admission.enabled=%s, removals fail closed, whatever failurePolicy is stored',
+  async (enabled) => {
+    const podRemoval = { exemptUsers: ['ana'], disruptionBudget: enabled };
+    const objects = await render({ enabled, failurePolicy: 'Ignore', hookTemplates: { enabled: false }, podRemoval });
+    const rules = [{ resources: ['pods/eviction'] }];
+    expect(objects[WEBHOOKS].webhooks).toMatchObject([
+      { name: 'pod-deletion.holdfast.dev', failurePolicy: 'Fail', rules: [{ resources: ['pods'] }] },
+      { name: EVICTION_WEBHOOK, failurePolicy: 'Fail', rules, timeoutSeconds: PROBE_WEBHOOK.timeoutMs / 1000 },
+      { name: 'leave-budget.holdfast.dev', failurePolicy: 'Ignore', rules },
       { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
-      { name: 'guarded-pod.holdfast.dev', failurePolicy: 'Fail', objectSelector },
-      { name: 'guarded-shared-volume.holdfast.dev', failurePolicy: 'Ignore', objectSelector },
-    ],
-  });
-  const { args } = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0];
-  const flags = Object.fromEntries(args.map((arg: string) => arg.slice(2).split('=')));
-  const { admission } = readAdmissionProcessConfig(flags, {});
-  expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: 'Fail' });
-  expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
-    expect.arrayContaining([
-      { name: 'HOLDFAST_WEBHOOKS', value: 'true' },
-      { name: 'HOLDFAST_WEBHOOK_FAILURE_POLICY', value: 'Fail' },
-    ]),
-  );
-});
+    ]);
+    const { args } = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0];
+    expect(args.includes('--admission-trust-requests')).toBe(enabled);
+    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].env).toEqual(
+      expect.arrayContaining([
+        { name: 'HOLDFAST_WEBHOOKS', value: 'true' },
+        { name: 'HOLDFAST_DISRUPTION_BUDGET', value: String(enabled) },
+      ]),
+    );
+  },
+);
 
 test('without admission.podRemoval, there is no admission server', async () => {
   const objects = await render(
@@ -137,7 +133,7 @@ test('without admission.podRemoval, there is no admission server', async () => {
 
 test.each([
   ['podRemoval', ['hook-templates']],
-  ['hookTemplates', ['pod-removal', 'pod-removal', 'pod-removal', 'last-replica', 'pod-removal', 'pod-removal']],
+  ['hookTemplates', ['pod-removal', 'pod-removal', 'last-replica']],
 ])('turning %s off leaves %j', async (off, plugins) => {
   const objects = await render({ [off]: { enabled: false } });
   const webhooks = plugins.map((plugin) => ({ clientConfig: { service: { path: `/${plugin}` } } }));
@@ -159,9 +155,11 @@ test('leaves the Secret and the CA to cert-manager, and opens the port in the Ne
   expect(JSON.stringify(objects)).not.toMatch(/caBundle|Secret\//);
   expect(objects[WEBHOOKS].metadata.annotations).toEqual({
     'admissions.enforcer/disabled': 'true',
-    'holdfast.dev/removal-scope': 'all',
     'cert-manager.io/inject-ca-from': 'holdfast-system/serving',
   });
+  expect(objects['ClusterRole/holdfast-protection'].rules).toContainEqual(
+    expect.objectContaining({ resources: ['validatingwebhookconfigurations'], resourceNames: ['holdfast'] }),
+  );
   const { volumes } = objects['Deployment/holdfast-admission'].spec.template.spec;
   expect(volumes).toMatchObject([{ secret: { secretName: 'own' } }]);
   expect(objects['Deployment/holdfast'].spec.template.spec.volumes).toMatchObject([{ name: 'temporal-tls' }]);

@@ -1,5 +1,7 @@
 import { aroundAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { findList, formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
+import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { ARGO_CD_PREREQUISITES } from '../../../tools/devstack/gitops/argo-cd.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -15,6 +17,7 @@ const TEMPORAL = { temporal: { address: 'temporal.example:7233' } };
 const REPLACE = { deployments: { mode: 'replace' } };
 const ADMISSION = { admission: { enabled: true } };
 
+const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 const KEPT = 'holdfast-admission-kept';
 
 describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
@@ -42,9 +45,8 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
   });
 
   test('a new installation protects drains', async () => {
-    const { metadata, webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
-    expect(metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'stored' });
-    expect(webhooks).toMatchObject(Array(2).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
+    const { webhooks } = await app.get(WEBHOOKS);
+    expect(webhooks).toMatchObject(Array(3).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
   });
 
   test.each([
@@ -64,14 +66,18 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     expect((await listWorkloads()).split('\n')).toEqual(names.map((name) => `deployment.apps/${name}`));
   });
 
-  test('the admission server keeps its first certificate, also for a new webhook, and shows no drift', async () => {
+  test('the admission server keeps its first certificate and the list of namespaces, also with a new webhook, and shows no drift', async () => {
+    const expression = formatList(new Set(['games']));
+    const list = { name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, expression }] };
+    await app.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks: [list] })}`);
     const revision = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
     await runSetupJob(cluster.stack, app);
     await app.isHealthyAt(revision);
     expect((await app.get(`secret/${KEPT}`)).data).toEqual(firstCertificate);
     const { volumes } = (await app.get('deployment/holdfast-admission')).spec.template.spec;
     expect(volumes).toMatchObject([{ secret: { secretName: KEPT } }]);
-    const { webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
+    const { webhooks } = await app.get(WEBHOOKS);
+    expect(webhooks.flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
     expect(webhooks).toMatchObject(Array(5).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
   });
 

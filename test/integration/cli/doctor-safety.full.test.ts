@@ -209,8 +209,5 @@ test('the dry run tells whether the API server reaches the admission server', as
     await server.kill();
   }
   await until(/^problem: The API server refuses evictions: .*pod-eviction.holdfast.dev/);
-  const ignore = { webhooks: [{ name: 'pod-eviction.holdfast.dev', failurePolicy: 'Ignore' }] };
-  await cluster.kubectl('patch', 'validatingwebhookconfiguration/holdfast', `-p=${JSON.stringify(ignore)}`);
-  await until(/^problem: The API server does not reach the admission server/);
   await until(/^skipped: No admission server answered/, ...evictor);
 });

@@ -54,7 +54,7 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     processes = [await installation.admission(serverEnv)];
     await untilCalled(installation, 'default');
     const KUBECONFIG = await writeServiceAccountKubeconfig(installation);
-    const env = { KUBECONFIG, HOLDFAST_WEBHOOKS: 'true', HOLDFAST_WEBHOOK_FAILURE_POLICY: 'Fail' };
+    const env = { KUBECONFIG, HOLDFAST_WEBHOOKS: 'true' };
     processes.push(await installation.controller(env));
   });
   afterAll(async () => {

@@ -1,6 +1,8 @@
 /** The API server accepts the change from a release's chart to this one, and back. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { findList, formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
+import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
@@ -9,6 +11,7 @@ import { runSetupPod } from '../install/setup-pod.ts';
 import { listOf } from '../release/fixture.ts';
 import { checkOut } from './release.ts';
 
+const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 const SYSTEM = '--namespace=holdfast-system';
 
 async function startCluster(): Promise<Commands & { stack: Devstack }> {
@@ -43,6 +46,32 @@ test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
     expect(await readTemporal(cluster)).toEqual(before);
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
     expect(await readTemporal(cluster)).toEqual(before);
+  },
+);
+
+test.each(['true', 'false'])(
+  "with --server-side=%s, an upgrade keeps the leader's list of namespaces, and a rollback to 0.8.0 drops it",
+  async (isServerSide) => {
+    const cluster = await startCluster();
+    const flag = `--server-side=${isServerSide}`;
+    const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
+    await cluster.helm(['install', 'holdfast', chart, SYSTEM, flag], {
+      image: IMAGE,
+      admission: { failurePolicy: 'Ignore' },
+    });
+    const read = async () => (await cluster.get(WEBHOOKS)).webhooks;
+    const before = await read();
+    await upgrade(cluster, {}, '--reuse-values');
+    const expression = formatList(new Set(['games']));
+    const webhooks = [{ name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, expression }] }];
+    await cluster.kubectl('patch', WEBHOOKS, '--field-manager=holdfast', `--patch=${JSON.stringify({ webhooks })}`);
+
+    await upgrade(cluster, { admission: { podRemoval: { exemptUsers: ['ana'] } } }, '--reuse-values');
+    expect((await read()).flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
+    await cluster.helm(['rollback', 'holdfast', '2', SYSTEM]);
+    expect((await read()).flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
+    await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
+    expect(await read()).toEqual(before);
   },
 );
 

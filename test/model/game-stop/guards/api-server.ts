@@ -1,6 +1,7 @@
 /** What the API server does with a deletion or an eviction besides calling Holdfast: the chart's webhooks, and the guards' budget. */
-import type { planBudget } from '../../../../core/protection/budget.ts';
+
 import { isReady } from '../../../../core/pods/predicates.ts';
+import type { planBudget } from '../../../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../../../core/util/label-selector.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 
@@ -9,7 +10,8 @@ export const isAnnotated = ({ metadata }: Pod): boolean =>
 
 /** The failure policy of the webhook that gets an owner's deletion of this pod, if any does. */
 export function findDeletionPolicy(pod: Pod): string | undefined {
-  const hasStarted = pod.status?.phase !== 'Pending' || pod.status.containerStatuses?.some(({ state }) => state?.running);
+  const hasStarted =
+    pod.status?.phase !== 'Pending' || pod.status.containerStatuses?.some(({ state }) => state?.running);
   return hasStarted && !isAnnotated(pod) && pod.metadata.labels?.['holdfast.dev/guard'] ? 'Fail' : undefined;
 }
 

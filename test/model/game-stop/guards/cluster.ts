@@ -1,7 +1,7 @@
 /** The game world with a native workload, guards and a drain. Scripts and seeds act through this, and each step checks all promises. */
 import { vi } from 'vitest';
-import { planBudget } from '../../../../core/protection/budget.ts';
 import { conditionOf } from '../../../../core/pods/predicates.ts';
+import { planBudget } from '../../../../core/protection/budget.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../../crds/kubernetes.ts';
