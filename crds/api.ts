@@ -108,11 +108,8 @@ export const LEAVING_LABEL = 'holdfast.dev/leaving';
 export const PLAYERS_LABEL = 'holdfast.dev/players';
 /** When the game began or ceased to answer. */
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
-/**
- * "true" on a pod that has had no player since its update, and "unknown" while such a server works without answering.
- * It is removed if the pod stops answering after its rollout has finished.
- */
-export const UNPLAYED_ANNOTATION = 'holdfast.dev/unplayed';
+/** "true" on a pod with the label `silent`, unless its last answer may have had a player. */
+export const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
 /** On a pod: the names of its template's containers and native sidecars, separated by commas. */
 export const TEMPLATE_CONTAINERS_ANNOTATION = 'holdfast.dev/template-containers';
 /** On a pod: the default container that its template names. Istio sets kubectl's annotation on every pod. */

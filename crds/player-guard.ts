@@ -72,13 +72,6 @@ const statusSchema = z.object({
     .max(MAX_GUARD_SERVERS)
     .optional()
     .describe(`The first ${MAX_GUARD_SERVERS} servers. Those with a wait come first.`),
-  answeredQuery: z
-    .object({
-      hash: z.string().max(64).describe('Identifies the query of `spec.players`.'),
-      since: timestamp.describe('Time at which a server first answered it.'),
-    })
-    .optional()
-    .describe('Shows that the query works. A later pod that never answers it does not hold up its fix.'),
 });
 
 export type GuardWait = z.infer<typeof waitSchema>;

@@ -1,12 +1,11 @@
 /** The query that precedes a stop. */
 import type { Count } from '../../core/game-stop/types.ts';
 import { guardNameOf } from '../../core/guards/select.ts';
-import { buildPlayerStatePatch, type Findings } from '../../core/players/label.ts';
-import { passesReadinessProbe } from '../../core/players/unseen.ts';
+import { buildPlayerStatePatch } from '../../core/players/label.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
-import { isMuteSinceUpdate, type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
+import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -15,22 +14,13 @@ import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 import { askServer, type RevisionPorts } from './ask-server.ts';
 
-interface Counted {
-  count: Count;
-  /** The server is ready without a count, although its pod still says that it was never occupied. */
-  isNewlyReadyWithoutCount?: boolean;
-}
-
 export async function countPlayers(
   { queryPlayers, client, stores }: RevisionPorts & Pick<Ports, 'queryPlayers'>,
   pod: Pod,
   workload: WorkloadOrGuard,
-): Promise<Counted> {
+): Promise<Count> {
   const answer = queryPlayers && (await askServer({ queryPlayers, client, stores }, pod, workload));
-  if (answer !== undefined && 'players' in answer) return { count: answer.players };
-  const isNewlyReadyWithoutCount =
-    answer !== undefined && !answer.isTimeout && isMuteSinceUpdate(pod) && passesReadinessProbe(pod, workload);
-  return { count: 'silent', isNewlyReadyWithoutCount };
+  return answer !== undefined && 'players' in answer ? answer.players : 'silent';
 }
 
 /**
@@ -43,12 +33,8 @@ export async function labelIfOccupied(ports: LabelPorts, pod: Pod, count: Count 
 
 type LabelPorts = Pick<RevisionPorts, 'client'> & Pick<Ports, 'nowMs'>;
 
-export const tryLabel = (
-  ports: LabelPorts,
-  pod: Pod,
-  state: PlayerState | undefined,
-  findings?: Findings,
-): Promise<Pod | undefined> => writeLabel(ports, pod, state, { findings }).catch(() => undefined);
+export const tryLabel = (ports: LabelPorts, pod: Pod, state: PlayerState | undefined): Promise<Pod | undefined> =>
+  writeLabel(ports, pod, state, {}).catch(() => undefined);
 
 /**
  * The precondition is the version from before the query, so an answer never outlives a restart. But the game may give no
@@ -59,10 +45,10 @@ export async function writeLabel(
   { client, nowMs }: LabelPorts,
   pod: Pod,
   state: PlayerState | undefined,
-  { findings, signal }: { findings?: Findings; signal?: AbortSignal },
+  { lastCount, signal }: { lastCount?: number; signal?: AbortSignal },
 ): Promise<Pod | undefined> {
   const patch = async (version: Pod): Promise<Pod | undefined> => {
-    const body = buildPlayerStatePatch(version, state, nowMs(), findings) as PatchBody | undefined;
+    const body = buildPlayerStatePatch(version, state, nowMs(), lastCount) as PatchBody | undefined;
     return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal }));
   };
   try {

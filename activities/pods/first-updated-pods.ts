@@ -27,7 +27,7 @@ async function askFirstUpdatedPods({ ports, tools, observed, results }: CheckCon
     return node !== undefined && isNodeReady(node);
   };
   const answers = listFirstUpdatedPods(pods, allowance.revision, hasReadyNode).map(async (pod) => {
-    const { count } = await countPlayers(ports, pod, observed.workload);
+    const count = await countPlayers(ports, pod, observed.workload);
     if (tools.fence.isOpen(false))
       results.recordVersion(
         'pods',

@@ -1,10 +1,8 @@
 /** Asks a server for its players just before the write that would cut them off. */
 import { findStopWarning, needsQuery, needsSilence, passesLastCheck } from '../../core/game-stop/last-check.ts';
 import type { Count } from '../../core/game-stop/types.ts';
-import type { Findings } from '../../core/players/label.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
-import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { updatesFurtherServer } from '../../core/workload/plan/rollout-hold.ts';
 import type { Move, StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -34,12 +32,7 @@ export async function withLastCheck(
   if (!needsQuery(item.permit)) return await write();
   const pod = await findCurrentPod(item, context);
   if (pod?.metadata.uid !== item.uid) return { item, outcome: { result: 'moved' } };
-  const { count, isNewlyReadyWithoutCount } = await countPlayers(ports, pod, workload);
-  // The leader has yet to notice, as after its own restart. The next plan decides with this evidence.
-  if (isNewlyReadyWithoutCount) {
-    await relabel(context, pod, playerStateOf(pod), { isWorking: true });
-    return { item, outcome: { result: 'moved' } };
-  }
+  const count = await countPlayers(ports, pod, workload);
   if (!passesLastCheck(item.permit, count)) {
     await recordFailure(item, pod, count, context);
     if (count === 'silent') await beginWait(item, context, perform);
@@ -85,19 +78,11 @@ export async function findCurrentPod(
   return await ports.client.get(pods, { namespace, name: item.pod }).catch(() => undefined);
 }
 
-async function relabel(
-  { ports, tools, results }: CheckContext,
-  pod: Pod,
-  state: PlayerState | undefined,
-  findings?: Findings,
-): Promise<void> {
-  if (tools.fence.isOpen(false)) results.recordVersion('pods', await tryLabel(ports, pod, state, findings));
-}
-
 /** Takes back what the plan relied on, so that the next plan waits again (docs/adr/0016). */
 async function recordFailure({ permit }: StoppingMove, pod: Pod, count: Count, context: CheckContext): Promise<void> {
-  const { ports, tools, namespace, observed } = context;
-  if (count !== 'silent') await relabel(context, pod, count > 0 ? 'occupied' : 'empty');
+  const { ports, tools, namespace, observed, results } = context;
+  if (count !== 'silent' && tools.fence.isOpen(false))
+    results.recordVersion('pods', await tryLabel(ports, pod, count > 0 ? 'occupied' : 'empty'));
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', pod.metadata.uid, observed.input.hookRuns);
   // A hook that got no answer runs again, now that the game answers.
   const isOutdated = run?.status?.phase === 'Successful' || (run?.status?.phase === 'Error' && needsSilence(permit));

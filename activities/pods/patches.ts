@@ -4,7 +4,7 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
-import { isNeverOccupiedAfterPatch, labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
+import { labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
-import { withNeverOccupied, withPlayerLabel } from '../../core/pods/player-state.ts';
+import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasLeftServices, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import {
@@ -45,7 +45,6 @@ type MoveOf<A extends Move['act']> = Extract<Move, { act: A }>;
 export interface PatchContext {
   workload: GameWorkload;
   revisions: Revision[];
-  stableRevision?: string;
   /** The order in which the containers of a pod are updated. */
   policy?: InPlacePolicy;
   nowMs: () => number;
@@ -123,10 +122,7 @@ function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BaseP
       const to = { name: revision, template: templateOf(revisions, revision) };
       const change = { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff, leavesGateOpen };
       const patch = buildImagePatch(pod, change, nowMs());
-      if (workload.spec.players === undefined) return patch;
-      const label = labelAfterPatch(permit, pod, 'spec' in patch);
-      const labeled = withPlayerLabel(patch as Partial<Pod>, workload, label);
-      return withNeverOccupied(labeled, revision !== context.stableRevision && isNeverOccupiedAfterPatch(pod, label));
+      return withPlayerLabel(patch as Partial<Pod>, workload, labelAfterPatch(permit, pod, 'spec' in patch));
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.
@@ -135,15 +131,11 @@ function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BaseP
   };
 }
 
-function patchMetadata(
-  { revision }: MoveOf<'patch-metadata'>,
-  { revisions, stableRevision, nowMs }: PatchContext,
-): BasePatch {
+function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions, nowMs }: PatchContext): BasePatch {
   return {
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
-      const patch = buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to, nowMs());
-      return withNeverOccupied(patch, revision !== stableRevision && isNeverOccupiedAfterPatch(pod, undefined));
+      return buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to, nowMs());
     },
     isDone: (pod) => revisionOf(pod) === revision,
     isDisruptive: false,

@@ -10,7 +10,7 @@ import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
-import { withNeverOccupied, withPlayerLabel } from '../../core/pods/player-state.ts';
+import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
@@ -96,8 +96,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     );
     const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports, rules);
     const pod = injectSdk(loaded, workload, context.ports.agonesSdk, rules);
-    const isOnTrial = workload.spec.players !== undefined && revision.name !== (input.stableRevision ?? revision.name);
-    return withNeverOccupied(withPlayerLabel(pod, workload, 'starting'), isOnTrial);
+    return withPlayerLabel(pod, workload, 'starting');
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)
@@ -215,7 +214,6 @@ async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: Po
 const patchContext = ({ observed, tools, ports }: MoveContext): PatchContext => ({
   workload: observed.workload,
   revisions: observed.input.revisions,
-  stableRevision: observed.input.stableRevision,
   policy: observed.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy,
   nowMs: tools.nowMs,
   newSeed: ports.newSeed,

@@ -9,8 +9,8 @@ export function buildStatusKeyInput(
   { workload, input }: Pick<ObservedState, 'workload' | 'input'>,
   { counts, blockers, trouble, unseenServers }: Plan,
 ): StatusKeyInput {
-  const { generation = 0 } = workload.metadata;
+  const { generation = 0, namespace } = workload.metadata;
   const hooks = hashHookConditions(input.pods, input.hookRuns);
-  const unseen = unseenServers && describeUnseen(unseenServers);
+  const unseen = unseenServers && describeUnseen(namespace, unseenServers);
   return { generation, counts, blockers, trouble, unseen, ...(hooks === undefined ? {} : { hooks }) };
 }

@@ -26,10 +26,6 @@ export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean)
   return check === 'empty' ? 'empty' : undefined;
 }
 
-/** Whether a patch that writes `label` leaves a game with no known player. Only a restart ends the protection of a silent one. */
-export const isNeverOccupiedAfterPatch = (pod: Pod, label: PlayerState | undefined): boolean =>
-  label !== undefined || playerStateOf(pod) === 'empty';
-
 export function describePlayers(count: Count | undefined): string {
   if (typeof count !== 'number') return 'an unknown number of players';
   return count === 1 ? '1 player' : `${count} players`;

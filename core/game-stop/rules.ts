@@ -20,7 +20,7 @@ const RULES: Record<ProcessState, Record<'update' | 'scaleIn' | 'eviction', Hook
   crashing: { update: 'once', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },
   shutDown: { update: 'ifAnswered', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },
   hung: { update: 'briefly', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },
-  pending: { update: 'ifAnswered', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },
+  pending: { update: 'ifAnswered', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: false },
   restarting: { update: 'passed', scaleIn: 'passed', eviction: 'nothing', silenceIsEmpty: false },
   halfRestarted: { update: 'passed', scaleIn: 'passed', eviction: 'passed', silenceIsEmpty: true },
   running: { update: 'passed', scaleIn: 'passed', eviction: 'passed', silenceIsEmpty: false },

@@ -18,8 +18,9 @@ import { isDelivering } from '../pods/in-place/delivery.ts';
 import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { ownContainersOf } from '../pods/own-containers.ts';
-import { isMuteSinceUpdate, isUnanswered, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
+import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
+import { getProbeFailedAtMs } from './failing-probe.ts';
 import type { Stop } from './types.ts';
 
 /** What the game's process does. The first that applies counts. */
@@ -34,7 +35,7 @@ export type ProcessState =
   | 'crashing'
   /** It has called Shutdown. It may close its ports, and then wait for SIGTERM. */
   | 'shutDown'
-  /** Its update has silenced it, and nobody is known to have played on the new version. */
+  /** It gives no count and keeps failing its own probe, and its last answer, if any, had no player. */
   | 'hung'
   /** It runs in a Pending pod, and has never answered. It may need the container that does not start. */
   | 'pending'
@@ -87,7 +88,7 @@ function stopsNoGame(stop: Stop): boolean {
 }
 
 function readProcess(stop: Stop, isAllRunning: boolean): ProcessState {
-  const { pod, cause, count, isNodeReady } = stop;
+  const { pod, cause, count, isNodeReady, nowMs } = stop;
   if (!isNodeReady && (cause === 'eviction' || cause === 'cleanup')) return 'lost';
   const hasAnswered = typeof count === 'number';
   const isPending = !hasStarted(pod) && (playerStateOf(pod) ?? 'starting') === 'starting' && !hasAnswered;
@@ -95,7 +96,8 @@ function readProcess(stop: Stop, isAllRunning: boolean): ProcessState {
   if (failure !== undefined) return failure;
   if (retiredBy(pod) === 'shutdown') return 'shutDown';
   // A cleanup would replace the pod with one that answers for a while, and the rollout would go on.
-  if (cause !== 'cleanup' && isMuteSinceUpdate(pod) && !hasMatch(stop) && !hasAnswered) return 'hung';
+  const mayHang = cause !== 'cleanup' && !hasAnswered && !hasMatch(stop);
+  if (mayHang && (getProbeFailedAtMs(stop) ?? Number.POSITIVE_INFINITY) <= nowMs) return 'hung';
   if (isPending) return 'pending';
   if (!isAllRunning && runsNothing(stop)) return 'restarting';
   const patch = cause === 'nextContainer' ? imagePatchOf(pod) : undefined;
@@ -138,7 +140,7 @@ function readPlayers(stop: Stop, process: ProcessState): PlayersState {
     (isOver && nowMs < (getSilentForLongAtMs(pod) ?? 0)) ||
     (run?.state === 'open' && !isStale && Boolean(lastCountOf(run.hookRun)));
   if (workload.spec.players !== undefined && (typeof count === 'number' ? count > 0 : wasCounted)) return 'occupied';
-  return !isOver && label === 'silent' && mayHavePlayers(pod) && count !== 0 ? 'silent' : 'uncounted';
+  return !isOver && process !== 'hung' && label === 'silent' && count !== 0 ? 'silent' : 'uncounted';
 }
 
 /** A container with a host port may be a proxy, but only a game exits on purpose. */
@@ -149,4 +151,4 @@ const hasExitedCleanly = ({ pod, workload }: Stop): boolean =>
 
 /** When a server that may never answer again counts as empty. The label alone does not tell, because in a rollout one missed query sets it. */
 export const getSilentForLongAtMs = (pod: Pod): number | undefined =>
-  playerStateOf(pod) === 'silent' && mayHavePlayers(pod) ? playersSinceMs(pod) + SILENT_AFTER_MS : undefined;
+  playerStateOf(pod) === 'silent' ? playersSinceMs(pod) + SILENT_AFTER_MS : undefined;

@@ -19,8 +19,8 @@ import {
   PLAYERS_SINCE_ANNOTATION,
   RESTART_REQUESTED_ANNOTATION,
   SHARED_VOLUME_LABEL,
-  UNPLAYED_ANNOTATION,
   WAKE_ANNOTATION,
+  WAS_EMPTY_ANNOTATION,
 } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -30,15 +30,11 @@ import { isDraining } from '../admission/drains.ts';
 import { requesterOf } from '../admission/removal-run.ts';
 import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { formatQuery } from '../players/recorded-query.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
-import { playerStateOf } from '../pods/player-state.ts';
 import { hasStarted } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
-import { guardNameOf } from './select.ts';
 import { findSharedVolume } from './shared-volume.ts';
 
 /** Results expire, and a hook is bypassed after a time. Only a new deletion finds that out. */
@@ -55,8 +51,6 @@ export interface GuardedPod {
   runs: readonly HookRun[];
   /** From its last answer. */
   players?: number;
-  /** That answer was to the guard's current query. */
-  hasAnsweredQuery?: boolean;
 }
 
 export interface GuardState {
@@ -65,11 +59,6 @@ export interface GuardState {
   nowMs: number;
   maxDrainMs?: number;
 }
-
-export const queryHashOf = ({ spec }: PlayerGuard): string => {
-  const { queryWhen: _, ...players } = spec.players;
-  return shortHash(formatQuery(players));
-};
 
 /** Undefined once nobody wants the pod gone, as after a rollback or an uncordon. A user's request leaves no trace but its run. */
 export function findWaitCause(
@@ -94,17 +83,14 @@ type Changes = Record<string, string | null>;
 /** The merge patch for a pod of the guard. Undefined if the pod has it all. */
 export function planPodPatch(state: GuardState, server: GuardedPod): object | undefined {
   const { pod } = server;
-  const isNeverOccupied = isFirstSight(pod) && isAfterAnswer(state.guard, pod);
   const wake = planWake(state, server);
   return toPatch(
     pod,
     {
       [GUARD_LABEL]: state.guard.metadata.name,
       [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
-      ...(isNeverOccupied && { [PLAYERS_LABEL]: 'starting' }),
     },
     {
-      ...(isNeverOccupied && { [UNPLAYED_ANNOTATION]: 'true' }),
       ...(wake && { [WAKE_ANNOTATION]: wake }),
       // The task pod-removals does not read owners until it has a request.
       ...(isDeletedWithPods(server.owner) && { [RESTART_REQUESTED_ANNOTATION]: pod.metadata.uid ?? '' }),
@@ -129,7 +115,7 @@ export function planUnguard(pod: Pod): object | undefined {
     remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL),
     remove(
       WAKE_ANNOTATION,
-      UNPLAYED_ANNOTATION,
+      WAS_EMPTY_ANNOTATION,
       PLAYERS_SINCE_ANNOTATION,
       EVICTION_REFUSED_ANNOTATION,
       RESTART_REQUESTED_ANNOTATION,
@@ -142,15 +128,6 @@ function toPatch(pod: Pod, labels: Changes, annotations: Changes): object | unde
     Object.entries(changes).some(([key, value]) => (stored[key] ?? null) !== value);
   const isChanged = differs(labels, pod.metadata.labels) || differs(annotations, pod.metadata.annotations);
   return isChanged ? { metadata: { ...preconditions(pod), labels, annotations } } : undefined;
-}
-
-const isFirstSight = (pod: Pod): boolean => guardNameOf(pod) === undefined && playerStateOf(pod) === undefined;
-
-/** Silence shows a bad version only if the query is known to work, and if the pod is asked from its start. */
-function isAfterAnswer(guard: PlayerGuard, { metadata }: Pod): boolean {
-  const { hash, since } = guard.status?.answeredQuery ?? {};
-  const isLater = parseTimestampMs(since) <= parseTimestampMs(metadata.creationTimestamp);
-  return hash === queryHashOf(guard) && isLater && isQueried(guard, []);
 }
 
 /**

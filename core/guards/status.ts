@@ -1,25 +1,30 @@
 /** The status of a PlayerGuard. docs/reference/player-guards.md explains each reason. */
 import { MAX_GUARD_SERVERS } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
-import type { Condition, Pod } from '../../crds/kubernetes.ts';
+import type { Condition } from '../../crds/kubernetes.ts';
 import type { GuardedServer, GuardWait, PlayerGuardStatus } from '../../crds/player-guard.ts';
-import { overrideCommand } from '../admission/pod-removal.ts';
-import { isRemovalAllowed } from '../admission/protection.ts';
+import { hookOutcomeBefore } from '../admission/removal-run.ts';
 import type { Cause } from '../cause.ts';
-import { describePlayers } from '../game-stop/last-check.ts';
+import { decideStop } from '../game-stop/decide.ts';
+import { getProbeFailedAtMs } from '../game-stop/failing-probe.ts';
+import { describePlayers, needsQuery } from '../game-stop/last-check.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import type { ClosedPath } from '../paths/findings.ts';
 import { waitingSinceOf } from '../players/deadline.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
-import { isNeverOccupied, isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
+import { describeUnseen, hasUnseenPlayers } from '../players/unseen.ts';
+import { classifyContainers, startedAtMs } from '../pods/game-containers.ts';
+import { isOccupiedOrSilent, isUnanswered, playerStateOf } from '../pods/player-state.ts';
+import { forceCommand } from '../pods/stop-commands.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
-import { findWaitCause, type GuardedPod, type GuardState, queryHashOf } from './pods.ts';
+import { findWaitCause, type GuardedPod, type GuardState } from './pods.ts';
 import { findSharedVolume } from './shared-volume.ts';
+import { toGuardedStop } from './stop.ts';
 
 export const PROTECTED = 'Protected';
 /** A drain or a user that has not come back for a result by then has given up. */
@@ -50,21 +55,14 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   return {
     observedGeneration: guard.metadata.generation,
     conditions: [
-      ...stampConditions(guard, [describeProtection(findings, servers)], nowMs),
+      ...stampConditions(guard, [describeProtection(findings, state)], nowMs),
       ...(attention ? [toAttentionCondition(attention, guard.status?.conditions, nowMs)] : []),
     ],
     pods: servers.length,
     players: counts.length === 0 ? undefined : counts.reduce((sum, count) => sum + count, 0),
     waiting: [...new Set(servers.flatMap(({ waiting }) => waiting?.cause ?? []))].sort().join() || undefined,
     servers: servers.slice(0, MAX_GUARD_SERVERS),
-    answeredQuery: recordAnswer(state),
   };
-}
-
-function recordAnswer({ guard, servers, nowMs }: GuardState): PlayerGuardStatus['answeredQuery'] {
-  const hash = queryHashOf(guard);
-  if (guard.status?.answeredQuery?.hash === hash) return guard.status.answeredQuery;
-  return servers.some(({ hasAnsweredQuery }) => hasAnsweredQuery) ? { hash, since: formatRfc3339(nowMs) } : undefined;
 }
 
 function describeServer(guardState: GuardState, server: GuardedPod): GuardedServer {
@@ -89,12 +87,27 @@ function describeWait({ guard, nowMs }: GuardState, server: GuardedPod): GuardWa
   return { cause, for: isWaitRun(run) ? 'Players' : 'Hook', since, hookRun: run.metadata.name };
 }
 
-function describeProtection(findings: Finding[], servers: GuardedServer[]): Condition {
-  const gap = findings.find(({ leavesUnprotected }) => leavesUnprotected);
+/** It is no finding, because a slow start looks the same, and whoever has annotated a pod knows of that. */
+function findUnprotected({ guard, servers, nowMs }: GuardState): Cause | undefined {
+  // A hook only delays such a stop.
+  const hookless = { ...guard, spec: { ...guard.spec, preDeleteHook: undefined } };
+  return servers.flatMap(({ pod, node }) => {
+    const stop = toGuardedStop(pod, hookless, { node, nowMs });
+    const decision = stop && decideStop(stop);
+    if (decision?.next !== 'stop' || decision.permit === 'empty' || !needsQuery(decision.permit)) return [];
+    const [reason, cause] = stop?.isOverridden
+      ? ['RemovalAllowed', 'its removal has been allowed']
+      : ['ServerNotReady', 'it gives no count, and its game or its node is not ready'];
+    return { reason, message: `A stop of pod ${pod.metadata.name} would not wait for players, because ${cause}.` };
+  })[0];
+}
+
+function describeProtection(findings: Finding[], state: GuardState): Condition {
+  const gap = findings.find(({ leavesUnprotected }) => leavesUnprotected) ?? findUnprotected(state);
   if (gap !== undefined)
     return { type: PROTECTED, status: 'False', reason: gap.reason, message: formatStatusMessage(gap.message) };
   const [reason, message] =
-    servers.length === 0
+    state.servers.length === 0
       ? ['ScaledToZero', 'No server runs. The next one will be protected.']
       : ['Guarding', 'Updates, restarts, scale-ins and drains wait for the players.'];
   return { type: PROTECTED, status: 'True', reason, message };
@@ -129,11 +142,8 @@ function listGaps({ guard, servers }: GuardState, around: GuardSurroundings): Fi
 }
 
 /** What keeps a stop waiting, although nobody may be playing. */
-function listStalls(
-  { guard, servers, nowMs }: GuardState,
-  around: GuardSurroundings,
-  listed: GuardedServer[],
-): Finding[] {
+function listStalls(state: GuardState, around: GuardSurroundings, listed: GuardedServer[]): Finding[] {
+  const { guard, servers } = state;
   const findings: Finding[] = around.closedPath ? [around.closedPath] : [];
   if (!around.hasHookTemplate) {
     const message = `spec.preDeleteHook.templateName: HookTemplate "${guard.spec.preDeleteHook?.templateName}" does not exist, so no working server can be stopped.`;
@@ -149,27 +159,30 @@ function listStalls(
   });
   if (failing !== undefined) {
     const { pod, runs } = failing;
-    const message = `HookRun ${runs[0]?.metadata.name} has failed, and is repeated. To stop pod ${pod.metadata.name} anyway: \`${overrideCommand(pod)}\`.`;
+    const message = `HookRun ${runs[0]?.metadata.name} has failed, and is repeated. To stop pod ${pod.metadata.name} anyway: \`${forceCommand(guard.metadata.namespace, [pod.metadata.name])}\`.`;
     findings.push({ reason: 'HookFailed', message });
   }
-  const silent = findSilent(servers, listed, nowMs);
-  if (silent !== undefined) {
-    const message = `Pod ${silent.metadata.name} does not answer, and may have players. Correct spec.players, or let it be stopped: \`${overrideCommand(silent)}\`.`;
+  const silent = servers.filter((server) => needsPerson(state, server, listed)).map(({ pod }) => pod.metadata.name);
+  if (silent.length > 0) {
+    const message = `The query of spec.players gets no answer (correct it, or set its maxWaitSeconds), so ${describeUnseen(guard.metadata.namespace, silent)}.`;
     findings.push({ reason: 'ServerSilent', message });
   }
   return findings;
 }
 
-/** One that holds a stop comes first. A server that has not answered since its start stays `starting`, and holds a stop too. */
-function findSilent(servers: readonly GuardedPod[], listed: GuardedServer[], nowMs: number): Pod | undefined {
-  const pods = new Map(servers.map(({ pod }) => [pod.metadata.name, pod]));
-  const found = listed.find(({ pod: name, state, waiting }) => {
-    const pod = pods.get(name);
-    if (pod === undefined || isRemovalAllowed(pod)) return false;
-    if (state !== 'starting' || waiting === undefined || isNeverOccupied(pod)) return state === 'silent';
-    return Math.max(playersSinceMs(pod), parseTimestampMs(waiting.since)) + SILENT_AFTER_MS <= nowMs;
-  });
-  return found && pods.get(found.pod);
+/** A server that has not answered since its start stays `starting`, which is normal until a stop waits for it. */
+function needsPerson({ guard, nowMs }: GuardState, { pod, node, runs }: GuardedPod, listed: GuardedServer[]): boolean {
+  const stop = toGuardedStop(pod, guard, { node, nowMs });
+  if (stop === undefined || stop.isOverridden || !isUnanswered(playerStateOf(pod))) return false;
+  const isAwaited = listed.some((each) => each.pod === pod.metadata.name && each.waiting !== undefined);
+  if (!isAwaited) return playerStateOf(pod) === 'silent';
+  const [hookRun] = runs;
+  const kind = hookRun && isWaitRun(hookRun) ? 'wait' : 'hook';
+  const run = hookRun && ({ kind, state: 'open', hookRun, afterHook: hookOutcomeBefore(hookRun) } as const);
+  if (getProbeFailedAtMs({ ...stop, run }) !== undefined) return false;
+  const sinceMs = Math.max(playersSinceMs(pod), startedAtMs(pod, classifyContainers(pod, stop.workload).likely));
+  const isOverdue = hasUnseenPlayers(pod, stop.workload) && sinceMs + SILENT_AFTER_MS <= nowMs;
+  return playerStateOf(pod) === 'silent' || isOverdue;
 }
 
 export const CAUSES: Record<GuardWait['cause'], string> = {

@@ -2,6 +2,7 @@
 
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 import { containerStatusOf, findContainer } from './containers.ts';
 import { findPodPort, listDeclaredPorts } from './declared-ports.ts';
 import { listFinishedHelpers } from './finished-helpers.ts';
@@ -66,6 +67,13 @@ export const listProcesses = (pod: Pod, containers: readonly string[]): string[]
 
 export const isAnyRunning = (pod: Pod, containers: readonly string[]): boolean =>
   listProcesses(pod, containers).length > 0;
+
+/** When the last of those containers that run has started, or 0. */
+export const startedAtMs = (pod: Pod, containers: readonly string[]): number =>
+  Math.max(
+    0,
+    ...containers.map((name) => parseTimestampMs(containerStatusOf(pod, name)?.state?.running?.startedAt) || 0),
+  );
 
 function hasExited(pod: Pod, container: Container): boolean {
   const exit = containerStatusOf(pod, container.name)?.state?.terminated;

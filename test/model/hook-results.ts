@@ -7,7 +7,7 @@ import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { WAIT_TEMPLATE } from '../../core/players/wait.ts';
 import { getMarkedHookRunNames, getMoveMark, isWaitMark, type Mark } from '../../core/pods/marks.ts';
-import { isMuteSinceUpdate, playerStateOf } from '../../core/pods/player-state.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';
@@ -189,7 +189,7 @@ export class RandomHooks {
     const isOnlyWait = getLifecycleHook(workload, hookType) === undefined;
     const isSameHook = mark !== undefined && (isOnlyWait || getHookTypeForMark(mark) === hookType);
     const hasPassed = isSameHook && this.hasPassed(this.findRun(pod, mark), pod.metadata.name);
-    const mustWait = workload.spec.players !== undefined && playerStateOf(pod) !== 'empty' && !isMuteSinceUpdate(pod);
+    const mustWait = workload.spec.players !== undefined && playerStateOf(pod) !== 'empty';
     return (!isOnlyWait || mustWait) && !hasPassed;
   }
 }

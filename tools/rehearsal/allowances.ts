@@ -12,7 +12,8 @@ export type Help =
   | 'migrate archive'
   | 'recover db'
   | 'recreate archive'
-  | 'repeat a drain';
+  | 'repeat a drain'
+  | 'stop a frozen server';
 
 export interface Limit {
   atMost: number;
@@ -96,7 +97,11 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
     },
   },
   'bad-config': NOTHING,
-  'frozen-version': NOTHING,
+  'frozen-version': {
+    help: {
+      'stop a frozen server': 'without a probe, a game that hangs looks like one whose players cannot be counted',
+    },
+  },
   'leader-killed': NOTHING,
   'temporal-away': NOTHING,
   'temporal-moves': NOTHING,

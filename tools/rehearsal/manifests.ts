@@ -198,12 +198,13 @@ export function buildLobby(version: number, replicas: number): object {
 export const SIDECAR_CRASH_FILE = '/dev/shm/crash';
 
 /** DDNet servers with a sidecar, a canary of one server, and a progress deadline that aborts. */
-export function buildRace(version: number | 'frozen'): object {
+export function buildRace(version: number | 'frozen', hasProbe: boolean): object {
   const labels = { app: RACE };
   const ports = [{ name: 'game', containerPort: 8303, protocol: 'UDP' }];
+  const readinessProbe = { exec: { command: ['players'] }, periodSeconds: 3, timeoutSeconds: 6 };
   const script = `trap exit TERM; until [ -e ${SIDECAR_CRASH_FILE} ]; do sleep 1; done; exit 1`;
   const containers = [
-    { name: 'game', image: ddnetImage(version).name, ports },
+    { name: 'game', image: ddnetImage(version).name, ports, ...(hasProbe && { readinessProbe }) },
     { name: 'sidecar', image: BUSYBOX_IMAGE, command: ['sh', '-c', script] },
   ];
   // The pause ends by itself after the freeze, and before the next regular query. So the canary still looks healthy.

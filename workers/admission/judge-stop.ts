@@ -16,7 +16,6 @@ import { formatErrorLine } from '../../core/errors.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { buildRefusalPatch } from '../../core/players/drain.ts';
-import { withReadyWithoutCount } from '../../core/players/unseen.ts';
 import { hasFoundEmpty } from '../../core/players/wait.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
@@ -152,11 +151,9 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   // An override must work even if these reads do not.
   const runs: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
   // The query comes last, to leave a player the least time to join.
-  const { count, isNewlyReadyWithoutCount } =
-    (workload.spec.players && (await countPlayers(ports, pod, workload))) ?? {};
+  const count = workload.spec.players && (await countPlayers(ports, pod, workload));
   const asked = {
     ...stop,
-    pod: isNewlyReadyWithoutCount ? withReadyWithoutCount(pod) : pod,
     count,
     nowMs: clocks.earliestMs(),
   };

@@ -30,7 +30,7 @@ export async function isProbedGameSilent(
         ? asWorkload(guard)
         : undefined;
     if (pod === undefined || workload?.spec.players === undefined) return false;
-    return (await countPlayers(ports, pod, workload)).count === 'silent';
+    return (await countPlayers(ports, pod, workload)) === 'silent';
   };
   // An answer that comes too late would look like a webhook that cannot be reached.
   return await runWithTimeout(ask, PROBE_WEBHOOK.timeoutMs / 2).catch(() => false);

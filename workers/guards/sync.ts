@@ -37,7 +37,7 @@ const IDLE_INTERVAL_MS = 300_000;
 
 export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs'> {
   guardStores: GuardStores;
-  players: Pick<ServerRecords, 'playersOf' | 'hasAnswered'>;
+  players: Pick<ServerRecords, 'playersOf'>;
   /** The pods that match the guard's selector. Undefined until they have been listed. */
   listSelected(guard: PlayerGuard): readonly Pod[] | undefined;
   checkPaths(guard: PlayerGuard): Pick<GuardSurroundings, 'isEnforced' | 'closedPath'>;
@@ -80,7 +80,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const selected = listActive(ports, guard);
   if (guard === undefined || selected === undefined) return undefined;
   const own = selected.filter((pod) => listGuards(guards, pod)[0] === guard);
-  const state = { guard, servers: await readServers(ports, guard, own, signal), nowMs: nowMs(), maxDrainMs };
+  const state = { guard, servers: await readServers(ports, own, signal), nowMs: nowMs(), maxDrainMs };
   const syncPod = async (server: GuardedPod): Promise<void> => {
     if (findWaitCause(server, state.nowMs) === undefined) await withdraw(ports, server.runs, signal);
     await patchPod(ports, server.pod, planPodPatch(state, server), signal);
@@ -119,7 +119,6 @@ async function patchPod(
 
 async function readServers(
   { client, stores, players }: GuardPorts,
-  guard: PlayerGuard,
   own: Pod[],
   signal: AbortSignal,
 ): Promise<GuardedPod[]> {
@@ -128,7 +127,6 @@ async function readServers(
       pod,
       runs: listRemovalRuns(stores, pod),
       players: players.playersOf(pod),
-      hasAnsweredQuery: players.hasAnswered(pod, guard),
     }));
     const owner = await readNativeOwner(client, group[0]!, signal);
     const deployment = owner && (await readDeployment(client, owner, signal));

@@ -4,7 +4,6 @@ import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
 import { IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../core/well-known-keys.ts';
-import { TEMPLATE_CONTAINERS_ANNOTATION, UNPLAYED_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { aGamePod, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
@@ -123,31 +122,4 @@ test('a server that answers only to a remembered password stays available, with 
   const { record, after } = start('empty', 0, {}, 'has an old password.');
   expect(await after(60, 0)).toBe('empty');
   expect(record.mock.calls).toMatchObject([[{ reason: 'PasswordOutdated', note: 'Pod lobby-0 has an old password.' }]]);
-});
-
-test.each([
-  ['only servers without a proxy have answered', false, 'unknown'],
-  ['a server has answered through its proxy', true, 'true'],
-])('a new server without a probe resets the query behind a proxy, and %s', async (_, isOldProxied, annotation) => {
-  vi.setSystemTime(NOW);
-  const cluster = new FakeCluster();
-  const workload = cluster.put('gamedeployments', aWorkload({ players: { ...PLAYERS, protocol: 'Minecraft' } }));
-  const own = { [TEMPLATE_CONTAINERS_ANNOTATION]: 'game' };
-  const pods = [
-    aGamePod(0, 'empty'),
-    aGamePod(1, 'starting', undefined, 'r2').annotated({ [UNPLAYED_ANNOTATION]: 'true' }),
-  ];
-  for (const [index, builder] of pods.entries()) {
-    const pod = builder.annotated(own).build();
-    if (index === 1 || isOldProxied) pod.spec.containers.push({ name: 'istio-proxy', image: 'proxy' });
-    cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(workload)] } });
-  }
-  const queryPlayers: QueryPlayers = async ({ pod }) =>
-    pod?.name === 'lobby-0' ? { players: 0 } : { problem: 'reset' };
-  const [recorder, log] = [{ record() {} }, { info() {}, warn() {} }];
-  onTestFinished(
-    new PlayerPoller({ client: cluster, stores: cluster.stores, recorder, log, nowMs: Date.now, queryPlayers }).lead(),
-  );
-  await vi.advanceTimersByTimeAsync(60_000);
-  expect(cluster.pod('lobby-1')?.metadata.annotations?.[UNPLAYED_ANNOTATION]).toBe(annotation);
 });

@@ -7,36 +7,31 @@ import { askServer, recordQuery } from '../../activities/players/ask-server.ts';
 import { identifyProcesses, writeLabel } from '../../activities/players/count.ts';
 import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { isClaimed } from '../../core/claims/claim.ts';
-import { guardNameOf } from '../../core/guards/select.ts';
+import { guardNameOf, isGuarded } from '../../core/guards/select.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { explainQueryFailure } from '../../core/paths/findings.ts';
 import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/interval.ts';
 import {
   buildPlayerStatePatch,
-  type Findings,
   isOnProbation,
   type MissedQuery,
   nextPlayerState,
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
-import { findQueryProxy } from '../../core/players/query-proxy.ts';
-import { isGameReady, isReadyWithoutCount, passesReadinessProbe } from '../../core/players/unseen.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
-import { getMoveMark, isWaitMark } from '../../core/pods/marks.ts';
-import { isOccupiedOrSilent, type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
-import { conditionOf, getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { isOccupiedOrSilent, type PlayerState, playerStateOf, wasEmpty } from '../../core/pods/player-state.ts';
+import { conditionOf, getReadinessGateState, isActive, isReady } from '../../core/pods/predicates.ts';
 import { hasController } from '../../core/util/ownership.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
-import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
-import { findStableRevision, judgeSilence, type Server, ServerRecords } from './server-records.ts';
+import { type Server, ServerRecords } from './server-records.ts';
 import { findQueryingWorkload, getServer, isPolled, listServers, type ServerPorts, watchGuards } from './servers.ts';
 import { listTotals } from './totals.ts';
 
@@ -69,8 +64,6 @@ export class PlayerPoller {
   readonly #limitPatches = pLimit(MAX_CONCURRENT_PATCHES);
   /** By the UIDs of workloads. */
   readonly #warnedAtMs = new Map<string | undefined, number>();
-  /** By the UIDs of workloads: whether a mesh's proxy has passed an answer on. Absent until any server has answered. */
-  readonly #answersViaProxy = new Map<string | undefined, boolean>();
   #isLeading = false;
 
   constructor(ports: PollerPorts) {
@@ -91,12 +84,11 @@ export class PlayerPoller {
       list: () => podStores.flatMap((store) => keysOf(store.list())),
       watch: ({ add }) => {
         const onWorkloadChange = (change: StoreChange<WorkloadOrGuard>): void => {
-          if (change.kind === 'deleted') this.#forget(change.object);
+          if (change.kind === 'deleted') this.#warnedAtMs.delete(change.object.metadata.uid);
           else if (hasChanged(change, ({ spec }) => JSON.stringify(spec?.players)))
             keysOf(listServers(this.#ports, change.object)).forEach(add);
         };
         const onPodChange = (change: StoreChange<Pod>): void => {
-          this.records.forgetOutdatedProof(change.object);
           if (change.kind === 'deleted') this.records.forget(change.object);
           else if (isPolled(this.#ports, change.object) && hasChanged(change, podProjection)) add(toKey(change.object));
         };
@@ -105,7 +97,7 @@ export class PlayerPoller {
           ...[stores.gameDeployments, stores.gameStatefulSets].map((store) => store.onChange(onWorkloadChange)),
           ...watchGuards(
             this.#ports,
-            (guard) => this.#forget(guard),
+            (guard) => this.#warnedAtMs.delete(guard.metadata.uid),
             (pods) => keysOf(pods).forEach(add),
           ),
         ];
@@ -117,13 +109,7 @@ export class PlayerPoller {
       this.#isLeading = false;
       this.records.clear();
       this.#warnedAtMs.clear();
-      this.#answersViaProxy.clear();
     };
-  }
-
-  #forget({ metadata }: KubernetesObject): void {
-    this.#warnedAtMs.delete(metadata.uid);
-    this.#answersViaProxy.delete(metadata.uid);
   }
 
   /** Empty on a replica that does not lead. */
@@ -151,24 +137,14 @@ export class PlayerPoller {
     const { possible, likely } = classifyContainers(pod, workload);
     const before = this.records.processesOf(pod);
     const process = listProcesses(pod, likely).some((id) => before?.includes(id) ?? true) ? 'same' : 'maybeNew';
-    const server = this.records.track(pod, listProcesses(pod, possible), workload);
-    this.records.forgetOutdatedProof(pod);
-    const isProven = server.provenRevision === revisionOf(pod) || isClaimed(pod);
-    if (server.processes.length === 0)
-      return await this.#label(pod, 'starting', signal, { isProven, isWorking: false });
+    const server = this.records.track(pod, listProcesses(pod, possible));
+    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
     // A last check may have counted a player since the last answer here.
     if (current === 'occupied' && server.players === 0) server.players = undefined;
     const answer = await askServer(this.#ports, pod, workload);
-    if ('players' in answer) {
-      server.provenRevision = findStableRevision(pod, workload) ?? server.provenRevision;
-      if (this.#answersViaProxy.get(workload.metadata.uid) !== true)
-        this.#answersViaProxy.set(workload.metadata.uid, findQueryProxy(pod, workload) !== undefined);
-      if (!answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
-    }
+    if ('players' in answer && !answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
     const isWatched = isOnProbation(pod, workload, nowMs());
-    const unansweredMs = this.records.recordAnswer(server, answer, pod, workload);
-    const seemsReady = 'problem' in answer && this.#seemsReady(pod, workload, server);
-    const isWorking = judgeSilence(server, answer, seemsReady, nowMs());
+    const unansweredMs = this.records.recordAnswer(server, answer, pod);
     const startingAs = current === 'starting' ? identifyProcesses(pod) : undefined;
     const state = nextPlayerState(
       current,
@@ -176,15 +152,15 @@ export class PlayerPoller {
         ? answer.players
         : {
             process: server.isRestarted ? 'new' : process,
-            lastAnswer: recallLastAnswer(server, current, startingAs),
-            silence: classifySilence(unansweredMs, isWatched, isWorking === true && isReadyWithoutCount(pod)),
+            lastAnswer: recallLastAnswer(server, pod, startingAs),
+            silence: isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short',
           },
     );
     // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
     if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
     if ('players' in answer) server.startedAs = startingAs;
-    await this.#label(pod, state, signal, { isProven, isWorking, hasAnswered: server.players !== undefined });
+    await this.#label(pod, state, signal, server.players);
     server.isRestarted = false;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
     if (!signal.aborted) this.#warn(workload, findWarning(pod, workload, answer, isOverdue));
@@ -194,24 +170,9 @@ export class PlayerPoller {
     return { afterMs: nextQueryDelayMs({ isAwaited, startingMs }, nowMs(), Math.random()) };
   }
 
-  #seemsReady(pod: Pod, workload: WorkloadOrGuard, { isRestarted }: Server): boolean {
-    if (passesReadinessProbe(pod, workload)) return true;
-    // Only servers without a proxy have answered, so the proxy explains this silence better than the version does.
-    const isProxyNew = this.#answersViaProxy.get(workload.metadata.uid) === false && findQueryProxy(pod, workload);
-    return !isRestarted && ((isProxyNew && isGameReady(pod, workload)) || this.#isDraining(pod));
-  }
-
-  /** A hook that has reached the game may fail its probe on purpose, to keep new players out. */
-  #isDraining(pod: Pod): boolean {
-    const mark = isReadyWithoutCount(pod) ? getMoveMark(pod) : undefined;
-    if (mark === undefined || isWaitMark(mark)) return mark?.afterHook === 'passed';
-    const run = this.#ports.stores.hookRuns.get({ namespace: pod.metadata.namespace, name: mark.hookRun });
-    return run?.status?.metricResults?.some(({ successful }) => successful) ?? false;
-  }
-
-  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, findings?: Findings): Promise<undefined> {
-    if (buildPlayerStatePatch(pod, state, this.#ports.nowMs(), findings) !== undefined)
-      await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { findings, signal }));
+  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, lastCount?: number): Promise<undefined> {
+    if (buildPlayerStatePatch(pod, state, this.#ports.nowMs()) !== undefined)
+      await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { lastCount, signal }));
   }
 
   #warn(workload: WorkloadOrGuard, warning: Warning | undefined): void {
@@ -224,19 +185,13 @@ export class PlayerPoller {
   }
 }
 
-/** The label `silent` does not show that the last answer was 0, and `starting` outlasts an answer whose write has failed. */
-function recallLastAnswer(
-  server: Server,
-  label: PlayerState | undefined,
-  startingAs: string | undefined,
-): MissedQuery['lastAnswer'] {
+/** A label outlasts an answer whose write has failed. */
+function recallLastAnswer(server: Server, pod: Pod, startingAs: string | undefined): MissedQuery['lastAnswer'] {
+  const label = playerStateOf(pod);
+  // A guard may first see a game in the middle of its start.
+  if (label === undefined && server.players === undefined && isGuarded(pod) && !isReady(pod)) return 'none';
   if (label === 'starting' && startingAs !== server.startedAs) return 'none';
-  return isOccupiedOrSilent(label) && server.players !== 0 ? 'mayHavePlayers' : 'empty';
-}
-
-function classifySilence(unansweredMs: number, isWatched: boolean, isReady: boolean): MissedQuery['silence'] {
-  if (isReady && unansweredMs >= STUCK_AFTER_MS) return 'readyWithoutCount';
-  return isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short';
+  return isOccupiedOrSilent(label) && server.players !== 0 && !wasEmpty(pod) ? 'mayHavePlayers' : 'empty';
 }
 
 type Warning = { reason: string; message: string };

@@ -8,7 +8,7 @@ import { isRestartingWithOpenGate, trustedReadyOf } from '../../pods/in-place/re
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
-import { isNeverOccupied, isUnanswered, mayHavePlayers, playerStateOf } from '../../pods/player-state.ts';
+import { isUnanswered, mayHavePlayers, playerStateOf } from '../../pods/player-state.ts';
 import {
   BROKEN_AFTER_MS,
   describeContainerFailure,
@@ -149,7 +149,7 @@ function buildPodView(
 
 function findUnanswered(pod: Pod, stage: InPlaceStage): PodView['unanswered'] {
   const state = playerStateOf(pod);
-  if (!isUnanswered(state) || isNeverOccupied(pod) || isRestartingWithOpenGate(pod, stage)) return undefined;
+  if (!isUnanswered(state) || isRestartingWithOpenGate(pod, stage)) return undefined;
   const isReady = podReadyOf(pod)?.status === 'True' && getReadinessGateState(pod) !== 'closed';
   return isReady && isActive(pod) ? state : undefined;
 }

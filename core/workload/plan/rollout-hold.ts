@@ -8,12 +8,11 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { isClaimedForMatch } from '../../claims/claim.ts';
 import { examinePod, FAILING_AFTER_MS, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
-import { isReadyWithoutCount } from '../../players/unseen.ts';
 import { findLastExit } from '../../pods/crash.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
-import { isNeverOccupied, isUnanswered, playerStateOf } from '../../pods/player-state.ts';
+import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { WorkloadLimits } from './limits.ts';
@@ -53,7 +52,7 @@ const MAX_START_MS = 300_000;
 function hasExitedInOrder(pod: Pod, status: ContainerStatus): boolean {
   const exit = findLastExit(pod, status);
   const lastedMs = parseTimestampMs(exit?.finishedAt) - parseTimestampMs(exit?.startedAt);
-  return exit?.exitCode === 0 && (lastedMs >= CALM_AFTER_MS || !isNeverOccupied(pod));
+  return exit?.exitCode === 0 && (lastedMs >= CALM_AFTER_MS || playerStateOf(pod) === 'occupied');
 }
 
 /** Returns 0 if no container has restarted after a crash. */
@@ -66,11 +65,7 @@ function getCalmAtMs(pod: Pod, statuses: readonly ContainerStatus[]): number {
 
 /** An update that does not restart the game is not to blame for an earlier silence. */
 export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
-  playerStateOf(pod) === 'silent' &&
-  playersSinceMs(pod) > 0 &&
-  playersSinceMs(pod) < changedAtMs(pod) &&
-  !isNeverOccupied(pod) &&
-  !isReadyWithoutCount(pod);
+  playerStateOf(pod) === 'silent' && playersSinceMs(pod) > 0 && playersSinceMs(pod) < changedAtMs(pod);
 
 function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {
   const { pod } = view;

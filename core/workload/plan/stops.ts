@@ -2,6 +2,7 @@
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { decideStop } from '../../game-stop/decide.ts';
+import { getProbeFailedAtMs } from '../../game-stop/failing-probe.ts';
 import { findStopHookType, getBypassTimeMs } from '../../game-stop/hook.ts';
 import { describePlayers } from '../../game-stop/last-check.ts';
 import { lastClaimOf } from '../../game-stop/outdated-run.ts';
@@ -258,11 +259,20 @@ function describeSkip({ mayHavePlayers }: PodView, run: HookRun): string | undef
 }
 
 /** When a hook or a wait that gets no answer may be bypassed. */
-export function getHookDeadlinesMs({ marked, hookRunsByPodUid, input }: PlanSnapshot): number[] {
+export function getHookDeadlinesMs(snapshot: PlanSnapshot): number[] {
+  const { marked, hookRunsByPodUid, input } = snapshot;
   const { maxWaitSeconds = Number.POSITIVE_INFINITY } = input.workload.spec.players ?? {};
   const bypasses = marked
     .filter(({ isBroken, unanswered }) => isBroken || unanswered)
     .flatMap(({ uid }) => hookRunsByPodUid.get(uid) ?? [])
     .flatMap((run) => [getBypassTimeMs(run), waitingSinceMsOf(run) + maxWaitSeconds * 1000]);
-  return [...bypasses, ...marked.flatMap(({ pod }) => getSilentForLongAtMs(pod) ?? [])];
+  const silences = marked.flatMap((view) => [getSilentForLongAtMs(view.pod), getHungAtMs(snapshot, view)]);
+  return [...bypasses, ...silences.filter((atMs) => atMs !== undefined)];
+}
+
+/** When the stop of a server that gives no count will go on by itself. */
+export function getHungAtMs(snapshot: PlanSnapshot, view: PodView): number | undefined {
+  const { pod, mark, isNodeReady } = view;
+  const run = mark && readRun(snapshot, view, mark);
+  return getProbeFailedAtMs({ pod, workload: snapshot.input.workload, isNodeReady, run });
 }

@@ -1,14 +1,11 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
-import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
-import { describeUnseen, HOW_TO_LET_GO, hasUnseenPlayers, isReadyWithoutCount } from '../../players/unseen.ts';
-import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
-import { isNeverOccupied, playerStateOf } from '../../pods/player-state.ts';
-import { revisionOf } from '../../pods/predicates.ts';
+import { describeUnseen, hasUnseenPlayers } from '../../players/unseen.ts';
+import { classifyContainers, isAnyRunning, startedAtMs } from '../../pods/game-containers.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
@@ -16,6 +13,7 @@ import type { Streak } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import { listRestarts } from './restarted-containers.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { getHungAtMs } from './stops.ts';
 import type { Blocker } from './types.ts';
 
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
@@ -50,36 +48,37 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
   });
 }
 
-/** A pod that has never answered is an ordinary unready one, until a move waits for it. */
 function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
   const { input, unavailable, outsideBuffer } = snapshot;
   const { workload, nowMs } = input;
   if (workload.spec.players === undefined) return [];
-  const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
-    isNodeReady &&
-    // It is about to be restarted, and must not make the fix look failed.
-    !(isNeverOccupied(pod) && revisionOf(pod) !== getWantedRevision(snapshot)) &&
-    (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
-    isAnyRunning(pod, classifyContainers(pod, workload)[playerStateOf(pod) === 'silent' ? 'possible' : 'likely']);
-  const silent = [...unavailable, ...outsideBuffer].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
-  const others = silent.length > 1 ? `. In all, ${describeUnseen(silent.map(({ name }) => name))}` : '';
-  return silent.map(({ pod, name }) => {
-    // An updated server can be labeled at its first missed query.
-    const earlyMs = revisionOf(pod) === input.stableRevision ? 0 : playersSinceMs(pod) + SILENT_AFTER_MS;
-    const dueAtMs = playerStateOf(pod) === 'silent' ? earlyMs : examinePod(pod).dueAtMs;
-    const message = `Pod ${name} does not answer the query of spec.players, ${describeSilence(pod, workload)}${others}`;
-    return dueAtMs <= nowMs ? { trouble: { reason: 'ServerSilent', message } } : { recheckAtMs: dueAtMs };
+  const silent = [...unavailable, ...outsideBuffer].flatMap((view) => {
+    const dueAtMs = getSilenceDueAtMs(snapshot, view);
+    return dueAtMs === undefined ? [] : { ...view, dueAtMs };
   });
+  const due = silent.filter(({ dueAtMs }) => dueAtMs <= nowMs);
+  if (due.length === 0) return silent.map(({ dueAtMs }) => ({ recheckAtMs: dueAtMs }));
+  const fix = due.every(({ pod }) => hasUnseenPlayers(pod, workload))
+    ? 'correct it, or set its maxWaitSeconds'
+    : 'if the game has stopped, name only the game in spec.players.containers';
+  const unseen = describeUnseen(workload.metadata.namespace, due.map(({ name }) => name).sort());
+  const message = `The query of spec.players gets no answer (${fix}), so ${unseen}`;
+  return [{ trouble: { reason: 'ServerSilent', message } }];
 }
 
-function describeSilence(pod: Pod, workload: GameWorkload): string {
-  if (isNeverOccupied(pod)) return 'and has had no player since its update. An abort, a rollback or a fix restarts it';
-  const kept = 'so it may have players and is kept';
-  if (!isAnyRunning(pod, classifyContainers(pod, workload).likely))
-    return `${kept}. If its game has stopped, name only the game in spec.players.containers`;
-  return isReadyWithoutCount(pod)
-    ? `${kept}. Its readiness probe has passed. To let it go, ${HOW_TO_LET_GO}`
-    : `${kept}. If its game hangs, delete the pod`;
+/** A pod that has never answered is an ordinary unready one, until a move waits for it. */
+function getSilenceDueAtMs(snapshot: PlanSnapshot, view: PodView): number | undefined {
+  const { workload, stableRevision } = snapshot.input;
+  const { pod, mark, revision, isNodeReady } = view;
+  const [state, isOld] = [playerStateOf(pod), revision !== getWantedRevision(snapshot)];
+  const isAwaited = mark !== undefined || (isOld && revision !== stableRevision);
+  if (!isNodeReady || !(state === 'silent' || (state === 'starting' && isAwaited))) return undefined;
+  const games = classifyContainers(pod, workload)[state === 'silent' ? 'possible' : 'likely'];
+  // A server that is about to be restarted must not make the fix look failed.
+  if (!isAnyRunning(pod, games) || (isOld && getHungAtMs(snapshot, view) !== undefined)) return undefined;
+  if (state === 'starting') return isOld ? startedAtMs(pod, games) + SILENT_AFTER_MS : examinePod(pod).dueAtMs;
+  // An updated server can be labeled at its first missed query.
+  return isOld || revision === stableRevision ? 0 : playersSinceMs(pod) + SILENT_AFTER_MS;
 }
 
 /** The pods that have yet to leave their revision, and whose players cannot be seen. */

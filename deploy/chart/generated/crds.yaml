@@ -13485,19 +13485,3 @@ spec:
                             minLength: 1
                             maxLength: 253
                             description: The HookRun of this wait.
-                answeredQuery:
-                  description: Shows that the query works. A later pod that never answers it does not hold up its fix.
-                  type: object
-                  required:
-                    - hash
-                    - since
-                  properties:
-                    hash:
-                      type: string
-                      maxLength: 64
-                      description: Identifies the query of `spec.players`.
-                    since:
-                      type: string
-                      maxLength: 64
-                      format: date-time
-                      description: Time at which a server first answered it.

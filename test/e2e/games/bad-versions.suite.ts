@@ -1,9 +1,12 @@
 /** Versions that run, and do not answer as they should. */
 import { expect, test } from 'vitest';
+import { getMoveMark } from '../../../core/pods/marks.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
+import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
 import { createDeveloper, type Games } from './fixture.ts';
 import { deploy, listPods, waitForPod } from './steps.ts';
 import { buildWorkload, DEPLOYMENT, echoServer, SET, WITH_FIELD } from './workloads.ts';
@@ -15,14 +18,21 @@ const settings = (SETTINGS: string) => ({
   data: { SETTINGS },
 });
 
+const readinessProbe = { exec: { command: ['players'] }, periodSeconds: 3, timeoutSeconds: 6 };
+
 const readAttention = async ({ get }: Commands, target: string) =>
-  findCondition((await get(target)).status?.conditions, 'NeedsAttention');
+  findCondition<Condition>((await get(target)).status?.conditions, 'NeedsAttention');
+
+const readCommand = (developer: Commands) =>
+  eventually('the status names a command', async () =>
+    /`holdfast (restart [^`]+)`/.exec((await readAttention(developer, DEPLOYMENT))?.message ?? '')?.[1]?.split(' '),
+  );
 
 const listServers = async (developer: Commands) =>
   (await listPods(developer)).map((pod) => `${revisionOf(pod)} ${playerStateOf(pod)}`);
 
 export function testBadVersions(games: Games): void {
-  test.concurrent('a setting that keeps the game from answering is undone by the abort', async (context) => {
+  test.concurrent('a setting that makes the game fail its probe is undone by the abort', async (context) => {
     const developer = await createDeveloper(games, context);
     await developer.apply(settings('sv_port 8303'));
     const canary = { progressDeadlineAbort: true, steps: [{ partition: 0 }, { pause: {} }] };
@@ -32,14 +42,14 @@ export function testBadVersions(games: Games): void {
         updateStrategy: { type: 'InplaceUpdate', canary },
         config: [{ configMap: 'game' }],
       },
-      container: { args: ['$(SETTINGS)'], envFrom: [{ configMapRef: { name: 'game' } }] },
+      container: { args: ['$(SETTINGS)'], envFrom: [{ configMapRef: { name: 'game' } }], readinessProbe },
     });
     await developer.apply(settings('sv_port 8330'));
     await context.expect.poll(() => readAttention(developer, SET)).toMatchObject({ reason: 'RolloutAborted' });
     await context.expect.poll(() => listServers(developer)).toEqual([`${revisionOf(pod)} empty`]);
   });
 
-  test.concurrent('a canary that freezes goes no further, and is rolled back', async (context) => {
+  test.concurrent('a canary that freezes goes no further, and without a probe is rolled back by the named command', async (context) => {
     const developer = await createDeveloper(games, context);
     const canary = { steps: [{ partition: 2 }, { pause: { duration: 20 } }] };
     const spec = { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, canary } };
@@ -55,7 +65,24 @@ export function testBadVersions(games: Games): void {
     const healthy = `${revisionOf(pod)} empty`;
     expect((await listServers(developer)).filter((each) => each === healthy)).toHaveLength(2);
     await developer.holdfast('rollback', DEPLOYMENT);
+    await developer.holdfast(...(await readCommand(developer)));
     await context.expect.poll(() => listServers(developer)).toEqual([healthy, healthy, healthy]);
+  });
+
+  test.concurrent('an abort keeps a version that has moved its count, until the named command', async (context) => {
+    const developer = await createDeveloper(games, context);
+    const canary = { steps: [{ partition: 0 }, { pause: {} }] };
+    const strategy = { spec: { updateStrategy: { type: 'RollingUpdate', canary } } };
+    const [old] = await deploy(developer, DEPLOYMENT, echoServer(), strategy);
+    await developer.apply(buildWorkload(DEPLOYMENT, [echoServer('online', { path: '/cgi-bin/players' }), strategy]));
+    const isCanary = (pod: Pod) => revisionOf(pod) !== revisionOf(old) && isReady(pod);
+    const pod = await eventually('the canary runs', async () => (await listPods(developer)).find(isCanary));
+    await developer.holdfast('abort', DEPLOYMENT);
+    const command = await readCommand(developer);
+    expect(command).toContain(pod.metadata.name);
+    await waitForPod(developer, pod, 'waits for its players', (each) => getMoveMark(each) !== undefined);
+    await developer.holdfast(...command);
+    await context.expect.poll(() => listServers(developer)).toEqual([`${revisionOf(old)} empty`]);
   });
 
   test.concurrent('a query that changes with the version reaches each, and is rolled back too', async (context) => {

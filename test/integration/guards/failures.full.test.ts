@@ -280,9 +280,9 @@ test('with StopPending, a server is asked only while a stop waits', async () => 
   await world.running('game:2');
 });
 
-test('a version that never answers does not block its fix, but one that falls silent is kept', async () => {
+test('a version that never answers is kept until the named command, and so is one that falls silent', async () => {
   const world = await createWorld('broken', { kind: 'StatefulSet', hasHook: true });
-  await world.untilStatus({ answeredQuery: { hash: expect.any(String) } });
+  await world.untilStatus({ players: 1 });
   // The next pod may get any address.
   const idle = node.servers.filter((each) => each.players === 0);
   for (const each of idle) each.isSilent = true;
@@ -294,6 +294,11 @@ test('a version that never answers does not block its fix, but one that falls si
   await world.untilStatus({ servers: [{ state: 'starting' }] });
   target.respond('/broken', () => ({ status: 500 }));
   await world.setImage('game:3');
+  const command = `holdfast restart --pod ${hung.metadata.name} -n ${hung.metadata.namespace} --force`;
+  await poll(world.verdict).toMatchObject({ message: expect.stringContaining(command) });
+  await world.untilStatus({ conditions: [{ type: 'Protected', status: 'True' }, { type: 'NeedsAttention' }] });
+  expect((await world.current())?.metadata.uid).toBe(hung.metadata.uid);
+  await cluster.holdfast(...command.split(' ').slice(1));
   const game = node.serverOf(await world.running('game:3'));
   for (const each of [...idle, game]) Object.assign(each, { isSilent: false, players: 0 });
 
@@ -301,7 +306,7 @@ test('a version that never answers does not block its fix, but one that falls si
   target.respond('/broken', () => ({ value: 0 }));
   game.isSilent = true;
   await world.setImage('game:4');
-  await poll(world.verdict).toMatchObject({ message: expect.stringContaining('may have players') });
+  await poll(world.verdict).toMatchObject({ message: expect.stringContaining('cannot be seen') });
   await world.untilWaiting('Update');
   game.isSilent = false;
   await world.running('game:4');

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { isReadyWithoutCount } from '../../../core/players/unseen.ts';
+import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
@@ -61,10 +61,10 @@ test('an abort keeps a canary that passes its probe and refuses the query, and s
   await cluster.setImage(target, 'game:2');
   await expect.poll(() => node.imagesOf('mesh')).toEqual(['game:2']);
   await node.serverOf(pod!).close();
-  await expect.poll(async () => isReadyWithoutCount(await node.read(pod!))).toBe(true);
-  const unseen = `the players of pod ${pod!.metadata.name} cannot be seen`;
+  await expect.poll(async () => isUnanswered(playerStateOf(await node.read(pod!)))).toBe(true);
+  const unseen = `the players of pod ${pod!.metadata.name} cannot be seen. To stop it anyway, run \`holdfast restart --pod ${pod!.metadata.name} -n ${pod!.metadata.namespace} --force\``;
   const { stderr } = await cluster.tryHoldfast('abort', target);
-  expect(stderr).toContain(`${unseen}. Such a server may have players, so it is kept`);
+  expect(stderr).toContain(unseen);
   await expect
     .poll(async () => findCondition((await cluster.get(target)).status.conditions, 'NeedsAttention'))
     .toMatchObject({ message: expect.stringContaining(unseen) });

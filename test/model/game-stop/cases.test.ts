@@ -160,13 +160,14 @@ it('the hook saves again if an outage has kept the wait from counting', async ()
   expect([script.saves, revisionOf(script.pod)]).toEqual([2, 'r2']);
 });
 
-it('a Pending pod that has never answered holds up no fix', async () => {
+it('a game that runs in a Pending pod is kept although it has never answered', async () => {
   const script = new Script({ strategy: 'RollingUpdate', ports: 'exporter' });
   script.world.faults.add('sidecarPull');
   await script.run();
+  script.setPlayers(1);
   script.holdfast.target = 'r3';
   await script.run();
-  expect(revisionOf(script.pod)).toBe('r3');
+  expect([script.cutOff, script.holdfast.plan?.trouble?.reason]).toEqual([0, 'ServerSilent']);
 });
 
 it('an empty game that hangs and then crashes beside its exporter holds up no fix', async () => {

@@ -26,14 +26,10 @@ export const excuses = new Excuses({
     "An update has restarted some of the pod's containers, and no player has been counted since.",
   ),
   relayLooksLikeGame: hooks('The game is the container with a port of `spec.hostPorts`'),
-  pending: stopping('The pod is Pending, and its game has not answered yet.'),
-  seemsToHang: stopping(
-    'restarts a server that has had no counted player since its update, and fell silent before its rollout finished.',
+  failsOwnProbe: stopping(
+    'Its own readiness or startup probe has failed for 30 seconds, it has given no count for as long, and its last answer, if any, had no player.',
   ),
   countNotStored: players('If that write fails, and the game gives no further answer, the player stays unknown.'),
-  proofNotStored: stopping(
-    'If a game first answers after its rollout, it keeps the annotation until a write to its pod succeeds.',
-  ),
   // Claims
   claimExpired: fleets('The claim is `claimSeconds` old, and then the pre-delete hook succeeds.'),
   evictedFromLostNode: admission('is on a node that is gone or not Ready, unless its game still reports players;'),
@@ -49,7 +45,6 @@ export const excuses = new Excuses({
   hookOutOfReach: hooks(
     "An eviction runs no hook for a game that has exited, and a fleet's cleanup none for one that is down.",
   ),
-  hookOfHungVersion: stopping('its hook is bypassed like that of a game that cannot start.'),
   hookOverdue: players(
     "The limit also ends a hook's own `players` metric, and a hook that gets no answer from a silent server.",
   ),
@@ -74,15 +69,11 @@ export const excuses = new Excuses({
   fullFleetKeepsGames: players('An update that would stop no game waits there until a server is empty.'),
   // The budget and the readiness gate
   budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
-  budgetOfHungVersion: stopping('The restart does not wait for room in `maxUnavailable`.'),
   gateDisabled: updates('`disableReadinessGate: true`, which patches pods while they stay in their Services.'),
   gateOfHotPatch: updates('It does not close the readiness gate.'),
   // Waits that need a person
   personDeletesExitedPod: on('workloads')(
     'Outside a fleet, a pod that keeps running after a container has exited for good needs attention: delete it.',
   ),
-  newLeaderKeepsSilentPod: stopping(
-    'A new leader cannot know when a silence began, so it keeps a server that it first finds silent after the rollout.',
-  ),
-  personDeletesSilentPod: players('Correct `spec.players` or the NetworkPolicy, or delete the pod if its game hangs.'),
+  personDeletesSilentPod: players('If its game hangs, run the command in that message.'),
 });

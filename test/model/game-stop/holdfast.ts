@@ -8,8 +8,7 @@ import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
-import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
@@ -68,8 +67,6 @@ export class Holdfast {
   /** The resourceVersion of the last write of a move to a pod. */
   #lastWrite = 0;
   #poller?: PlayerPoller;
-  /** The UIDs of the pods that the current leader has polled. */
-  readonly #polled = new Set<string | undefined>();
   readonly #world: World;
   readonly #ports;
   readonly connection: Connection;
@@ -80,8 +77,6 @@ export class Holdfast {
     this.#world = world;
     this.connection = new Connection(world);
     this.#protocol = new WriteProtocol(api, this.connection);
-    // As `PlayerPoller.lead` does.
-    this.connection.pods.store.onChange(({ object }) => this.#poller?.records.forgetOutdatedProof(object));
     this.revisions = buildRevisions(draw);
     this.workload = api.update(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
@@ -188,16 +183,11 @@ export class Holdfast {
   /** Labels and offers lag. */
   async #lead(node: Node): Promise<void> {
     const { api, random } = this.#world;
-    if (this.#poller === undefined) this.#polled.clear();
     const { client, stores } = this.#ports;
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
-    this.#world.isPolling = true;
     for (const pod of stores.pods.list())
-      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25)) {
-        this.#notePoll(pod);
+      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
         await this.#poller.reconcile(pod.metadata, signal).catch(retryLater);
-      }
-    this.#world.isPolling = false;
     for (const pod of stores.pods.list().filter(() => random.chance(0.7))) {
       const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
       const before = api.objects.get(pod.metadata.name);
@@ -205,14 +195,6 @@ export class Holdfast {
       const after = api.objects.get(pod.metadata.name);
       if (after !== before) this.onOffer(before as Pod, after as Pod);
     }
-  }
-
-  #notePoll(pod: Pod): void {
-    const { currentRevision, updateRevision } = this.workload.status ?? {};
-    const isOver = revisionOf(pod) === currentRevision || revisionOf(pod) !== updateRevision;
-    if (isOver && !this.#polled.has(pod.metadata.uid) && !isUnanswered(playerStateOf(pod)))
-      this.#world.serverOf(pod).mayCountAsProven = true;
-    this.#polled.add(pod.metadata.uid);
   }
 
   async #applyWave(isOutage: boolean): Promise<void> {

@@ -9,7 +9,6 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { excuses } from './excuses.ts';
 import { BATCH_SIZE } from './manifests.ts';
-import { seemsToHang } from './promises.ts';
 import { isUp, type World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
@@ -101,7 +100,6 @@ export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, 
   if (api.pods.filter(seemsInService).length >= needed) return false;
   return !excuses.apply({
     budgetOfFleet: draw.kind === 'fleet',
-    budgetOfHungVersion: seemsToHang(world, before) && isUnanswered(playerStateOf(before)),
     changeNotInCache: countWithStale(world, api.pods.filter(seemsInService)) >= needed,
   });
 }

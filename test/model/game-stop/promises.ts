@@ -34,7 +34,11 @@ function isOverdue(world: World, pod: Pod): boolean {
 
 const isFleetCleanup = ({ draw }: World, { cause }: Stop) => cause === 'scaleIn' && draw.kind === 'fleet';
 
-export const seemsToHang = (world: World, pod: Pod) => world.serverOf(pod).isUnproven && !world.showsLife(pod);
+/** The user's probe says that nobody can play. */
+export function failsOwnProbe(world: World, pod: Pod): boolean {
+  const { probeFailsSinceMs = Number.POSITIVE_INFINITY, answeredAtMs = 0 } = world.serverOf(pod);
+  return Math.max(probeFailsSinceMs, answeredAtMs) + 30_000 <= world.api.nowMs;
+}
 
 const hasExitedForGood = (world: World, pod: Pod) =>
   looksDown(world, pod) && pod.status?.containerStatuses?.some(({ state }) => state?.terminated);
@@ -61,9 +65,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   const isExplained = excuses.apply({
     halfRestarted: isPatchPending(pod, world.api.nowMs),
     relayLooksLikeGame: looksDown(world, pod),
-    pending: isUnheardOf(pod),
-    seemsToHang: seemsToHang(world, pod),
-    proofNotStored: world.serverOf(pod).isProofUnstored,
+    failsOwnProbe: failsOwnProbe(world, pod),
   });
   return isExplained ? undefined : 'silence was taken for empty';
 }
@@ -124,9 +126,8 @@ function mayBypassHook(world: World, stop: Stop): boolean {
   return excuses.apply({
     hookOfGameThatIsDown: looksDown(world, pod) && hasHookErred,
     hookOutlastsFix: looksDown(world, pod) && isFix && (hasHookFailed || isSlow),
-    hookOfHungVersion: seemsToHang(world, pod) && isSilent && (hasHookErred || (isFix && isSlow)),
+    failsOwnProbe: failsOwnProbe(world, pod) && isSilent && (hasHookErred || (isFix && isSlow)),
     countNotStored: server.isCountUnstored && isSilent,
-    proofNotStored: server.isProofUnstored && isSilent,
     hookOverdue: isOverdue(world, pod) && isSilent && hasHookErred,
     hookAfterShutdown: hasShutDown && hasHookErred,
     hookOfFailedPod:

@@ -1,8 +1,6 @@
 /** The excuses that random runs hardly ever need. Each script shows that the product does what its excuse allows. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { isClaimedForPlayers } from '../../../core/claims/claim.ts';
-import { isWrite } from '../../support/fixtures/fake-client.ts';
-import { LOST } from './connection.ts';
 import { excuses } from './excuses.ts';
 import { findBrokenPromises } from './promises.ts';
 import { Script } from './script.ts';
@@ -34,31 +32,6 @@ it('an update proceeds although its hook fails, if the relay with the only host 
   script.holdfast.target = 'r4';
   await script.run();
   expect(findings).toEqual(['hookOutlastsFix']);
-});
-
-it('a game whose first answer after its rollout could not be stored is taken to hang once it is silent', async () => {
-  const script = new Script({});
-  const { world, holdfast } = script;
-  await script.run();
-  holdfast.target = 'r2';
-  await script.run(() => script.revisions[0] === 'r2');
-  world.faults.add('silence');
-  await script.run(() => isUp(script.pod, 'game') && isUp(script.pod, 'side'));
-  world.stable = 'r2';
-  holdfast.connection.client.send = async (request, handle) => {
-    if (world.faults.has('lostWrites') && isWrite(request)) throw LOST;
-    return handle();
-  };
-  world.faults.clear();
-  world.faults.add('lostWrites');
-  await script.run(() => !world.serverOf(script.pod).isUnproven);
-  world.faults.clear();
-  world.faults.add('silence');
-  script.setPlayers(1);
-  const findings = judgeRestarts(script);
-  holdfast.target = 'r1';
-  await script.run();
-  expect([script.cutOff, findings]).toEqual([1, ['proofNotStored']]);
 });
 
 it('in a full fleet, an update that would stop no game outwaits maxWaitSeconds until a server is empty', async () => {

@@ -97,7 +97,7 @@ export class Run {
   #helpWith(pod: Pod): void {
     const { world } = this;
     const holdfast = this.#holdfast;
-    const { isFrozen, isRefusing, hasShutDown, isUnproven, mayCountAsProven } = world.serverOf(pod);
+    const { isFrozen, isRefusing, hasShutDown } = world.serverOf(pod);
     const hasExited = findExitedContainers(pod).length > 0;
     const isMute = (isFrozen || isRefusing || (hasExited && isUnanswered(playerStateOf(pod)))) && !hasShutDown;
     const isWanted = revisionOf(pod) === holdfast.wanted;
@@ -117,7 +117,6 @@ export class Run {
       pod.spec.containers.some(({ name }) => !isUp(pod, name));
     const isDeleted = excuses.apply({
       personDeletesExitedPod: hasExited && world.draw.kind !== 'fleet',
-      newLeaderKeepsSilentPod: isMute && !isWanted && isUnproven && mayCountAsProven && !world.draw.maxWait,
       personDeletesSilentPod:
         isMute &&
         ((isWanted && hasExited) ||
@@ -152,8 +151,10 @@ export class Run {
   }
 
   #goesByItself(pod: Pod): boolean {
-    const { isUnproven, hadMatch, hasShownLife, mayCountAsProven } = this.world.serverOf(pod);
-    return (isUnproven && !hadMatch && !hasShownLife && !mayCountAsProven) || this.world.draw.maxWait;
+    const { draw } = this.world;
+    const { isFrozen, hadMatch, hadPlayers, hooks } = this.world.serverOf(pod);
+    const mayBeDrained = hooks.size > 0 && [...hooks.values()].some((state) => state !== 'started');
+    return (draw.probe === 'deep' && isFrozen === true && !hadMatch && !hadPlayers && !mayBeDrained) || draw.maxWait;
   }
 
   async #step(): Promise<void> {

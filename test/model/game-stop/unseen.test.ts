@@ -23,32 +23,27 @@ async function abort(script: Script): Promise<void> {
 }
 
 describe('an abort of a version that refuses the query', () => {
-  it.each<Partial<Draw>>([
+  const KINDS: Partial<Draw>[] = [
     {},
     { preUpdate: 'timed' },
     { strategy: 'RollingUpdate' },
     { kind: 'GameStatefulSet' },
     { kind: 'fleet' },
-  ])('keeps a server that passes its readiness probe, and names it (%j)', async (features) => {
-    const script = await reachRefusal(features);
-    const { name } = script.pod.metadata;
-    await abort(script);
-    const { trouble, unseenServers } = script.holdfast.plan!;
-    expect([script.cutOff, unseenServers, trouble?.reason]).toEqual([0, [name], 'ServerSilent']);
-    expect(trouble?.message).toContain('set its maxWaitSeconds, or delete the pod');
-  });
-
-  it('keeps it if only the last check finds that evidence', async () => {
-    const script = await reachRefusal({});
-    const { world, pod } = script;
-    const annotations = { 'holdfast.dev/unplayed': 'true' };
-    world.api.update(pod, { metadata: { annotations } });
-    // No poll happens.
-    const { chance } = world.random;
-    world.random.chance = (probability) => probability !== 0.8 && chance.call(world.random, probability);
-    await abort(script);
-    expect([script.cutOff, script.revisions]).toEqual([0, ['r2']]);
-  });
+  ];
+  it.each(KINDS.flatMap((each): Partial<Draw>[] => [each, { ...each, probe: 'none' }]))(
+    'keeps the server, and names the command at once (%j)',
+    async (features) => {
+      const script = await reachRefusal(features);
+      const { name } = script.pod.metadata;
+      script.holdfast.isAborted = true;
+      await script.holdfast.step();
+      const { trouble, unseenServers } = script.holdfast.plan!;
+      expect([unseenServers, trouble?.reason]).toEqual([[name], 'ServerSilent']);
+      expect(trouble?.message).toContain(`\`holdfast restart --pod ${name} -n default --force\``);
+      await script.run();
+      expect(script.cutOff).toBe(0);
+    },
+  );
 
   it('refuses its eviction', async () => {
     const script = await reachRefusal({});
@@ -90,31 +85,32 @@ describe('an abort of a version that refuses the query', () => {
     expect(script.revisions).toEqual(['r1']);
   });
 
-  it('stops a server without a probe, with a Warning', async () => {
-    const script = await reachRefusal({ probe: 'none' });
+  it('keeps it through a map change that fails its probe for 20 seconds', async () => {
+    const script = await reachRefusal({ probe: 'deep' });
     await abort(script);
-    expect([script.revisions, script.holdfast.warnings]).toEqual([
-      ['r1'],
-      [expect.stringMatching(/^StoppedWithoutCount/)],
-    ]);
+    const server = script.world.serverOf(script.pod);
+    const untilMs = script.world.api.nowMs + 20_000;
+    server.isFrozen = true;
+    await script.run(() => script.world.api.nowMs >= untilMs);
+    server.isFrozen = false;
+    await script.run();
+    expect([script.cutOff, script.revisions]).toEqual([0, ['r2']]);
   });
 });
 
-it.each(['shallow', 'deep'] as const)(
-  'an abort of a version that hangs ends by itself, with a %s probe',
-  async (probe) => {
-    const script = new Script({ probe });
-    await script.run();
-    script.world.faults.add('versionMute');
-    script.holdfast.target = 'r2';
-    await script.run();
-    await abort(script);
-    expect([script.revisions, script.holdfast.warnings]).toEqual([
-      ['r1'],
-      [expect.stringMatching(/^StoppedWithoutCount/)],
-    ]);
-  },
-);
+it.each([
+  ['none', 'r2', []],
+  ['shallow', 'r2', []],
+  ['deep', 'r1', [expect.stringMatching(/^StoppedWithoutCount/)]],
+] as const)('an abort of a version that hangs, with the probe %s, ends at %s', async (probe, revision, warnings) => {
+  const script = new Script({ probe });
+  await script.run();
+  script.world.faults.add('versionMute');
+  script.holdfast.target = 'r2';
+  await script.run();
+  await abort(script);
+  expect([script.revisions, script.holdfast.warnings]).toEqual([[revision], warnings]);
+});
 
 it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
   'a version that is ready without a count goes no further, and gives way to a fix at maxWaitSeconds (%j)',
@@ -133,40 +129,6 @@ it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
   },
 );
 
-it('a server that has answered after its rollout is kept, although its label was not written', async () => {
-  const script = new Script({});
-  const { world, holdfast } = script;
-  await script.run();
-  holdfast.target = 'r2';
-  await script.run();
-  await script.run();
-  world.api.update(script.pod, { metadata: { labels: { 'holdfast.dev/players': 'starting' } } });
-  world.faults.add('silence');
-  await script.run();
-  holdfast.target = 'r1';
-  await script.run();
-  expect(script.revisions).toEqual(['r2']);
-});
-
-it('a new leader keeps a server of an earlier rollout that falls silent', async () => {
-  const script = new Script({});
-  const { world, holdfast } = script;
-  await script.run();
-  holdfast.target = 'r2';
-  await script.run();
-  Object.assign(holdfast, { target: 'r4', partition: 1 });
-  world.stable = 'r3';
-  await script.run();
-  world.faults.add('controllerOutage');
-  await script.run();
-  world.faults.clear();
-  world.faults.add('silence');
-  await script.run();
-  holdfast.partition = 0;
-  await script.run();
-  expect(script.revisions).toEqual(['r2']);
-});
-
 it('a pod needs attention if its new labels wait for a restart that does not end', async () => {
   const script = new Script({ strategy: 'HotPatchUpdate', probe: 'deep' });
   await script.run();
@@ -182,7 +144,7 @@ it('a pod needs attention if its new labels wait for a restart that does not end
 });
 
 it('a game that first answers its last check gets its hook after all', async () => {
-  const script = new Script({ preUpdate: 'timed' });
+  const script = new Script({ preUpdate: 'timed', probe: 'deep' });
   const { world, holdfast } = script;
   await script.run();
   world.faults.add('versionMute');

@@ -34,9 +34,9 @@ async function reachCanary(features: Partial<Draw>): Promise<Script> {
 
 describe('a bad version', () => {
   it.each<Partial<Draw>>([{}, { preUpdate: 'timed' }, { kind: 'GameStatefulSet' }, { kind: 'fleet' }])(
-    'that never answers is undone by an abort (%j)',
+    'that never answers and fails its probe is undone by an abort (%j)',
     async (features) => {
-      const script = await start(features, 1);
+      const script = await start({ probe: 'deep', ...features }, 1);
       script.world.faults.add('versionMute');
       script.holdfast.target = 'r2';
       await script.run();
@@ -48,7 +48,7 @@ describe('a bad version', () => {
   );
 
   it('in a ConfigMap is undone by an abort, which takes several patches', async () => {
-    const script = await start({ config: 'restart' }, 1);
+    const script = await start({ config: 'restart', probe: 'deep' }, 1);
     script.world.faults.add('versionMute');
     script.holdfast.target = 'r5';
     await script.run();
@@ -58,7 +58,7 @@ describe('a bad version', () => {
   });
 
   it('is undone too if its first patch reached a game that was down, and restarted nothing', async () => {
-    const script = await start({ config: 'restart', sidecar: 'none', gate: 'disabled' }, 1);
+    const script = await start({ config: 'restart', sidecar: 'none', gate: 'disabled', probe: 'deep' }, 1);
     const { world, holdfast } = script;
     world.faults.add('gameCrash');
     await script.run();
@@ -73,7 +73,7 @@ describe('a bad version', () => {
   });
 
   it.each(['r1', 'r6'])('that freezes as its canary step ends goes no further, and gives way to %s', async (next) => {
-    const script = await reachCanary({ strategy: 'RollingUpdate' });
+    const script = await reachCanary({ strategy: 'RollingUpdate', probe: 'deep' });
     freeze(script, 'r2');
     script.holdfast.partition = 0;
     await script.run();
@@ -84,49 +84,43 @@ describe('a bad version', () => {
     expect(script.revisions).toEqual([next, next, next]);
   });
 
-  it('that has had a player stays protected', async () => {
-    const script = await (await reachCanary({})).occupyAll();
-    for (const pod of script.pods) script.setPlayers(0, pod);
-    await script.run();
-    freeze(script, 'r2');
-    Object.assign(script.holdfast, { target: 'r1', partition: 0 });
-    await script.run();
-    expect([script.revisions, script.holdfast.plan?.trouble?.reason]).toEqual([['r1', 'r1', 'r2'], 'ServerSilent']);
-  });
+  it.each([
+    [0, 'r1', undefined],
+    [1, 'r2', 'ServerSilent'],
+  ])(
+    'that fails its probe after a count of %i ends at %s, also under a new leader',
+    async (count, revision, reason) => {
+      const script = await (await reachCanary({ probe: 'deep' })).occupyAll();
+      for (const pod of script.pods) script.setPlayers(count, pod);
+      await script.run();
+      freeze(script, 'r2');
+      await script.run();
+      script.world.faults.add('controllerOutage');
+      await script.run();
+      script.world.faults.clear();
+      Object.assign(script.holdfast, { target: 'r1', partition: 0 });
+      await script.run();
+      expect([script.revisions, script.holdfast.plan?.trouble?.reason]).toEqual([['r1', 'r1', revision], reason]);
+    },
+  );
 
   it.each([
-    ['before', 'r1'],
-    ['after', 'r2'],
-  ])('that freezes %s its rollout has finished ends at %s after a rollback', async (when, revision) => {
-    const script = await start({}, 1);
-    Object.assign(script.holdfast, { target: 'r2' });
-    await script.run(() => script.world.stable === 'r2');
-    if (when === 'after') await script.run();
-    freeze(script, 'r2');
-    await script.run();
-    script.holdfast.target = 'r1';
-    await script.run();
-    expect(script.revisions).toEqual([revision]);
-  });
-
-  it('that freezes under new labels gives way to a fix, although the labels have been reverted', async () => {
-    // Without a sidecar, r3 changes no container.
-    const script = await start({ sidecar: 'none' }, 1);
-    const { world, holdfast } = script;
-    holdfast.target = 'r3';
-    await script.run(() => script.revisions.includes('r3'));
-    freeze(script, 'r3');
-    await script.run(() => world.stable === 'r3');
-    const missesFromMs = world.api.nowMs;
-    await script.run(() => world.api.nowMs >= missesFromMs + 20_000);
-    expect(playerStateOf(script.pod)).toBe('empty');
-    holdfast.target = 'r1';
-    await script.run();
-    expect([script.revisions, playerStateOf(script.pod)]).toEqual([['r1'], 'silent']);
-    holdfast.target = 'r2';
-    await script.run();
-    expect(script.revisions).toEqual(['r2']);
-  });
+    ['deep', 'r1'],
+    ['shallow', 'r2'],
+    ['none', 'r2'],
+  ] as const)(
+    'that freezes after its rollout, with the probe %s, ends at %s after a rollback',
+    async (probe, revision) => {
+      const script = await start({ probe }, 1);
+      script.holdfast.target = 'r2';
+      await script.run();
+      freeze(script, 'r2');
+      await script.run();
+      script.holdfast.target = 'r1';
+      await script.run();
+      expect(script.revisions).toEqual([revision]);
+    },
+  );
 
   it('that never answers holds a fleet with a match after two minutes', async () => {
     const script = await start({ kind: 'fleet', strategy: 'RollingUpdate' }, 3, {});

@@ -2,18 +2,17 @@
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
-import { imagePatchOf, inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
-import { isNeverOccupied, playerStateOf } from '../../../core/pods/player-state.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
-import { inject, PROXY, withoutProxy } from '../injector.ts';
+import { inject, PROXY } from '../injector.ts';
 import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
-import { pathOf, QUERY_PORT, rolesOf } from './manifests.ts';
+import { pathOf, QUERY_PORT } from './manifests.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -29,8 +28,6 @@ export interface Server {
   attempts: Map<string, { hasErred: boolean; hasFailed: boolean; createdAtMs: number }>;
   /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
   isHookSettled?: boolean;
-  /** A new leader has first seen it after its rollout, and before its silence was labeled. */
-  mayCountAsProven?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
@@ -40,8 +37,11 @@ export interface Server {
   isFrozen?: boolean;
   /** The game's process serves its players and its hooks, and refuses each query. */
   isRefusing?: boolean;
-  /** See `showsLife`. */
-  hasShownLife?: boolean;
+  /** Since when the kubelet has found the running game unready. */
+  probeFailsSinceMs?: number;
+  /** When its current process last gave a count, and whether that had a player. */
+  answeredAtMs?: number;
+  hadPlayers?: boolean;
   hasShutDown?: boolean;
   /** After Shutdown, the game answers neither a query nor a hook. */
   awaitsSigterm?: boolean;
@@ -49,12 +49,8 @@ export interface Server {
   countedAtMs?: number;
   /** That query met a lagging cache or lost writes, and the label has not shown a player since. */
   isCountUnstored?: boolean;
-  /** The same for its first answer, which came after its rollout. */
-  isProofUnstored?: boolean;
   /** It has not answered since its pod was created, or an update restarted its game. */
   isUnheard: boolean;
-  /** Since its update it has had no counted player, and has not answered a poll after its rollout's end. */
-  isUnproven: boolean;
   /** How far the user's hooks have come, by what has started the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
   /** The containers that an update has stopped, until they have run for minReadySeconds. */
@@ -95,7 +91,6 @@ export class World {
   /** Players come and go at random. */
   isOpen = false;
   stable = 'r1';
-  isPolling = false;
   /** The pods that others have changed or deleted, without the current plan showing it. */
   staleInPlan: string[] = [];
   /** A Service or a PodDisruptionBudget selects the pods. */
@@ -130,7 +125,7 @@ export class World {
   serverOf(pod: Pod): Server {
     const { uid } = pod.metadata;
     if (!this.#servers.has(uid)) {
-      const chances = { isUnlucky: this.random.chance(0.7), isUnproven: revisionOf(pod) !== this.stable };
+      const chances = { isUnlucky: this.random.chance(0.7) };
       this.#servers.set(uid, {
         players: [],
         matches: new Map(),
@@ -160,10 +155,7 @@ export class World {
     if (server.lastCheck === 'silent')
       return this.#refuses(pod) ? { problem: 'the connection is refused' } : { problem: 'no reply', isTimeout: true };
     const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
-    server.isProofUnstored ||= server.isUnproven && isDisturbed && playerStateOf(pod) === 'starting';
-    server.isUnheard = false;
-    const isSettled = revisionOf(pod) === this.stable && inPlaceStageOf(pod, this.api.nowMs).stage === 'none';
-    if (server.lastCheck > 0 || (this.isPolling && isSettled)) server.isUnproven = false;
+    Object.assign(server, { isUnheard: false, answeredAtMs: this.api.nowMs, hadPlayers: server.lastCheck > 0 });
     if (server.lastCheck > 0) {
       server.countedAtMs = this.api.nowMs;
       server.isCountUnstored = isDisturbed && playerStateOf(pod) !== 'occupied';
@@ -178,7 +170,6 @@ export class World {
     if (after === undefined) return;
     const server = this.serverOf(before);
     if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
-    if (playerStateOf(after) !== 'starting' || !isNeverOccupied(after)) server.isProofUnstored = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
@@ -187,14 +178,6 @@ export class World {
     const [was, is] = [before, after].map(({ metadata }) => metadata.annotations?.['inplace-update-state']);
     if (!isRestarted && revisionOf(after) === revisionOf(before) && was === is) return;
     server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
-    // The manual promises it only for an update that has found the server empty, or has restarted its game.
-    const isEmpty = !server.players.some(({ isCounted }) => isCounted);
-    const restarts = ({ name, image }: Container, index: number) =>
-      needed.includes(name) &&
-      (image !== before.spec.containers[index]?.image || imagePatchOf(after)?.pending?.includes(name));
-    const isKnown =
-      playerStateOf(after) === 'empty' || (playerStateOf(after) === 'starting' && after.spec.containers.some(restarts));
-    if (revisionOf(after) !== this.stable) server.isUnproven ||= isEmpty && isKnown;
   }
 
   listens(pod: Pod): boolean {
@@ -203,19 +186,6 @@ export class World {
 
   answers(pod: Pod): boolean {
     return this.listens(pod) && !this.serverOf(pod).isRefusing && !this.has('silence', pod);
-  }
-
-  /** Whether anybody can tell that the game works without answering. From outside, a relay with the only host port looks like the game. */
-  showsLife(pod: Pod): boolean {
-    const { status } = pod;
-    const reported = status?.containerStatuses?.find(({ name }) => name === rolesOf(this.draw).queried);
-    if (!this.#refuses(pod) && reported?.state?.running) return false;
-    const game = this.draw.players === 'named' ? 'game' : rolesOf(this.draw).exposed;
-    const running = withoutProxy(status?.containerStatuses).filter(({ state }) => state?.running);
-    const isGame = ({ name }: ContainerStatus) =>
-      name === game ||
-      (this.draw.ports === 'internal' && this.draw.sidecar === 'first' && this.draw.players !== 'named');
-    return this.draw.probe !== 'none' && running.some(isGame) && running.filter(isGame).every(({ ready }) => ready);
   }
 
   #refuses(pod: Pod): boolean {
@@ -233,10 +203,7 @@ export class World {
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8) && !this.isPulling(pod)) this.#sync(pod);
     }
-    for (const pod of this.api.pods) {
-      this.#freeze(pod);
-      this.serverOf(pod).hasShownLife ||= this.showsLife(pod);
-    }
+    for (const pod of this.api.pods) this.#freeze(pod);
   }
 
   #freeze(pod: Pod): void {
@@ -273,9 +240,15 @@ export class World {
       conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
     const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
+    const areReady = containerStatuses.every((each) => each.ready) ? 'True' : 'False';
+    if (areReady !== conditionOf(pod, 'ContainersReady')?.status)
+      next = withCondition(next, conditionAt('ContainersReady', areReady, this.api.nowMs));
     if (!isUp(next, 'game')) Object.assign(this.serverOf(pod), { players: [], matches: new Map() });
     if (actualStatusOf(next, 'game')?.containerID !== actualStatusOf(pod, 'game')?.containerID)
-      Object.assign(this.serverOf(pod), { isFrozen: false, isRefusing: false, hasShownLife: false });
+      Object.assign(this.serverOf(pod), { isFrozen: false, isRefusing: false, hadPlayers: false });
+    const server = this.serverOf(pod);
+    const isFailing = this.draw.probe !== 'none' && isUp(next, 'game') && !actualStatusOf(next, 'game')?.ready;
+    server.probeFailsSinceMs = isFailing ? (server.probeFailsSinceMs ?? this.api.nowMs) : undefined;
     if (JSON.stringify(next.status) === JSON.stringify(pod.status)) return;
     if (this.#isLate(pod))
       this.api.objects.set(pod.metadata.name, { ...pod, unreported: containerStatuses } as NodePod);

@@ -1,4 +1,5 @@
 /** A version answers and then freezes, while somebody plays on another server whose sidecar keeps crashing. */
+import { readAttention } from '../../../core/outcome/attention.ts';
 import { containerStatusOf } from '../../../core/pods/containers.ts';
 import { type PlayerState, playerStateOf } from '../../../core/pods/player-state.ts';
 import { isReady, keepsFailingToStart } from '../../../core/pods/predicates.ts';
@@ -8,7 +9,7 @@ import { sampleDuring, waitFor } from '../../devstack/wait.ts';
 import { checkVersion } from '../clients/client.ts';
 import { buildRace, RACE, SIDECAR_CRASH_FILE } from '../manifests.ts';
 import type { World } from '../world.ts';
-import type { RehearsalEvent } from './event.ts';
+import type { EventContext, RehearsalEvent } from './event.ts';
 
 const TARGET = `gamedeployment/${RACE}`;
 const FROZEN_IMAGE = ddnetImage('frozen').name;
@@ -21,12 +22,15 @@ export const frozenVersion: RehearsalEvent = {
   summary: 'a version freezes beside an occupied server with a broken sidecar, and is aborted',
   async run(context) {
     const { developer, applications } = context;
-    await developer.apply(buildRace(applications.ddnet.version));
-    try {
-      await developer.holdfast('status', TARGET, '--timeout=3m');
-      await whilePlayingWithBrokenSidecar(context, () => shipFrozenVersion(context));
-    } finally {
-      await developer.kubectl('delete', TARGET, '--cascade=foreground');
+    for (const hasProbe of [true, false]) {
+      context.log(`the game has ${hasProbe ? 'a' : 'no'} readiness probe`);
+      await developer.apply(buildRace(applications.ddnet.version, hasProbe));
+      try {
+        await developer.holdfast('status', TARGET, '--timeout=3m');
+        await whilePlayingWithBrokenSidecar(context, () => shipFrozenVersion(context, hasProbe));
+      } finally {
+        await developer.kubectl('delete', TARGET, '--cascade=foreground', '--timeout=3m');
+      }
     }
   },
 };
@@ -68,37 +72,52 @@ async function whilePlayingWithBrokenSidecar(world: World, action: () => Promise
 }
 
 /** @throws Error if the version reaches any server but the canary. */
-async function shipFrozenVersion(world: World): Promise<void> {
+async function shipFrozenVersion(world: EventContext, hasProbe: boolean): Promise<void> {
   const listUpdated = async (): Promise<string[]> =>
     (await listPods(world))
       .filter(({ spec }) => spec.containers[0]?.image === FROZEN_IMAGE)
       .map(({ metadata }) => metadata.name);
-  await world.developer.apply(buildRace('frozen'));
-  const updated = new Set((await sampleDuring(followCanary(world), POLL.intervalMs, listUpdated)).flat());
+  await world.developer.apply(buildRace('frozen', hasProbe));
+  const updated = new Set((await sampleDuring(followCanary(world, hasProbe), POLL.intervalMs, listUpdated)).flat());
   if (updated.size !== 1) throw new Error(`the frozen version has reached ${[...updated].join(', ')}`);
 }
 
-/** Only watches, because the abort and the restart must need no command. */
-async function followCanary(world: World): Promise<void> {
+/** With a probe it only watches, because the abort and the restart must need no command. */
+async function followCanary(world: EventContext, hasProbe: boolean): Promise<void> {
   const { applications, ddnetPlayers, log } = world;
   const stable = applications.ddnet.version;
   const canary = await waitForPod(world, 'an answer of the canary', (pod) => runs(pod, FROZEN_IMAGE, 'empty'));
-  const waitForCanary = (what: string, image: string, state: PlayerState): Promise<Pod> =>
-    waitForPod(world, what, (pod) => isSamePod(pod, canary) && runs(pod, image, state));
   log(`the canary ${canary.metadata.name} answers`);
-  await waitForCanary('the freeze of the canary', FROZEN_IMAGE, 'silent');
+  await waitForPod(
+    world,
+    'the freeze of the canary',
+    (pod) => isSamePod(pod, canary) && runs(pod, FROZEN_IMAGE, 'silent'),
+  );
   log('the canary is silent');
   await waitForAbortAtDeadline(world);
-  const restored = await waitForCanary(
+  const others = (await listPods(world)).filter((pod) => !isSamePod(pod, canary));
+  if (!hasProbe) await runNamedCommand(world, canary);
+  const restored = await waitForPod(
+    world,
     'the return of the canary to the stable version',
-    ddnetImage(stable).name,
-    'empty',
+    (pod) => !others.some((other) => isSamePod(pod, other)) && runs(pod, ddnetImage(stable).name, 'empty'),
   );
   const visitor = await ddnetPlayers.connect(restored);
   await visitor.leave();
   const problem = checkVersion(visitor.version, stable);
   if (problem !== undefined) throw new Error(`on the restored canary, ${problem}`);
   log('the canary serves the stable version again');
+}
+
+/** @throws Error unless the status names a command for the canary alone. */
+async function runNamedCommand({ developer, log, recordHelp }: EventContext, canary: Pod): Promise<void> {
+  const { message = '' } = readAttention((await developer.get(TARGET)).status?.conditions) ?? {};
+  const args = /`holdfast (restart [^`]+)`/.exec(message)?.[1]?.split(' ') ?? [];
+  const named = args.filter((_, index) => args[index - 1] === '--pod');
+  if (named.join() !== canary.metadata.name) throw new Error(`the status names no command for the canary: ${message}`);
+  log(`holdfast ${args.join(' ')}`);
+  recordHelp('stop a frozen server');
+  await developer.holdfast(...args);
 }
 
 async function waitForAbortAtDeadline({ observer, log }: World): Promise<void> {

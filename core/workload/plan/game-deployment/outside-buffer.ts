@@ -20,7 +20,7 @@ import { resolveReplicas } from '../../../kinds.ts';
 import { findExitedContainers, hasGameExited } from '../../../pods/game-containers.ts';
 import { inPlaceStageOf } from '../../../pods/in-place/state.ts';
 import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
-import { isNeverOccupied, playerStateOf } from '../../../pods/player-state.ts';
+import { playerStateOf, wasEmpty } from '../../../pods/player-state.ts';
 import { isActive, isScheduled, isTerminal, revisionOf } from '../../../pods/predicates.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
@@ -105,10 +105,10 @@ const LOST_TAINTS = ['not-ready', 'unreachable'].map((name) => ({
   effect: 'NoSchedule',
 }));
 
-/** One that its own rollout has silenced keeps its place, so that an abort or a fix updates it. */
-const isKeptSilent = (pod: Pod, { stableRevision, nowMs }: PlanInput): boolean =>
+/** One that its own rollout has silenced keeps its place, or each replacement would get that version too. */
+const isKeptSilent = (pod: Pod, { stableRevision, updateRevision, nowMs }: PlanInput): boolean =>
   playerStateOf(pod) === 'silent' &&
-  (!isNeverOccupied(pod) || revisionOf(pod) === stableRevision) &&
+  !(wasEmpty(pod) && revisionOf(pod) === updateRevision && updateRevision !== stableRevision) &&
   inPlaceStageOf(pod, nowMs).stage === 'none';
 
 const isVoidReservation = (pod: Pod, { workload }: PlanInput): boolean =>

@@ -40,8 +40,12 @@ function blocksScaleIn(snapshot: StatefulSetSnapshot): (slot: Slot) => boolean {
 }
 
 /** Finds the lowest slot without a pod in service. OrderedReady creates no pod above it. */
-export const findFirstUnavailableSlot = ({ slots }: StatefulSetSnapshot): Slot | undefined =>
-  slots.find(({ view }) => view === undefined || !isUp(view));
+export function findFirstUnavailableSlot({ slots, stable, target }: StatefulSetSnapshot): Slot | undefined {
+  // A superseded server that gives no count is kept, and its wait needs the budget of the pods above it.
+  const isKept = ({ unanswered, revision }: PodView): boolean =>
+    unanswered !== undefined && ![stable, target].includes(revision);
+  return slots.find(({ view }) => view === undefined || !(isUp(view) || isKept(view)));
+}
 
 /** Returns the Failed and Succeeded pods to delete. Under OrderedReady, a pod that has a slot must be next in order. */
 export function chooseTerminalPods(snapshot: StatefulSetSnapshot): PodView[] {

@@ -42,4 +42,3 @@ status:
       state: occupied
       players: 2
       waiting: { cause: Update, for: Players, since: "2026-03-03T04:10:00Z", hookRun: predelete-0-announce-and-save }
-  answeredQuery: { hash: b7x2k9q, since: "2026-03-01T12:00:05Z" }

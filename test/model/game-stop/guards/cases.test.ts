@@ -145,7 +145,7 @@ test('the status names the silent server that holds the update', async () => {
   cluster.setFault('silence', true);
   cluster.apply({ version: 1 });
   await run(cluster, 50);
-  expect(attentionOf(cluster)?.message).toContain('kubectl annotate pod world-2 ');
+  expect(attentionOf(cluster)?.message).toContain('--pod world-2 ');
 });
 
 test('the status asks for a person if a first version is ready and never answers', async () => {
@@ -181,16 +181,42 @@ test('a deletion beside a replacement on the volume passes before the ReplicaSet
   expect(await cluster.holdfast.review(cluster.pods[0]!, cluster.native.user)).toMatchObject({ allowed: true });
 });
 
-test('a later version that is ready and never answers does not hold up its fix', async () => {
-  const cluster = await start();
+const protectionOf = ({ guard }: Cluster) => guard?.status?.conditions?.find(({ type }) => type === 'Protected');
+
+test('a later version that refuses the query is kept, and the status names the command at once', async () => {
+  const cluster = await start({ preDelete: 'none' });
+  setPlayers(cluster, 0);
+  cluster.setFault('versionRefusal', true);
+  cluster.apply({ version: 1 });
+  await run(cluster, 150);
+  expect([listVersions(cluster), protectionOf(cluster)?.status]).toEqual([[1], 'True']);
+  const { name } = cluster.pods[0]!.metadata;
+  setPlayers(cluster, 1);
+  cluster.apply({ version: 2 });
+  await run(cluster, 5);
+  expect(cluster.world.trace.join('\n')).toContain(`a person lets ${name} go`);
+});
+
+test('a later version that fails its probe is not Protected, needs no attention, and gives way to its fix', async () => {
+  const cluster = await start({ probe: 'deep' });
   setPlayers(cluster, 0);
   cluster.setFault('versionMute', true);
   cluster.apply({ version: 1 });
   await run(cluster, 30);
-  expect(listVersions(cluster)).toEqual([1]);
+  expect([listVersions(cluster), protectionOf(cluster)?.status]).toEqual([[1], 'True']);
+  await run(cluster, 60);
+  expect([protectionOf(cluster)?.reason, attentionOf(cluster)]).toEqual(['ServerNotReady', undefined]);
   cluster.apply({ version: 2 });
-  await run(cluster, 5);
+  await run(cluster, 40);
+  expect(cluster.world.trace.join('\n')).not.toContain('a person lets');
   expect(listVersions(cluster)).toEqual([2]);
+});
+
+test('a guard is not Protected while the removal of its server is allowed', async () => {
+  const cluster = await start();
+  cluster.annotate(cluster.pods[0]!);
+  await run(cluster, 35);
+  expect(protectionOf(cluster)).toMatchObject({ status: 'False', reason: 'RemovalAllowed' });
 });
 
 test.each(['timed', 'none'] as const)(
@@ -210,12 +236,12 @@ test.each(['timed', 'none'] as const)(
   },
 );
 
-test('a missing HookTemplate does not keep a version that never answers', async () => {
-  const cluster = await start();
+test('a missing HookTemplate does not keep a version that fails its probe', async () => {
+  const cluster = await start({ probe: 'deep' });
   setPlayers(cluster, 0);
   cluster.setFault('versionMute', true);
   cluster.apply({ version: 1 });
-  await run(cluster, 30);
+  await run(cluster, 60);
   expect(listVersions(cluster)).toEqual([1]);
   cluster.setFault('hookMissing', true);
   cluster.apply({ version: 2 });

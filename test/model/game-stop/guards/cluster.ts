@@ -1,6 +1,5 @@
 /** The game world with a native workload, guards and a drain. Scripts and seeds act through this, and each step checks all promises. */
 import { vi } from 'vitest';
-import { conditionOf } from '../../../../core/pods/predicates.ts';
 import { planBudget } from '../../../../core/protection/budget.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
@@ -9,7 +8,6 @@ import type { PlayerGuard } from '../../../../crds/player-guard.ts';
 import { playerGuards, pods as podType } from '../../../../kubernetes/resource-types.ts';
 import { type AdmissionResponse, ALLOWED } from '../../../../workers/admission/plugin.ts';
 import { iso } from '../../../support/fixtures/pods.ts';
-import { conditionAt, withCondition } from '../../api-server.ts';
 import type { Random } from '../../random.ts';
 import { HOOK_TEMPLATES, MAX_WAIT_SECONDS, QUERY_PORT } from '../manifests.ts';
 import { World } from '../world.ts';
@@ -161,7 +159,6 @@ export class Cluster {
     world.api.nowMs += STEP_MS;
     // The world's chances are those of two seconds.
     if (this.#steps % 2 === 0) world.tick(0);
-    for (const pod of this.pods) this.#completeStatus(pod);
     await this.holdfast.step();
     await vi.advanceTimersByTimeAsync(STEP_MS);
     if (!world.faults.has('controllerOutage')) this.#budget = planBudget(this.pods);
@@ -169,15 +166,6 @@ export class Cluster {
     if ((this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0)
       for (const pod of this.pods) if (this.evicting.has(pod.metadata.uid)) await this.#remove(pod, 'drain');
     this.promises.checkStep();
-  }
-
-  /** What a guard reads besides the status of the world's kubelet. */
-  #completeStatus(pod: Pod): void {
-    const { api } = this.world;
-    const { containerStatuses, startTime = iso(api.nowMs) } = pod.status ?? {};
-    const status = containerStatuses?.every(({ ready }) => ready) ? 'True' : 'False';
-    if (containerStatuses && conditionOf(pod, 'ContainersReady')?.status !== status)
-      api.update(withCondition(pod, conditionAt('ContainersReady', status, api.nowMs)), { status: { startTime } });
   }
 
   /** The webhook for evictions gets every pod, and its default policy is Ignore. */

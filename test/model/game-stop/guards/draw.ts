@@ -54,8 +54,8 @@ export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[nu
 
 /** What else a fault needs to reach an excuse that independent draws miss. A third of the seeds in which it comes first get this. */
 const COMPANIONS: Partial<Record<GuardFault, Partial<GuardDraw>>> = {
-  // For `hookMissing`: a pod that has been ready, and whose game never answers.
-  hookMissing: { faults: ['hookMissing', 'versionMute'], probe: 'none', preDelete: 'timed', queryWhen: 'Always' },
+  // For `hookMissing`: a game that never answers, and fails its probe.
+  hookMissing: { faults: ['hookMissing', 'versionMute'], probe: 'deep', preDelete: 'timed', queryWhen: 'Always' },
   // For `pendingInOutage`: a Pending pod on which a player is counted.
   sidecarPull: { faults: ['sidecarPull', 'admissionOutage'], sidecar: 'last', queryWhen: 'Always' },
 };

@@ -6,9 +6,6 @@ const guards = (sentence: string) => ({ page: 'reference/player-guards.md', sent
 export const guardExcuses = new Excuses({
   // Players and hooks
   notLabeled: guards('A pod is protected once the leader has labeled it'),
-  neverReady: guards(
-    'a pod that has never been ready, and whose game fails its readiness or startup probe, unless Holdfast has seen it answer',
-  ),
   hookMissing: guards('If the HookTemplate is missing, such a pod goes without its hook.'),
   sharedVolume: guards("Holdfast does not hold the deletion once the new pod runs on the old pod's volume."),
   sharedVolumeInOutage: guards('A Deployment with `SharedVolume` never waits for an admission server that is down.'),
@@ -23,6 +20,5 @@ export const guardExcuses = new Excuses({
     'A forged review can start a hook early, but only on a cordoned node, or for a pod that is outdated or whose owner has too many.',
   ),
   // Waits that need a person
-  personLetsSilentPodGo: guards('A server that has answered and then falls silent is kept'),
-  queryNotProven: guards('and so is a first version that hangs and has no probe'),
+  personLetsSilentPodGo: guards('A running server that gives no count is kept'),
 });

@@ -33,7 +33,7 @@ function anEmptyStore(): ObjectStore<Pod> {
 
 export class Holdfast {
   onRequest = (_request: Request): void => {};
-  onQuery = (_pod: Pod, _isPoll: boolean): void => {};
+  onQuery = (_pod: Pod): void => {};
   onFailure = (_message: string): void => {};
   /** False while a NetworkPolicy keeps out the admission server alone. */
   reachesGames = true;
@@ -142,7 +142,7 @@ export class Holdfast {
       const server = this.#world.serverOf(pod);
       const { lastCheck } = server;
       const answer = this.#world.queryPlayers(query);
-      this.onQuery(pod, isPoll);
+      this.onQuery(pod);
       if (isPoll) server.lastCheck = lastCheck;
       return answer;
     };

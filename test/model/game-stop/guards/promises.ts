@@ -1,13 +1,11 @@
 /** A guard's own invariants. Players and hooks are judged by those of the game model. */
 import { readAttention } from '../../../../core/outcome/attention.ts';
-import { isUnanswered, playerStateOf } from '../../../../core/pods/player-state.ts';
-import { isReady } from '../../../../core/pods/predicates.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts';
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
-import { findBrokenPromises, seemsToHang } from '../promises.ts';
+import { failsOwnProbe, findBrokenPromises } from '../promises.ts';
 import { actualStatusOf, isUp } from '../world.ts';
 import { isAnnotated } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
@@ -42,19 +40,6 @@ const LIMITS = {
 interface Facts {
   /** The current wait has had an eviction. */
   isDrained?: boolean;
-  hasAnswered?: boolean;
-  hasAnsweredPoll?: boolean;
-  /** Its label has shown an answer. */
-  isAnswerStored?: boolean;
-  /** Its game, and all of its containers at once. */
-  hasBeenReady?: boolean;
-  hasPodBeenReady?: boolean;
-  hasShownLife?: boolean;
-  /** It was created while its guard was known to have a working query. */
-  isAfterProof: boolean;
-  /** It was created while that was certainly not so. Then its silence may be the fault of the query. */
-  isBeforeProof: boolean;
-  mayBePolled?: boolean;
   /** The leader has had the time to label it, to remove its label, and to put it into the budget. */
   mustBeLabeled?: boolean;
   mayBeLabeled?: boolean;
@@ -76,15 +61,12 @@ export class Promises {
   readonly #since = new Map<string, number>();
   #lastFaultMs = Number.NEGATIVE_INFINITY;
   #mayPoll = false;
-  #hasAnswerSinceEdit = false;
-  #hasAnyAnswer = false;
-  #isQueryProven = false;
 
   constructor(cluster: Cluster) {
     const { holdfast, world } = cluster;
     this.#cluster = cluster;
     holdfast.onRequest = (request) => this.#checkRequest(request);
-    holdfast.onQuery = (pod, isPoll) => this.#checkQuery(pod, isPoll);
+    holdfast.onQuery = (pod) => this.#checkQuery(pod);
     holdfast.onFailure = (message) => {
       if (!world.struck.has('lostWrites') && !world.struck.has('laggingCache')) this.#report(message);
     };
@@ -92,16 +74,14 @@ export class Promises {
       if (after && JSON.stringify(after.spec) !== JSON.stringify(before.spec))
         this.#report('Holdfast changed a pod', before);
       world.noteWrite(before, after);
-      this.#factsOf(before).isAnswerStored ||= after && !isUnanswered(playerStateOf(after) ?? 'starting');
     };
   }
 
   /** Call before the edit. A wait that has given up stays so. */
   noteGuardEdit(): void {
     const { world, pods } = this.#cluster;
-    this.#hasAnswerSinceEdit = this.#isQueryProven = false;
     for (const pod of pods) {
-      Object.assign(this.#factsOf(pod), { isAfterProof: false, mustBlockEviction: false });
+      this.#factsOf(pod).mustBlockEviction = false;
       const server = world.serverOf(pod);
       server.isWaived ||= this.#isOverdue(pod);
       for (const what of ['stop', 'label', 'held']) this.#since.delete(`${what} ${pod.metadata.uid}`);
@@ -133,10 +113,9 @@ export class Promises {
     const { world, faults, isPolled, pods, native, evicting } = this.#cluster;
     if (faults.size > 0) this.#lastFaultMs = world.api.nowMs;
     if (this.#lasts('asleep', !isPolled, LIMITS.leader)) this.#mayPoll = false;
-    this.#isQueryProven = this.#lasts('proof', isPolled && this.#hasAnswerSinceEdit, LIMITS.leader);
+    this.#mayPoll ||= isPolled;
     const doomed = native.listDoomed();
     for (const pod of pods) {
-      this.#observe(pod);
       this.#checkLabels(pod);
       this.#checkEndOfWait(pod);
       this.#checkProgress(pod, doomed.includes(pod) ? 'owner' : evicting.has(pod.metadata.uid) ? 'drain' : undefined);
@@ -167,17 +146,14 @@ export class Promises {
     // With StopPending, a server that has never answered need not have a label.
     const labels = { 'holdfast.dev/players': 'starting', ...pod.metadata.labels };
     const judged = { ...pod, metadata: { ...pod.metadata, labels } };
-    world.serverOf(pod).isProofUnstored = facts.hasAnsweredPoll && !facts.isAnswerStored;
     const broken = findBrokenPromises(world, { pod: judged, cause, isHotPatch: false, isOutdated: true });
     if (broken.length === 0 || excuses.apply({ annotated: isAnnotated(pod) })) return [];
-    const isUnheardOf = playerStateOf(judged) === 'starting' && world.serverOf(pod).lastCheck === 'silent';
     const isExcused = guardExcuses.apply({
       notLabeled: !isLabeled && !facts.mustBeLabeled,
-      neverReady: !facts.hasPodBeenReady && !actualStatusOf(pod, 'game')?.ready && isUnheardOf,
       hookMissing:
         faults.has('hookMissing') &&
         by === 'owner' &&
-        seemsToHang(world, pod) &&
+        failsOwnProbe(world, pod) &&
         broken.every((each) => each.includes('hook')),
       sharedVolume: by === 'owner' && this.#runsBesideAnother(pod, true),
       sharedVolumeInOutage: isOwnerUnasked && this.#cluster.draw.owner === 'SharedVolume',
@@ -211,30 +187,12 @@ export class Promises {
     if (isWrite(request) && !isOwn) this.#report(`Holdfast sent ${verb} ${plural}`);
   }
 
-  #checkQuery(pod: Pod, isPoll: boolean): void {
+  #checkQuery(pod: Pod): void {
     const { world, isPolled } = this.#cluster;
     const server = world.serverOf(pod);
     this.#mayPoll ||= isPolled;
     if (!this.#mayPoll && server.wantedSinceMs === undefined)
       this.#report('a game was queried while no stop was pending', pod);
-    if (typeof server.lastCheck !== 'number') return;
-    const facts = this.#factsOf(pod);
-    facts.hasAnswered = true;
-    if (!isPoll) return;
-    // A guard knows of no rollout, so one poll proves a server.
-    server.isUnproven = false;
-    facts.hasAnsweredPoll = this.#hasAnswerSinceEdit = this.#hasAnyAnswer = true;
-  }
-
-  #observe(pod: Pod): void {
-    const { world, isPolled } = this.#cluster;
-    const facts = this.#factsOf(pod);
-    this.#mayPoll ||= isPolled;
-    facts.hasBeenReady ||= actualStatusOf(pod, 'game')?.ready;
-    facts.hasPodBeenReady ||= isReady(pod);
-    facts.hasShownLife ||= world.showsLife(pod);
-    facts.mayBePolled ||= this.#mayPoll;
-    if (facts.hasBeenReady && (facts.isBeforeProof || !facts.mayBePolled)) world.serverOf(pod).isUnproven = false;
   }
 
   #checkLabels(pod: Pod): void {
@@ -276,7 +234,7 @@ export class Promises {
     const needsPerson = isMute && !this.#goesByItself(pod);
     const isWanted = by !== undefined || this.#cluster.runsOf(pod).length > 0;
     if (isWanted && needsPerson && !isAnnotated(pod) && this.#asksForPerson(pod)) {
-      guardExcuses.apply({ personLetsSilentPodGo: facts.hasAnswered || facts.hasShownLife, queryNotProven: true });
+      guardExcuses.apply({ personLetsSilentPodGo: true });
       this.#cluster.annotate(pod);
     }
     const own = by === 'drain' ? LIMITS.eviction : LIMITS.stop;
@@ -296,13 +254,14 @@ export class Promises {
   }
 
   #goesByItself(pod: Pod): boolean {
-    const { hasAnswered, hasShownLife, hasBeenReady, isAfterProof } = this.#factsOf(pod);
-    return !hasAnswered && !hasShownLife && (isAfterProof || !hasBeenReady);
+    const { world } = this.#cluster;
+    const { isFrozen, hadPlayers, hooks } = world.serverOf(pod);
+    return world.draw.probe === 'deep' && isFrozen === true && !hadPlayers && ![...hooks.values()].includes('done');
   }
 
   #asksForPerson({ metadata }: Pod): boolean {
     const { message = '' } = readAttention(this.#cluster.guard?.status?.conditions) ?? {};
-    return message.includes(`kubectl annotate pod ${metadata.name} `);
+    return message.includes(`--pod ${metadata.name} `);
   }
 
   /** A replacement that has crashed will start again. */
@@ -333,10 +292,7 @@ export class Promises {
   }
 
   #factsOf({ metadata: { uid } }: Pod): Facts {
-    const { guard, faults } = this.#cluster;
-    const isQueryWrong = faults.has('wrongPort') && guard?.status?.observedGeneration === guard?.metadata.generation;
-    const isBeforeProof = !this.#hasAnyAnswer || (guard !== undefined && isQueryWrong);
-    if (!this.#facts.has(uid)) this.#facts.set(uid, { isAfterProof: this.#isQueryProven, isBeforeProof });
+    if (!this.#facts.has(uid)) this.#facts.set(uid, {});
     return this.#facts.get(uid)!;
   }
 
