@@ -129,5 +129,7 @@ function hasFailedWithPod({ pod, workload, cause }: Stop, hookRun: HookRun): boo
   const isAllRunning = pod.spec.containers.every(
     ({ name }) => isAnyRunning(pod, [name]) || listFinishedHelpers(pod).includes(name),
   );
-  return hasEnded ? !isGameReady || getsNoAnswers(hookRun) : getsNoAnswers(hookRun) && !(isGameReady && isAllRunning);
+  // The unready container may be a proxy that only looks like the game.
+  const seemsBroken = !isGameReady && playerStateOf(pod) !== 'empty';
+  return hasEnded ? seemsBroken || getsNoAnswers(hookRun) : getsNoAnswers(hookRun) && !(isGameReady && isAllRunning);
 }

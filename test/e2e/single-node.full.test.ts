@@ -18,7 +18,7 @@ const VALUES = {
   ...CHART_IMAGE_VALUES,
   namespaces: ['default'],
   networkPolicy: { enabled: true },
-  // The last replica stays for this long after the last refusal.
+  // The last replica stays for this long after the last eviction that needs it.
   admission: { podRemoval: { resultSeconds: 20 } },
 };
 const CONTROLLER = [SYSTEM, '--selector=app.kubernetes.io/component=controller'];
@@ -78,7 +78,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
     expect(await cluster.kubectl('get', 'events', '--field-selector=reason=WebhookUnreachable')).toBe('');
   });
 
-  test('a guard holds an eviction while Holdfast is down, and the webhooks return without Temporal or their certificate', async () => {
+  test('evictions are refused while Holdfast is down, and the webhooks return without Temporal or their certificate', async () => {
     await cluster.apply(buildGuarded());
     const { player } = await join(1, 'guarded');
     await eventually('the budget has the pod', async () => {
@@ -93,7 +93,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
       return (await stack.api('POST', `/api/v1/namespaces/default/pods/${name}/eviction?dryRun=All`, eviction)).status;
     };
-    expect([await tryEviction('guarded'), await tryEviction('world')]).toEqual([429, 201]);
+    expect([await tryEviction('guarded'), await tryEviction('world')]).toEqual([500, 500]);
     await cluster.kubectl('delete', SYSTEM, 'secret/holdfast-admission');
     await cluster.kubectl('scale', SYSTEM, 'deployment/holdfast', '--replicas=1');
     await expect
@@ -118,7 +118,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
       .toHaveProperty(['holdfast.dev/guard']);
   });
 
-  test('a drain of the only node waits for the players, and then ends', async () => {
+  test('a drain of the only node waits for the players, and Holdfast comes back after a reboot', async () => {
     const [{ player, countSaves }, guarded] = [await join(2), await join(1, 'guarded')];
     const onExit = vi.fn();
     const drain = cluster.kubectl('drain', 'real-1', '--ignore-daemonsets', '--delete-emptydir-data');
@@ -144,6 +144,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
     guarded.player.close();
     expect(await drain).toContain('node/real-1 drained');
     expect(await listOnNode()).toEqual([]);
+    await stack.realCluster().powerOff('real-1');
+    await stack.realCluster().powerOn('real-1');
     await cluster.kubectl('uncordon', 'real-1');
     await expectHealthy(2);
     expect(await cluster.kubectl('get', 'events', '--field-selector=reason=RemovedBeforeHook')).toBe('');

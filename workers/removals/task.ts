@@ -84,15 +84,17 @@ export async function finishRemoval(ports: RemovalPorts, key: Key, signal: Abort
   );
   if (pod === undefined) return undefined;
   const record = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
-    recordEvent(ports.recorder, { ...pod, apiVersion: 'v1', kind: 'Pod' }, 'Delete', { type, reason, message });
+    recordEvent(ports.recorder, { ...pod, apiVersion: 'v1', kind: 'Pod' }, 'Stop', { type, reason, message });
   if (!response.allowed) return void record('Normal', 'RemovalWaiting', response.message);
   // The pod may have been claimed or orphaned since the review. That change brings the next one.
-  const isDeleted = await ports.client
-    .delete(pods, key, { uid, resourceVersion: pod.metadata.resourceVersion, signal })
-    .then(
-      () => true,
-      (error: unknown) => (isApiError(error, 'conflict', 'notFound') ? false : Promise.reject(error)),
-    );
-  if (isDeleted && response.warning !== undefined) record('Warning', 'RemovedWithWarning', response.warning);
+  const preconditions = { uid, resourceVersion: pod.metadata.resourceVersion };
+  const failure = await ports.client.delete(pods, key, { ...preconditions, signal }).then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  if (isApiError(failure, 'conflict', 'notFound')) return undefined;
+  // After any other failure, the deletion may have been applied.
+  if (response.warning !== undefined) record('Warning', 'RemovedWithWarning', response.warning);
+  if (failure !== undefined) throw failure;
   return undefined;
 }

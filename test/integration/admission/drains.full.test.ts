@@ -29,8 +29,8 @@ let clockOffsetMs = 0;
 /** The error of the admission server's own clock. */
 let skewMs = 0;
 
-async function startServer(env: Record<string, string> = {}): Promise<void> {
-  const { admission } = readAdmissionProcessConfig({}, { ...serverEnv, ...env });
+async function startServer(): Promise<void> {
+  const { admission } = readAdmissionProcessConfig({}, serverEnv);
   const client = createKubernetesClient({ kubeconfigPath: serverEnv.KUBECONFIG, userAgent: 'test' });
   const log = { info: vi.fn(), warn: vi.fn() };
   const ports = { client, log, nowMs: () => Date.now() + clockOffsetMs + skewMs, ownNamespace: SYSTEM };
@@ -67,7 +67,7 @@ test("an autoscaler's taint makes evictions wait for a claim", async () => {
   await cluster.kubectl('taint', 'node', 'node-2', 'ToBeDeletedByClusterAutoscaler=1:NoSchedule');
   expect(await game.evict()).toMatchObject(REFUSED);
   expect(stateOf(await game.read())).toBe('claimed');
-  expect(await game.delete()).toMatchObject({ status: 200 });
+  expect(await game.delete()).toMatchObject({ status: 403 });
 });
 
 test.each([
@@ -121,28 +121,17 @@ test('a drain of the only node takes the last allocator and admission server aft
   expect(await servers()).toEqual([]);
 });
 
-test('a drain ends without Temporal, even in a scale-in, and by default at last without a controller', async () => {
-  const games = { all: await newGame('scale-in-all'), drains: await newGame('scale-in') };
-  const abandoned = await newGame('no-controller');
-  const useScope = (scope: string) => stopServer().then(() => startServer({ HOLDFAST_ADMISSION_REMOVAL_SCOPE: scope }));
-  for (const game of Object.values(games)) {
-    await game.kubectl('scale', 'gamedeployment/game', '--replicas=0');
-    await game.untilRun('Running');
-  }
+test('a drain ends without Temporal, even in a scale-in, but never skips a hook for want of a controller', async () => {
+  const [game, abandoned] = [await newGame('scale-in'), await newGame('no-controller')];
+  await game.kubectl('scale', 'gamedeployment/game', '--replicas=0');
+  await game.untilRun('Running');
   await installation.stack.process('temporal').kill();
-  for (const [scope, game] of Object.entries(games)) {
-    await useScope(scope);
-    expect(await game.evict()).toMatchObject(REFUSED);
-    game.setPlayers(0);
-    await eventually(`the pod is evicted in the scope ${scope}`, game.evict, { until: ({ status }) => status === 201 });
-  }
+  expect(await game.evict()).toMatchObject(REFUSED);
+  game.setPlayers(0);
+  await eventually('the pod is evicted', game.evict, { until: ({ status }) => status === 201 });
 
   await controller.kill();
   expect(await abandoned.evict()).toMatchObject(REFUSED);
-  for (const [scope, result] of Object.entries({ all: REFUSED, drains: EVICTED })) {
-    await useScope(scope);
-    expect(await abandoned.evict()).toMatchObject(REFUSED);
-    clockOffsetMs += RECOVERY_MS;
-    expect(await abandoned.evict()).toMatchObject(result);
-  }
+  clockOffsetMs += 2 * RECOVERY_MS;
+  expect(await abandoned.evict()).toMatchObject(REFUSED);
 });

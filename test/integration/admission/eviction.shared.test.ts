@@ -112,13 +112,20 @@ describe("with the chart's defaults", () => {
     expect(await drain).toContain(`pod/${game.name} evicted`);
   });
 
-  test('an eviction from a node that is not cordoned starts no hook', async () => {
+  test('without a cordon, a request starts no hook, and names the command that does', async () => {
     const game = await createGame(installation, target, undrained);
     await untilCalled(installation, undrained);
-    await game.patchMetadata({ finalizers: ['example.com/keep'] });
-    expect(await game.evict()).toMatchObject({ status: 201 });
+    const command = `restart --pod ${game.name} -n ${undrained}`;
+    const body = { message: expect.stringContaining(`holdfast ${command}`) };
+    expect([await game.evict(), await game.delete()]).toMatchObject([
+      { status: 429, body },
+      { status: 403, body },
+    ]);
     expect(await game.runs()).toEqual([]);
-    await game.patchMetadata({ finalizers: null });
+    expect(await cluster.holdfast(...command.split(' '))).toContain('restarts as soon as it may stop');
+    await game.untilRun('Running');
+    game.setPlayers(0);
+    await game.untilRemoved();
   });
 });
 

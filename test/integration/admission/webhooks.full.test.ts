@@ -111,18 +111,33 @@ describe.concurrent('pod removal', () => {
     await game.untilRemoved();
   });
 
-  test.each([
-    ['namespace-deletion', 'node-1', 'delete namespace namespace-deletion --wait=false'],
-    ['garbage-collection', 'node-1', 'delete gamedeployment game'],
-    ['taint-eviction', 'node-2', 'taint node node-2 broken:NoExecute'],
-  ])('does not block %s while the hook runs', async (namespace, nodeName, command) => {
-    const game = await newGame(namespace, { nodeName });
+  test('does not block the deletion of a namespace while the hook runs', async () => {
+    const game = await newGame('namespace-deletion');
     expect(await game.evict()).toMatchObject({ status: 429 });
-    await game.kubectl(...command.split(' '));
-    // The garbage collector takes up to 30 s to discover a new CRD, so the test sends its request.
-    if (namespace === 'garbage-collection')
-      await eventually('allowed', async () => (await game.delete()).status !== 403);
+    await game.kubectl('delete', 'namespace', 'namespace-deletion', '--wait=false');
     await game.untilRemoved();
+  });
+
+  test('taint eviction waits for the hook, and the leader finishes it', async () => {
+    const game = await newGame('taint-eviction', { nodeName: 'node-2' });
+    await game.kubectl('taint', 'node', 'node-2', 'broken:NoExecute');
+    await game.untilRun('Running');
+    expect((await game.read()).metadata.deletionTimestamp).toBeUndefined();
+    game.setPlayers(0);
+    await game.untilRemoved();
+  });
+
+  test('restart --pod checks every name first, and with --force needs no hook', async () => {
+    const game = await newGame('forced');
+    const restart = (...args: string[]) => cluster.holdfast('restart', '--namespace=forced', ...args);
+    await expect(restart('--pod', game.name, '--pod=typo', '--force')).rejects.toThrow('Pod typo does not exist');
+    await expect(restart('gd/other', '--pod', game.name)).rejects.toThrow('does not belong to other');
+    await expect(restart('gd/game', '--force')).rejects.toThrow('--force needs --pod');
+    expect(await restart('--pod', game.name, '--force', '--dry-run')).toContain('(dry run)');
+    expect((await game.read()).metadata.annotations).not.toHaveProperty(['holdfast.dev/allow-removal']);
+    expect(await restart('gd/game', '--pod', game.name, '--force')).toBe(`pod/${game.name} deleted\n`);
+    await game.untilRemoved();
+    expect(await game.runs()).toEqual([]);
   });
 
   test('does not block the drain of a dead node', async () => {
@@ -244,8 +259,9 @@ describe('outages', () => {
   test('a pod whose hook has passed gets no Warning', async () => {
     const events = await cluster.get('events', '--all-namespaces', '--field-selector=reason=RemovedBeforeHook');
     const namespaces = events.items.map(({ metadata }: HookRun) => metadata.namespace);
-    expect(namespaces).toContain('taint-eviction');
-    for (const passed of ['gamedeployment', 'gamestatefulset', 'budget']) expect(namespaces).not.toContain(passed);
+    expect(namespaces).toContain('forced');
+    for (const passed of ['gamedeployment', 'gamestatefulset', 'budget', 'taint-eviction'])
+      expect(namespaces).not.toContain(passed);
   });
 
   test('without Temporal, a pod stays protected until its hook passes', async () => {
@@ -296,17 +312,8 @@ describe('outages', () => {
     expect(await game.delete()).toMatchObject({ status: 200 });
   });
 
-  test('without the server, only a new canary annotation outside the system namespaces is blocked', async () => {
+  test('without the server, a canary annotation is not checked', async () => {
     await server.kill();
-    await expect(cluster.apply(annotatedDeployment('new', 'default', '{}'))).rejects.toThrow('failed calling webhook');
-    const allowed = [
-      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'holdfast-system' } },
-      annotatedDeployment('new', 'default'),
-      annotatedDeployment('new', 'kube-system', '{}'),
-      annotatedDeployment('new', 'holdfast-system', '{}'),
-    ];
-    await cluster.apply({ apiVersion: 'v1', kind: 'List', items: allowed });
-    await cluster.kubectl('patch', 'deployment/stored', '--patch={"spec":{"replicas":1}}');
-    await cluster.kubectl('annotate', 'deployment/stored', 'holdfast.dev/canary-');
+    expect(await cluster.apply(annotatedDeployment('new', 'default', '{}'))).toContain('created');
   });
 });

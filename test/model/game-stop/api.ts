@@ -36,7 +36,8 @@ export class MemoryApi {
       const { name, deletionTimestamp } = object.metadata;
       if (event === 'DELETED') this.#byName.delete(name);
       else this.#byName.set(name, object);
-      if (event !== 'DELETED' && deletionTimestamp !== undefined) this.objects.delete(name);
+      if (event !== 'DELETED' && deletionTimestamp !== undefined && !object.metadata.finalizers?.length)
+        this.objects.delete(name);
     });
   }
 

@@ -36,7 +36,6 @@ it('the hook saves again if that sidecar crashes before the wait has seen the pl
   const script = await new Script({ ports: 'relay', preDelete: 'timed' }).updateOccupied('r6');
   const { world, holdfast, pod } = script;
   script.setPlayers(0);
-  world.outageAgeMs = 0;
   world.faults.add('sidecarCrash').add('controllerOutage');
   await script.run();
   await holdfast.evict(script.pod);

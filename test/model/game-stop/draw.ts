@@ -17,6 +17,13 @@ const SEPARATE_FEATURES = {
   maxDrainSeconds: [undefined, 20],
   /** Matchmakers allocate claimed pods again. */
   joins: [false, true],
+  /**
+   * How others take pods away. An `eviction` and a `deletion` have no cordon, and people follow their refusals with a
+   * `restart`. `prune` deletes the workload.
+   */
+  removal: ['drain', 'eviction', 'deletion', 'restart', 'taint', 'prune'],
+  /** The admission server fails now and then. With `controllerOutage`, all of Holdfast can be down. */
+  admissionOutage: [false, true],
 } as const;
 
 const FEATURES = {

@@ -3,12 +3,14 @@
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
+import { holdsUpDrains } from '../../../core/admission/protection.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
@@ -25,14 +27,16 @@ import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { createClocks } from '../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../workers/admission/judge-stop.ts';
-import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
+import { type AdmissionResponse, ALLOWED } from '../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
+import { finishRemoval, type RemovalPorts } from '../../../workers/removals/task.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
 import { Connection, LOST } from './connection.ts';
 import { advanceRun } from './hooks.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
+import { callWebhook, isDeletionReviewed, UNANSWERED } from './webhooks.ts';
 import type { World } from './world.ts';
 import { WriteProtocol } from './write-protocol.ts';
 
@@ -105,7 +109,8 @@ export class Holdfast {
       },
       log: { warn },
       recorder: {
-        record: ({ action, reason, note }: EventNote) => action === 'Stop' && this.warnings.push(`${reason}: ${note}`),
+        record: ({ action, type, reason, note }: EventNote) =>
+          action === 'Stop' && type === 'Warning' && this.warnings.push(`${reason}: ${note}`),
       },
       nowMs: () => api.nowMs,
       monotonicMs: () => 0,
@@ -127,18 +132,17 @@ export class Holdfast {
     const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
     const node = { kind: 'Node', metadata: { name: 'node-1', uid: 'node-1' }, status: { conditions } } as Node;
     // The planner sees the cordon only while it matters, or no pod could be replaced.
-    const taints = [{ key: CORDON_TAINT, effect: 'NoSchedule', timeAdded: iso(world.cordonedAtMs) }];
-    world.api.update(node, { spec: { unschedulable: true, taints } });
+    const cordon = { key: CORDON_TAINT, effect: 'NoSchedule', timeAdded: iso(world.cordonedAtMs) };
+    const specs = {
+      drain: { unschedulable: true, taints: [cordon] },
+      taint: { taints: [{ key: 'a', effect: 'NoExecute' }] },
+    };
+    world.api.update(node, { spec: specs[world.draw.removal as keyof typeof specs] ?? {} });
     const [isDown, isOutage] = [world.has('controllerOutage'), world.has('temporalOutage')];
-    if (!isDown) world.controllerSeenAtMs = world.api.nowMs;
-    else if (this.#poller !== undefined) world.controllerSeenAtMs -= world.outageAgeMs;
-    world.api.update(
-      {
-        kind: 'Lease',
-        metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
-      },
-      { spec: { renewTime: iso(world.controllerSeenAtMs) } },
-    );
+    world.api.update({
+      kind: 'Lease',
+      metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
+    });
     if (isDown) {
       this.#poller = undefined;
       return;
@@ -150,30 +154,59 @@ export class Holdfast {
       else if (!isTerminal(run.status?.phase) && (!isOutage || isRemovalRun(run)))
         await advanceRun(world, run, pod, this.workload, this.#ports);
     }
-    await this.#applyWave(isOutage);
+    await this.#finishRemovals();
+    if (!isTerminating(this.workload)) await this.#applyWave(isOutage);
   }
 
-  /** Each request gets a new admission server. */
-  async evict(pod: Pod): Promise<AdmissionResponse> {
-    const clocks = createClocks(this.#ports.nowMs);
-    const { draw, api } = this.#world;
+  /** With a user, it is a deletion. Each request gets a new admission server. */
+  async evict(pod: Pod, user?: string): Promise<AdmissionResponse> {
+    const { draw, api, isAdmissionDown } = this.#world;
+    const { name } = pod.metadata;
+    const read = () => api.objects.get(name) as Pod;
     // A pod without a node is no part of the drain.
-    const drain = pod.spec.nodeName ? this.#world.drain : {};
-    const maxDrainMs = draw.maxDrainSeconds && draw.maxDrainSeconds * 1000;
-    const settings = { clocks, resultValidMs: 60_000, maxDrainMs };
+    const drain = pod.spec.nodeName && draw.removal === 'drain' ? this.#world.drain : {};
     drain.askedAtMs ??= api.nowMs;
-    const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
-    const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;
+    const isReviewed = user ? isDeletionReviewed(read()) : holdsUpDrains(this.workload);
+    const judged = read();
     this.#begin('eviction');
-    const response = await review({ ...request, object: { metadata: pod.metadata } }, signal);
-    this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(response)}`);
-    if (response.allowed || !response.isError) drain.checkedAtMs ??= api.nowMs;
+    const review = createPodRemovalPlugin(this.#reviewPorts as PodRemovalPorts);
+    const response = !isReviewed ? ALLOWED : isAdmissionDown ? UNANSWERED : await callWebhook(review, pod, user);
+    this.#world.log(`${user ? 'delete' : 'evict'} ${name}: ${JSON.stringify(response)}`);
+    if (response.allowed || (!response.isError && !isAdmissionDown)) drain.checkedAtMs ??= api.nowMs;
     if (!response.allowed) return response;
+    this.onAdmitted(name);
+    // The API server admits a deletion again if the pod has changed meanwhile.
+    if (user && read().metadata.resourceVersion !== judged.metadata.resourceVersion)
+      return await this.evict(read(), user);
     if (response.warning) this.warnings.push(response.warning);
-    this.onAdmitted(pod.metadata.name);
-    this.#world.api.server.delete(podType, pod.metadata);
+    // No webhook sees the deletion of an annotated pod. The leader warns about it afterwards.
+    if (!isReviewed) this.warnings.push('PlayersCutOff');
+    api.server.delete(podType, pod.metadata);
     this.#begin(undefined);
     return response;
+  }
+
+  get #reviewPorts(): object {
+    const { maxDrainSeconds } = this.#world.draw;
+    const settings = { resultValidMs: 60_000, maxDrainMs: maxDrainSeconds && maxDrainSeconds * 1000 };
+    return { ...this.#ports, ...settings, clocks: createClocks(this.#ports.nowMs) };
+  }
+
+  /** Somebody may claim the pod between the leader's review and its deletion. */
+  async #finishRemovals(): Promise<void> {
+    const { client } = this.connection;
+    const remove: typeof client.delete = (type, ref, options) => {
+      if (type.kind === 'Pod') this.onAdmitted(ref.name);
+      return client.delete(type, ref, options);
+    };
+    const others = (['get', 'list', 'create', 'patch'] as const).map((verb) => [verb, client[verb].bind(client)]);
+    const ports = { ...this.#reviewPorts, client: { ...Object.fromEntries(others), delete: remove } };
+    for (const { metadata } of this.connection.pods.store.list()) {
+      if (this.#world.draw.removal === 'drain' || this.#world.sdkRandom.chance(0.5)) continue;
+      this.#begin('eviction');
+      await finishRemoval(ports as RemovalPorts, metadata, signal).catch(retryLater);
+    }
+    this.#begin(undefined);
   }
 
   expectWarning(pod: Pod): void {

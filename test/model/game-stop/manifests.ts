@@ -66,7 +66,13 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
   const helper = { ...probe, name: 'side', image: `side:${side}`, ports: portsOf('side'), restartPolicy };
   const containers = { none: [main], first: [helper, main], last: [main, helper] }[draw.sidecar];
   const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
-  const spec = { terminationGracePeriodSeconds: 1, containers, volumes };
+  const tolerations = [{ operator: 'Exists', tolerationSeconds: 300 }];
+  const spec = {
+    terminationGracePeriodSeconds: 1,
+    containers,
+    volumes,
+    ...(draw.removal === 'taint' && { tolerations }),
+  };
   const template = { metadata: { labels: { app: 'lobby' } }, spec };
   const content = { configMap: 'settings', reload: draw.config === 'reload', ...measureContent(SETTINGS[settings]!) };
   return draw.config === 'none' ? template : withContents(template, [content]);

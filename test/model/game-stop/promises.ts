@@ -160,7 +160,7 @@ export function findBrokenPromises(world: World, stop: Stop): string[] {
 
 export function checkRefusal(world: World, response: AdmissionResponse): string | undefined {
   const { draw, drain, faults } = world;
-  if (response.allowed || draw.maxDrainSeconds === undefined) return undefined;
+  if (response.allowed || draw.maxDrainSeconds === undefined || world.isAdmissionDown) return undefined;
   if (response.isError && faults.has('lostWrites') && !hasCapPassed(world, drain.checkedAtMs)) return undefined;
   const capUnknown = response.isError && ['pods', 'nodes', 'leases'].includes(world.lostRead ?? '');
   if (excuses.apply({ capUnknown })) return undefined;

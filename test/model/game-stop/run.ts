@@ -9,13 +9,15 @@ import { findExitedContainers } from '../../../core/pods/game-containers.ts';
 import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
-import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
+import { conditionOf, isTerminating, revisionOf } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
 import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
-import { SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
+import { RESTART_REQUESTED_ANNOTATION, SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { iso } from '../../support/fixtures/pods.ts';
+import { conditionAt, withCondition } from '../api-server.ts';
 import { Random } from '../random.ts';
 import { type Draw, drawFor, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
@@ -37,14 +39,17 @@ export class Run {
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
 
+  readonly #requested = new Set<string | undefined>();
+
   constructor(seed: number, scope: Scope) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random, seed);
-    this.world.outageAgeMs = random.pick([0, 280_000, 300_000])!;
     this.#holdfast = new Holdfast(this.world);
     this.#judge = new Judge(this.world, this.#holdfast);
     this.#holdfast.onAdmitted = (name) => {
       const pod = this.world.api.objects.get(name) as Pod;
+      // With less than certainty, or no deletion that is admitted again would ever pass.
+      if (pod === undefined || (this.world.draw.removal !== 'drain' && !this.world.sdkRandom.chance(0.3))) return;
       if (countRoom(pod) > 0) this.#claim(pod);
       else this.#join(pod, 1);
     };
@@ -70,6 +75,7 @@ export class Run {
     if (!world.draw.maxWait || world.draw.players === 'none')
       for (const pod of world.api.pods) world.serverOf(pod).players = [];
     world.faults.clear();
+    world.isAdmissionDown = false;
     // The update must get past a game that never starts again. Beside a sidecar, Holdfast cannot always tell which is the game.
     world.isBadVersion = (pod) => world.draw.sidecar === 'none' && !this.#runsWantedSpec(pod);
     await this.#settle();
@@ -80,11 +86,12 @@ export class Run {
   async #settle(): Promise<void> {
     const { api } = this.world;
     for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
-      for (const pod of api.pods) this.#helpWith(pod);
+      for (const pod of api.pods) this.#isPruned ? this.#helpWithPrune(pod) : this.#helpWith(pod);
       this.#emptyOneIfFull();
       await this.#step();
       const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
-      if (this.#holdfast.plan?.reached && !api.pods.some(mustGo)) return;
+      const isOver = this.#isPruned ? api.pods.length === 0 : this.#holdfast.plan?.reached && !api.pods.some(mustGo);
+      if (isOver) return;
     }
     this.world.log(`the pods are ${JSON.stringify(api.pods)}`);
     this.world.log(`the trouble is ${JSON.stringify(this.#holdfast.plan?.trouble)}`);
@@ -126,6 +133,14 @@ export class Run {
     if (isDeleted) world.api.objects.delete(pod.metadata.name);
   }
 
+  /** A deleted workload has no rollout to abort. */
+  #helpWithPrune(pod: Pod): void {
+    const { isFrozen, isRefusing } = this.world.serverOf(pod);
+    const isMute = isFrozen || isRefusing || findExitedContainers(pod).length > 0;
+    const isDue = isUnanswered(playerStateOf(pod)) && this.world.sdkRandom.chance(0.05);
+    if (excuses.apply({ personDeletesSilentPod: isMute && isDue })) this.world.api.objects.delete(pod.metadata.name);
+  }
+
   /** No deadline cuts players off for an update that would not stop their game, so a full fleet waits for some to leave. */
   #emptyOneIfFull(): void {
     const { api, draw } = this.world;
@@ -164,13 +179,48 @@ export class Run {
     for (const pod of api.pods) {
       forgetFinishedRestarts(this.world, pod);
       this.#forgetFinishedStop(pod);
-      this.#sendCommands(pod);
+      if (!this.#isPruned) this.#sendCommands(pod);
       this.#makeMatch(pod);
       if (this.world.isOpen) this.#join(api.objects.get(pod.metadata.name) as Pod);
-      if (this.#draining.has(pod.metadata.uid) && random.chance(0.5))
-        this.#judge.report(checkRefusal(this.world, await this.#holdfast.evict(pod)), pod);
+      if (this.#draining.has(pod.metadata.uid) && random.chance(0.5)) await this.#remove(pod);
     }
     if (this.world.isOpen && hasSdk(this.world)) for (const pod of api.pods) this.#callSdk(pod);
+  }
+
+  get #isPruned(): boolean {
+    return isTerminating(this.#holdfast.workload);
+  }
+
+  /** Only a drain and people repeat a request. The garbage collector does so too rarely to count on it. */
+  async #remove(pod: Pod): Promise<void> {
+    const { api, draw, sdkRandom, isOpen } = this.world;
+    const { uid } = pod.metadata;
+    const holdfast = this.#holdfast;
+    const isFirst = !this.#requested.has(uid);
+    this.#requested.add(uid);
+    const restart = () =>
+      api.update(api.objects.get(pod.metadata.name)!, {
+        metadata: { annotations: { [RESTART_REQUESTED_ANNOTATION]: uid } },
+      });
+    if (draw.removal === 'drain') this.#judge.report(checkRefusal(this.world, await holdfast.evict(pod)), pod);
+    else if (draw.removal === 'restart') isFirst && restart();
+    else if (draw.removal === 'taint') {
+      if (!isFirst) return;
+      const condition = { ...conditionAt('DisruptionTarget', 'True', api.nowMs), reason: 'DeletionByTaintManager' };
+      await holdfast.evict(
+        api.update(withCondition(api.objects.get(pod.metadata.name) as Pod, condition)),
+        'node-controller',
+      );
+    } else if (draw.removal === 'prune') isFirst && (await holdfast.evict(pod, 'generic-garbage-collector'));
+    else {
+      const countRuns = () => api.list<HookRun>('HookRun').filter(isRemovalRun).length;
+      const [runs, isStored] = [countRuns(), RESTART_REQUESTED_ANNOTATION in (pod.metadata.annotations ?? {})];
+      const response = await holdfast.evict(pod, draw.removal === 'deletion' ? 'person' : undefined);
+      if (response.allowed || isStored || response.isError || this.world.isAdmissionDown) return;
+      if (countRuns() > runs) this.#judge.report('a request that anybody could have sent started a hook', pod);
+      if (!response.message.includes('allow-removal')) this.#judge.report('a refusal names no way to force it', pod);
+      if (response.message.includes('holdfast restart --pod') && sdkRandom.chance(isOpen ? 0.2 : 1)) restart();
+    }
   }
 
   #disturb(mustEdit: boolean): void {
@@ -188,7 +238,14 @@ export class Run {
       holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
     if (draw.maxDrainSeconds && random.chance(0.02)) Object.assign(this.world, { cordonedAtMs: api.nowMs, drain: {} });
     const pod = random.chance(0.03) ? random.pick(api.pods) : undefined;
-    this.#draining.add(pod?.metadata.uid);
+    const { sdkRandom } = this.world;
+    if (draw.admissionOutage && sdkRandom.chance(0.1)) this.world.isAdmissionDown = !this.world.isAdmissionDown;
+    if (draw.removal !== 'prune') this.#draining.add(pod?.metadata.uid);
+    else if (pod !== undefined && !this.#isPruned) {
+      const metadata = { deletionTimestamp: iso(api.nowMs), finalizers: ['holdfast'] };
+      holdfast.workload = api.update(holdfast.workload, { metadata });
+      for (const each of api.pods) this.#draining.add(each.metadata.uid);
+    }
     if (pod && random.chance(0.1))
       api.update(pod, { metadata: { annotations: { 'holdfast.dev/allow-removal': 'true' } } });
   }

@@ -32,6 +32,8 @@ export const PLAIN: Draw = {
   injected: 'none',
   maxDrainSeconds: undefined,
   joins: false,
+  removal: 'drain',
+  admissionOutage: false,
   faults: [],
 };
 

@@ -357,8 +357,13 @@ describe('maxWaitSeconds', () => {
         await script.holdfast.evict(pod);
         await script.run();
       }
-      if (before.endsWith('outage')) world.faults.add('controllerOutage');
-      while (script.cutOff === 0 && world.api.nowMs < startMs + 200_000) {
+      if (before.endsWith('outage')) {
+        world.faults.add('controllerOutage');
+        await script.run();
+        expect(await script.holdfast.evict(pod)).toMatchObject({ allowed: false });
+        world.faults.clear();
+      }
+      while (script.cutOff === 0 && world.api.nowMs < startMs + 400_000) {
         await script.holdfast.evict(pod);
         world.tick();
         await script.holdfast.step();

@@ -100,9 +100,7 @@ export class World {
   /** The kubelet has yet to start any of its containers. */
   isPulling = (_pod: Pod): boolean => false;
   exitCode = 137;
-  controllerSeenAtMs = this.api.nowMs;
-  /** An outage of the controller begins with this age, because a run is shorter than five minutes. */
-  outageAgeMs = 300_000;
+  isAdmissionDown = false;
   cordonedAtMs = this.api.nowMs - 86_400_000;
   /** Of the first eviction since that cordon, and of the first that could be checked. */
   drain: { askedAtMs?: number; checkedAtMs?: number } = {};

@@ -3,7 +3,7 @@ import { EventEmitter, on } from 'node:events';
 import type { QueryPlayers } from '../../../../activities/players/types.ts';
 import { isTerminal } from '../../../../core/hooks/phases.ts';
 import { POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
-import { GUARD_LABEL, LEASE_NAME } from '../../../../crds/api.ts';
+import { GUARD_LABEL } from '../../../../crds/api.ts';
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
@@ -12,17 +12,16 @@ import { hookTemplates, nodes, playerGuards, pods } from '../../../../kubernetes
 import { ObjectStore } from '../../../../kubernetes/store.ts';
 import { createClocks } from '../../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.ts';
-import type { AdmissionRequest, AdmissionResponse } from '../../../../workers/admission/plugin.ts';
+import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
 import { runGuards } from '../../../../workers/guards/task.ts';
 import { PlayerPoller, type PollerPorts } from '../../../../workers/players/poller.ts';
 import type { Request } from '../../../support/fixtures/fake-client.ts';
-import { iso } from '../../../support/fixtures/pods.ts';
 import { Connection, Watch } from '../connection.ts';
 import { advanceRun } from '../hooks.ts';
+import { callWebhook } from '../webhooks.ts';
 import type { World } from '../world.ts';
 
-const { signal } = new AbortController();
 const WITH_PLAYERS = { spec: { players: {} } } as GameWorkload;
 
 function anEmptyStore(): ObjectStore<Pod> {
@@ -89,12 +88,6 @@ export class Holdfast {
     for (const each of [this.#connection, this.#guards, this.#selected]) each.advance();
     for (const keepAlive of this.#openWatches) keepAlive();
     const isDown = world.has('controllerOutage');
-    if (!isDown) world.controllerSeenAtMs = api.nowMs;
-    else if (this.#stops.length > 0) world.controllerSeenAtMs -= world.outageAgeMs;
-    api.update(
-      { kind: 'Lease', metadata: { name: LEASE_NAME } },
-      { spec: { renewTime: iso(world.controllerSeenAtMs) } },
-    );
     if (isDown) this.stop();
     else if (this.#stops.length === 0) this.#lead();
     for (const { metadata } of api.list<HookRun>('HookRun')) {
@@ -116,10 +109,7 @@ export class Holdfast {
     const settings = { clocks, resultValidMs: 60_000, stores: undefined };
     const closed = !this.reachesGames && { queryPlayers: async () => ({ problem: 'the connection is refused' }) };
     const plugin = createPodRemovalPlugin({ ...this.#ports, ...settings, ...closed } as unknown as PodRemovalPorts);
-    const request: Partial<AdmissionRequest> = username
-      ? { operation: 'DELETE', oldObject: { ...pod }, userInfo: { username } }
-      : { operation: 'CREATE', subResource: 'eviction', object: { metadata: pod.metadata } };
-    return await plugin({ uid: '', namespace: 'default', ...request } as AdmissionRequest, signal);
+    return await callWebhook(plugin, pod, username);
   }
 
   #lead(): void {

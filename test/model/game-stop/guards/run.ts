@@ -17,7 +17,6 @@ export class Run {
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#random = cluster.world.random;
-    cluster.world.outageAgeMs = this.#random.pick([0, 280_000, 300_000])!;
   }
 
   async play(): Promise<void> {

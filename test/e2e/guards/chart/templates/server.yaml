@@ -18,6 +18,7 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       securityContext: {{ toJson .Values.podSecurityContext }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
       containers:
         - name: game
           image: {{ .Values.image }}
