@@ -128,6 +128,7 @@ export const PROTECTED_LABEL = 'holdfast.dev/protected';
 export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';
+export const IN_USE_BUDGET = 'holdfast-in-use';
 /** "true" on a guarded pod whose replacement would start beside it, on its volume. An outage must not hold its deletion. */
 export const SHARED_VOLUME_LABEL = 'holdfast.dev/shared-volume';
 /** On a guarded pod. A change of the pod ends the backoff of the controller whose deletion was refused. */

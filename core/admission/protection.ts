@@ -2,13 +2,14 @@
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isOpen, isRetired, isShared } from '../claims/claim.ts';
-import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
+import { decideStop } from '../game-stop/decide.ts';
 import { needsQuery } from '../game-stop/last-check.ts';
 import { readServerState } from '../game-stop/server-state.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { isPlayerGuard } from '../kinds.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
 import { conditionOf, hasStarted, isActive, isNodeReady } from '../pods/predicates.ts';
+import { holdsUpDrains } from '../pods/protected.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { KARPENTER_TAINT } from '../well-known-keys.ts';
 
@@ -64,9 +65,7 @@ export function getProtection(stop: Stop): Protection {
   };
 }
 
-/** Whether a drain has matches, players or a hook to wait for. */
-export const holdsUpDrains = (workload: WorkloadOrGuard): boolean =>
-  fleetOf(workload) !== undefined || asksBeforeStop(workload, 'eviction');
+export { holdsUpDrains };
 
 /** The annotation that Holdfast gives such pods stops a consolidation, but not the deletion of a node for other reasons. */
 export const isExposedToKarpenter = (workload: WorkloadOrGuard): boolean =>

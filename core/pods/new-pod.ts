@@ -6,13 +6,13 @@ import { API_VERSION, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { holdsUpDrains } from '../admission/protection.ts';
 import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
 import { buildFirstValues } from './declared-values.ts';
 import { ordinalOf } from './ordinals.ts';
 import { recordOwnContainers } from './own-containers.ts';
+import { holdsUpDrains } from './protected.ts';
 import { withReadinessGate } from './readiness-gate.ts';
 import { volumesWithClaims } from './volume-claims.ts';
 

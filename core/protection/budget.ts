@@ -3,7 +3,6 @@ import { HELD_LABEL } from '../../crds/api.ts';
 import type { LabelSelector, Pod } from '../../crds/kubernetes.ts';
 import { isActive } from '../pods/predicates.ts';
 
-export const BUDGET = 'holdfast-in-use';
 /** The chart has this role exactly while it has the webhooks, so the garbage collector removes the budgets with both. */
 export const PROTECTION_ROLE = 'holdfast-protection';
 

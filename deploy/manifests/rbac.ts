@@ -1,7 +1,7 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
 import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
 import { BCS_LOCKS } from '../../core/installation/confinement.ts';
-import { BUDGET, PROTECTION_ROLE } from '../../core/protection/budget.ts';
+import { PROTECTION_ROLE } from '../../core/protection/budget.ts';
 import {
   AGONES_SDK_ACCOUNT,
   API_GROUP,
@@ -16,6 +16,7 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  IN_USE_BUDGET,
   NOTIFIER,
   PLAYER_GUARD,
   RELEASE,
@@ -169,7 +170,7 @@ export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] =
     resourceNames: [NAME],
   },
   rule('policy', ['poddisruptionbudgets'], ['create']),
-  { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [BUDGET] },
+  { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [IN_USE_BUDGET] },
   { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },
 ];
 

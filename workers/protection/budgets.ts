@@ -1,7 +1,7 @@
 /** The leader keeps the budget of core/protection/budget.ts in each namespace, for as long as it holds a pod. */
 import type { Ports } from '../../activities/ports.ts';
-import { BUDGET, isInBudget, PROTECTION_ROLE, planBudget } from '../../core/protection/budget.ts';
-import { COMPONENT_LABEL } from '../../crds/api.ts';
+import { isInBudget, PROTECTION_ROLE, planBudget } from '../../core/protection/budget.ts';
+import { COMPONENT_LABEL, IN_USE_BUDGET } from '../../crds/api.ts';
 import type { DisruptionBudget } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -28,10 +28,10 @@ type Budgets = StoreReader<DisruptionBudget>;
 
 export const watchBudgets = (caches: Caches): Budgets =>
   caches.watch(podDisruptionBudgets as ResourceType<DisruptionBudget>, {
-    labelSelector: `${COMPONENT_LABEL}=${BUDGET}`,
+    labelSelector: `${COMPONENT_LABEL}=${IN_USE_BUDGET}`,
   });
 
-const keyOf = ({ metadata: { namespace } }: KubernetesObject): Key => ({ namespace, name: BUDGET });
+const keyOf = ({ metadata: { namespace } }: KubernetesObject): Key => ({ namespace, name: IN_USE_BUDGET });
 
 /** Returns the function that ends the leader's term. */
 export function keepBudgets(ports: BudgetPorts, budgets: Budgets): () => void {
@@ -70,7 +70,7 @@ async function createBudget(
   const [type, name] = [served ? roles : clusterRoles, PROTECTION_ROLE];
   const { uid = '' } = (await client.get(type, served ? { ...key, name } : { name }, { signal })).metadata;
   const ownerReferences = [{ apiVersion: apiVersionOf(type), kind: type.kind, name, uid }];
-  const metadata = { ...key, labels: { [COMPONENT_LABEL]: BUDGET }, ownerReferences };
+  const metadata = { ...key, labels: { [COMPONENT_LABEL]: IN_USE_BUDGET }, ownerReferences };
   const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec };
   await client.create(podDisruptionBudgets, budget, { signal });
 }

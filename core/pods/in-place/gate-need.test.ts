@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { IN_USE_BUDGET } from '../../../crds/api.ts';
 import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import { aReadyPod } from '../../../test/support/fixtures/plans.ts';
 import { aWorkload } from '../../../test/support/fixtures/pods.ts';
-import { BUDGET, planBudget } from '../../protection/budget.ts';
 import { findWhyGateCloses, listReadyReaders } from './gate-need.ts';
 
 const service = (spec: Service['spec'], name = 'front'): Service => ({
@@ -36,7 +36,10 @@ it.each([
   ['a Service is only a name', { services: [service({ type: 'ExternalName' })] }],
   ["the only Service is the API server's", { services: [service({}, 'kubernetes')] }],
   ['a budget has no selector', { budgets: [budget()] }],
-  ["the only budget is Holdfast's", { budgets: [{ ...budget(planBudget([]).selector), metadata: { name: BUDGET } }] }],
+  [
+    "the only budget is Holdfast's",
+    { budgets: [{ ...budget({ matchLabels: { 'holdfast.dev/held': 'true' } }), metadata: { name: IN_USE_BUDGET } }] },
+  ],
   ['there is only a pre-update hook', { spec: { preInplaceUpdateStrategy: { hook: { templateName: 'save' } } } }],
 ])('the gate stays open if %s', (_, cluster) => {
   expect(explain(cluster)).toBeUndefined();

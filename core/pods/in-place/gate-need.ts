@@ -3,11 +3,11 @@
  * protects only those who read the pod's condition Ready. See docs/adr/0058-leave-the-gate-open.md.
  */
 
+import { IN_USE_BUDGET } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { getLifecycleHook } from '../../hooks/lifecycle.ts';
-import { BUDGET } from '../../protection/budget.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { READINESS_GATE, REVISION_LABEL } from '../../well-known-keys.ts';
 
@@ -42,7 +42,7 @@ function toServiceReader(service: Service): ReadyReader[] {
 
 /** Holdfast's own budget allows no disruption, whether or not its pods are ready. */
 const toBudgetReader = ({ metadata, spec }: DisruptionBudget): ReadyReader[] =>
-  spec?.selector && metadata.name !== BUDGET
+  spec?.selector && metadata.name !== IN_USE_BUDGET
     ? [{ reason: `PodDisruptionBudget ${metadata.name} selects the pod`, selector: withSteadyKeys(spec.selector) }]
     : [];
 

@@ -1,8 +1,8 @@
 /** Closed network paths. These tests break and finally uninstall Holdfast, so they have a cluster of their own. */
 import { expect, test } from 'vitest';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { BUDGET } from '../../../core/protection/budget.ts';
 import { findPathCondition } from '../../../core/workload/status/leader-conditions.ts';
+import { IN_USE_BUDGET } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Player } from '../../../tools/devstack/arena/client.ts';
 import { gameWorkload } from '../../../tools/devstack/arena/workload.ts';
@@ -67,7 +67,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
   }
 
   const listBudgets = async () =>
-    (await cluster.get('pdb', '--all-namespaces', `--field-selector=metadata.name=${BUDGET}`)).items;
+    (await cluster.get('pdb', '--all-namespaces', `--field-selector=metadata.name=${IN_USE_BUDGET}`)).items;
   const diagnose = async (check: string) =>
     JSON.parse((await cluster.tryHoldfast('doctor', '--output=json')).stdout).findings.filter(
       (finding: { check: string }) => finding.check === check,

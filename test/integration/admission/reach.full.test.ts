@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { evictionWebhookOf } from '../../../apps/client/doctor/webhook.ts';
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
-import { BUDGET } from '../../../core/protection/budget.ts';
 import {
   findList,
   formatList,
@@ -10,7 +9,7 @@ import {
   MAX_LISTED_NAMESPACES,
   parseList,
 } from '../../../core/protection/namespace-list.ts';
-import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, EVICTION_WEBHOOK, STATE_LABEL } from '../../../crds/api.ts';
+import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, EVICTION_WEBHOOK, IN_USE_BUDGET, STATE_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -185,11 +184,11 @@ describe('with an admission server', () => {
   test("an eviction with a kubelet's credentials waits, and the budget does not hold an exempt user", async () => {
     const game = await createGame(installation, target, 'talos', { spec: { ...WITHOUT_HOOK, fleet: { maxPods: 1 } } });
     await game.claim();
-    await game.kubectl('wait', `pdb/${BUDGET}`, '--for=create');
-    await game.kubectl('wait', `pdb/${BUDGET}`, '--for=jsonpath={.status.currentHealthy}=1');
+    await game.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=create');
+    await game.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=jsonpath={.status.currentHealthy}=1');
     expect(await evictAs('system:node:x', 'talos', game.name)).toContain('is claimed');
     expect(await evictAs('match"maker', 'talos', game.name)).toBe('');
-    await game.kubectl('wait', `pdb/${BUDGET}`, '--for=delete');
+    await game.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=delete');
   });
 
   test('preemption takes the empty server, although the one in use is newer', async () => {
@@ -215,8 +214,8 @@ describe('with an admission server', () => {
       annotations: { [CLAIMED_AT_ANNOTATION]: new Date().toISOString() },
     };
     await cluster.kubectl('patch', `pod/${name}`, `--patch=${JSON.stringify({ metadata: claim })}`);
-    await cluster.kubectl('wait', `pdb/${BUDGET}`, '--for=create');
-    await cluster.kubectl('wait', `pdb/${BUDGET}`, '--for=jsonpath={.status.currentHealthy}=1');
+    await cluster.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=create');
+    await cluster.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=jsonpath={.status.currentHealthy}=1');
 
     await cluster.kubectl('create', 'priorityclass', 'important', '--value=1000');
     await createPod('default', 'important', { containers, priorityClassName: 'important' });
@@ -225,6 +224,6 @@ describe('with an admission server', () => {
     expect(running.map((pod) => [pod.metadata.name, isClaimed(pod)])).toEqual([[name, true]]);
 
     await cluster.kubectl('delete', 'clusterrole/holdfast-protection');
-    await cluster.kubectl('wait', `pdb/${BUDGET}`, '--for=delete');
+    await cluster.kubectl('wait', `pdb/${IN_USE_BUDGET}`, '--for=delete');
   });
 });

@@ -23,6 +23,7 @@ const ORDER = [
   'deployment',
   'compute-node',
   'admission',
+  'protection',
   'paths',
   'guards',
   'commands',
