@@ -56,15 +56,15 @@ it('returns from observe when a HookRun starts, even if nothing else changed', a
 });
 
 // Otherwise the workflow skips the write, and each observation returns at once because the status is out of date.
-it("changes the workflow's key and digest when an old server begins to run without answering", async () => {
+it("changes the workflow's key and digest when another server falls silent", async () => {
   const fixture = new PodActivityFixture({ replicas: 1, players: { protocol: 'A2S', port: 27015 } });
   const context = fixture.context({ allowance: { revision: 'r2', partition: 1, paused: true } });
   const pod = aPod('r1', 'lobby-a').build();
-  pod.metadata.labels![PLAYERS_LABEL] = 'starting';
+  pod.metadata.labels![PLAYERS_LABEL] = 'silent';
   fixture.adopt(pod);
   const unseen = await observeOnce(fixture.ports, fixture.observeRequest({ context }), anAttempt().signal);
   const before = { ...unseen, unseen: undefined };
-  expect(computeStatusKey(unseen)).toContain('the players of pod lobby-a cannot be seen');
+  expect(computeStatusKey(unseen)).toMatch(/--pod lobby-a -n \S+ --force/);
   const state = newWorkloadState();
   expect(reportDigest(state, unseen, false)).not.toBe(reportDigest(state, before, false));
 });

@@ -1,5 +1,4 @@
 /** The input of the status key, shared so that `observe` and `report` agree on whether the status is up to date. */
-import { describeUnseen } from '../../core/players/unseen.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import type { StatusKeyInput } from '../../core/workload/plan/wave.ts';
 import { hashHookConditions } from '../../core/workload/status/hook-conditions.ts';
@@ -7,10 +6,11 @@ import type { ObservedState } from './plan-input.ts';
 
 export function buildStatusKeyInput(
   { workload, input }: Pick<ObservedState, 'workload' | 'input'>,
-  { counts, blockers, trouble, unseenServers }: Plan,
+  { counts, blockers, trouble }: Plan,
 ): StatusKeyInput {
-  const { generation = 0, namespace } = workload.metadata;
+  const { generation = 0 } = workload.metadata;
   const hooks = hashHookConditions(input.pods, input.hookRuns);
-  const unseen = unseenServers && describeUnseen(namespace, unseenServers);
+  // The key has only the start of a trouble's message, and this one ends with the names of pods.
+  const unseen = trouble?.reason === 'ServerSilent' ? trouble.message : undefined;
   return { generation, counts, blockers, trouble, unseen, ...(hooks === undefined ? {} : { hooks }) };
 }

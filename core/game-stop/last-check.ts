@@ -21,8 +21,7 @@ export const mayCutOffPlayers = (check: LastCheck): boolean => check === 'waived
  */
 export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean): PlayerState | undefined {
   if (check === 'none' || (check === 'stopped' && isOccupiedOrSilent(playerStateOf(pod)))) return undefined;
-  // A game that is down starts with whatever the patch has written.
-  if (hasRestart || (check === 'stopped' && playerStateOf(pod) === 'starting')) return 'starting';
+  if (hasRestart) return 'starting';
   return check === 'empty' ? 'empty' : undefined;
 }
 

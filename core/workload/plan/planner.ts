@@ -38,7 +38,7 @@ import { markIfRoutine } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
 import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { countTotal } from './totals.ts';
-import { findTrouble, listUnseenServers } from './trouble.ts';
+import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
@@ -103,7 +103,6 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const { trouble, recheckAtMs = 0 } = findTrouble(snapshot, decision.blockers, reached);
   const { failures = snapshot.startFailures, blockers: waits = [], deadlinesMs = [] } = decision.replacements ?? {};
   const failingNodes = reportFailingNodes(snapshot);
-  const unseenServers = listUnseenServers(snapshot);
   const plan: Plan = {
     moves: addAvoidedNodes(snapshot, addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves))),
     retired: decision.retired,
@@ -116,7 +115,6 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     resolved: getResolvedLimits(snapshot),
     reached,
     ...(trouble && { trouble }),
-    ...(unseenServers.length > 0 && { unseenServers }),
     blockers: summarizeBlockers([
       // The rollout hears only of the first blocker.
       ...getLostCanaryBlockers(snapshot, decision.moves),

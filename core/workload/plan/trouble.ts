@@ -81,15 +81,6 @@ function getSilenceDueAtMs(snapshot: PlanSnapshot, view: PodView): number | unde
   return isOld || revision === stableRevision ? 0 : playersSinceMs(pod) + SILENT_AFTER_MS;
 }
 
-/** The pods that have yet to leave their revision, and whose players cannot be seen. */
-export function listUnseenServers({ input, unavailable, outsideBuffer, target }: PlanSnapshot): string[] {
-  if (input.workload.spec.players === undefined) return [];
-  const unseen = [...unavailable, ...outsideBuffer].filter(
-    ({ pod, revision }) => revision !== target && hasUnseenPlayers(pod, input.workload),
-  );
-  return unseen.map(({ name }) => name).sort();
-}
-
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */
 const isUnreadyOnPurpose = ({ mark, hasLeftServices, stage: { stage }, pod }: PodView): boolean =>
   mark !== undefined ||

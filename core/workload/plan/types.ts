@@ -284,8 +284,6 @@ export interface Plan {
   blockers: Blocker[];
   /** A wait for pods that is unlikely to end without a person. */
   trouble?: Cause<Reason>;
-  /** The names of the pods that have yet to leave their revision, and whose players cannot be seen. */
-  unseenServers?: string[];
   /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
   /** What to remember once the moves are applied. Absent if that is nothing. */

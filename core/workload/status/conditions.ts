@@ -8,7 +8,6 @@
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
-import { describeUnseen } from '../../players/unseen.ts';
 import { factsOf } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
@@ -152,8 +151,7 @@ function describeAbort({ isAborted, workload, updateRevision, view, plan }: Work
     view?.abortedBecause === undefined
       ? `The rollout to ${updateRevision} was aborted and pods return to the stable revision`
       : `Aborted because ${view.abortedBecause}: pods return from ${updateRevision} to the stable revision`;
-  const unseen = plan.unseenServers && describeUnseen(workload.metadata.namespace, plan.unseenServers);
-  const summary = unseen ? `${cause}, and ${unseen}` : cause;
+  const summary = plan.trouble?.reason === 'ServerSilent' ? `${cause}. ${plan.trouble.message}` : cause;
   return {
     reason: 'RolloutAborted',
     message: `${summary}; ${formatAbortHint(retry)}`,

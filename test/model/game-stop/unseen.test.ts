@@ -37,8 +37,8 @@ describe('an abort of a version that refuses the query', () => {
       const { name } = script.pod.metadata;
       script.holdfast.isAborted = true;
       await script.holdfast.step();
-      const { trouble, unseenServers } = script.holdfast.plan!;
-      expect([unseenServers, trouble?.reason]).toEqual([[name], 'ServerSilent']);
+      const { trouble } = script.holdfast.plan!;
+      expect(trouble?.reason).toBe('ServerSilent');
       expect(trouble?.message).toContain(`\`holdfast restart --pod ${name} -n default --force\``);
       await script.run();
       expect(script.cutOff).toBe(0);
