@@ -129,9 +129,9 @@ export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';
 export const IN_USE_BUDGET = 'holdfast-in-use';
-/** "true" on a guarded pod whose replacement would start beside it, on its volume. An outage must not hold its deletion. */
+/** "true" on a guarded pod that must have its volume to itself. An admission policy refuses its Deployment's other pods. */
 export const SHARED_VOLUME_LABEL = 'holdfast.dev/shared-volume';
-/** On a guarded pod. A change of the pod ends the backoff of the controller whose deletion was refused. */
+/** On a guarded pod, and as a label on a ReplicaSet. A change ends the backoff of the controller whose request was refused. */
 export const WAKE_ANNOTATION = 'holdfast.dev/wake';
 /** On a HookRun of a guarded pod: who wants the pod gone. See `Requester`. */
 export const REQUESTER_ANNOTATION = 'holdfast.dev/requester';

@@ -28,6 +28,7 @@ import { playersPolicyObjects } from './manifests/players-policy.ts';
 import {
   AGONES_SDK_RULES,
   EXEC_HOOK_RULES,
+  GUARD_RULES,
   HOOK_KIND_VERBS,
   JOB_HOOK_RULES,
   LEADER_ELECTION_RULES,
@@ -45,6 +46,7 @@ import {
   vmProtectionObjects,
 } from './manifests/vm-deletion.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './manifests/vm-rbac.ts';
+import { worldPolicyObjects } from './manifests/world-policy.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from './manifests/write-paused.ts';
 
 function yamlFile(source: string, objects: readonly object[], comment = ''): string {
@@ -108,6 +110,7 @@ const chartRules = {
   leaderElection: LEADER_ELECTION_RULES,
   writePaused: WRITE_PAUSED_RULES,
   execHooks: EXEC_HOOK_RULES,
+  guards: GUARD_RULES,
   protection: protectionRules('clusterroles'),
   hookKindVerbs: HOOK_KIND_VERBS,
   deployments: DEPLOYMENT_RULES,
@@ -133,6 +136,9 @@ const FILES: Record<string, string> = {
   ]),
   'chart/generated/notifier-policy.yaml': yamlFile('deploy/manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/players-policy.yaml': yamlFile('deploy/manifests/players-policy.ts', playersPolicyObjects()),
+  'chart/generated/world-policy.yaml': yamlFile('deploy/manifests/world-policy.ts', [
+    { objects: worldPolicyObjects() },
+  ]),
   'chart/generated/host-port-policy.yaml': yamlFile('deploy/manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/baseline-policy.yaml': yamlFile('deploy/manifests/baseline-policy.ts', chartBaselinePolicies),
   'chart/generated/template-fields-policy.yaml': yamlFile(

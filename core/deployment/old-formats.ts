@@ -3,7 +3,6 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { findCondition } from '../util/conditions.ts';
 import { conditionsOf } from './conditions.ts';
 import { hasCanaryAnnotation, isRecreate } from './forms.ts';
-import { DESIRED_ANNOTATION, MAX_ANNOTATION } from './replica-sets.ts';
 import { readRecord, type TrafficRecord } from './rollout-record.ts';
 import type { DeploymentInput, Problem } from './types.ts';
 
@@ -39,10 +38,6 @@ export function findPausedForm({ deployment, mode, obstacle }: DeploymentInput):
   const remedy = `If the policy ${LEFTOVER_POLICY} refuses the edit, delete it: \`kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${LEFTOVER_POLICY}\``;
   return { reason: PAUSED_FORM, message: mayBeRefused ? `${PAUSED_FORM_ADVICE}. ${remedy}` : PAUSED_FORM_ADVICE };
 }
-
-/** The Deployment's replicas, by a ReplicaSet's annotations. A canary of the paused form lacks the first, and had a surge of at least one. */
-export const readDesiredReplicas = (annotations: Record<string, string> = {}): number =>
-  Number(annotations[DESIRED_ANNOTATION] ?? Number(annotations[MAX_ANNOTATION] ?? 1) - 1);
 
 /** 0.4.0 did not list the user's rules at weight 100. Every rule then counts as Holdfast's, so that it can return to weight 0. */
 export const readFixedRules = ({ fixed, weight }: TrafficRecord): string[] | undefined =>

@@ -5,7 +5,7 @@
  * | Key                   | While                                                     | So that                                |
  * | --------------------- | --------------------------------------------------------- | -------------------------------------- |
  * | `GUARD_LABEL`         | the guard selects it                                      | the webhook reviews its removal        |
- * | `SHARED_VOLUME_LABEL` | its replacement would write to the same volume            | an outage does not refuse its deletion |
+ * | `SHARED_VOLUME_LABEL` | its replacement would write to the same volume            | a policy refuses that replacement      |
  * | `WAKE_ANNOTATION`     | its owner wants it gone, with a value that keeps changing | the owner tries the deletion again     |
  *
  * For example, a Deployment's rollout wants an occupied pod gone, and the webhook refuses. When the wait for its players
@@ -35,7 +35,7 @@ import { hasStarted } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
-import { findSharedVolume } from './shared-volume.ts';
+import { hasWorldLock, needsWorldLock } from './shared-volume.ts';
 
 /** Results expire, and a hook is bypassed after a time. Only a new deletion finds that out. */
 export const WAKE_INTERVAL_MS = 30_000;
@@ -58,6 +58,8 @@ export interface GuardState {
   servers: readonly GuardedPod[];
   nowMs: number;
   maxDrainMs?: number;
+  /** The API server asks the admission server about this namespace. */
+  isEnforced: boolean;
 }
 
 /** Undefined once nobody wants the pod gone, as after a rollback or an uncordon. A user's request leaves no trace but its run. */
@@ -88,7 +90,8 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
     pod,
     {
       [GUARD_LABEL]: state.guard.metadata.name,
-      [SHARED_VOLUME_LABEL]: findSharedVolume(server) ? 'true' : null,
+      // A passing doubt about the webhooks must not let a waiting replacement start.
+      [SHARED_VOLUME_LABEL]: (state.isEnforced || hasWorldLock(pod)) && needsWorldLock(server) ? 'true' : null,
     },
     {
       ...(wake && { [WAKE_ANNOTATION]: wake }),

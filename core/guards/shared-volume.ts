@@ -1,15 +1,24 @@
-/** A rolling update starts the new server before it deletes the old one. Holding that deletion would run one world twice. */
-import type { Deployment } from '../../crds/deployment.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
-import { readDesiredReplicas } from '../deployment/old-formats.ts';
-import { isActive } from '../pods/predicates.ts';
+/**
+ * Keeps a Deployment from running one world twice. While a pod has `SHARED_VOLUME_LABEL`, an admission policy refuses the
+ * Deployment's other pods. A rolling update would wait for its new pod forever, so the leader takes the steps of `Recreate`.
+ */
+import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { hasCanaryAnnotation } from '../deployment/forms.ts';
+import { revisionOf } from '../deployment/replica-sets.ts';
+import { isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { listWritableVolumes } from '../pods/volume-claims.ts';
-import { controllerOf } from '../util/ownership.ts';
+import { findCondition } from '../util/conditions.ts';
+import { shortHash } from '../util/hash.ts';
+import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import type { NativeOwner } from './owner.ts';
 
+type Server = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: Node };
+
 /** The storage that outlasts the pod, in words. Home clusters often mount a share or a directory without a claim. */
-function listWorlds({ spec }: Pod): string[] {
+function listWorlds(spec: PodSpec): string[] {
   return listWritableVolumes(spec).flatMap((volume) => {
     const { persistentVolumeClaim: claim, nfs, hostPath } = volume;
     const { claimName, server, path, type, readOnly } = fieldsOf(claim ?? nfs ?? hostPath);
@@ -25,38 +34,64 @@ function listWorlds({ spec }: Pod): string[] {
 }
 
 /** Several replicas share their volumes on purpose, and a StatefulSet never runs an ordinal twice. */
-export const hasOwnWorld = (pod: Pod, owner: NativeOwner): boolean =>
-  owner.kind === 'ReplicaSet' && countDesired(owner) <= 1 && listWorlds(pod).length > 0;
+export const hasOwnWorld = ({ pod, deployment }: Server): boolean =>
+  deployment !== undefined && deployment.spec.replicas <= 1 && listWorlds(pod.spec).length > 0;
 
-/** The Deployment's replicas. After a scale to zero, only the pods that are left tell how many there were. */
-const countDesired = ({ metadata, status }: NativeOwner): number =>
-  readDesiredReplicas(metadata.annotations) || (status?.replicas ?? 0);
+export const hasWorldLock = (pod: Pod): boolean =>
+  SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);
 
-/** The volume that the pod would have to share in its next update. */
-export function findSharedVolume(server: {
-  pod: Pod;
-  owner?: NativeOwner;
-  deployment?: Deployment;
-}): string | undefined {
-  const { pod, owner, deployment } = server;
-  // Even with a maxSurge of 0, because a Deployment counts the `spec.replicas` of its ReplicaSets, and not their pods.
-  const surges = deployment?.spec.strategy?.type === 'RollingUpdate';
-  return surges && owner && hasOwnWorld(pod, owner) ? listWorlds(pod)[0] : undefined;
+/** A canary runs beside the stable pod by design, and a pod on a dead node never finishes terminating. */
+export function needsWorldLock(server: Server): boolean {
+  const { pod, owner, deployment, node } = server;
+  if (isTerminating(pod) && node !== undefined && !isNodeReady(node)) return false;
+  // A deleted Deployment may be created again while its pod waits.
+  if (deployment === undefined) return hasWorldLock(pod) && (owner?.spec.replicas ?? 0) <= 1;
+  return hasOwnWorld(server) && !hasCanaryAnnotation(deployment);
 }
 
-/** Selectors can overlap, as when a chart adds a file browser for the world. A ReplicaSet is named `<Deployment>-<hash>`. */
-const deploymentNameOf = (pod: Pod): string | undefined => controllerOf(pod)?.name.replace(/-[^-]*$/, '');
+/** A ReplicaSet is named `<Deployment>-<hash>`. */
+export const deploymentNameOf = (pod: Pod): string | undefined => controllerOf(pod)?.name.replace(/-[^-]*$/, '');
 
-/** A replacement that is still Pending may be waiting for this very volume, so the old server can stay. */
-export function runsBesideReplacement(pod: Pod, others: readonly Pod[]): boolean {
-  const worlds = listWorlds(pod);
-  return others.some(
-    (other) =>
-      controllerOf(other)?.kind === 'ReplicaSet' &&
-      controllerOf(other)?.uid !== controllerOf(pod)?.uid &&
-      deploymentNameOf(other) === deploymentNameOf(pod) &&
-      isActive(other) &&
-      other.status?.containerStatuses?.some(({ state, restartCount }) => state?.running ?? restartCount > 0) &&
-      listWorlds(other).some((world) => worlds.includes(world)),
-  );
+/** `locking` are the servers that need the lock. Every older ReplicaSet goes to zero, or each would start a pod once the lock is gone. */
+export function planReplicaSet(set: ReplicaSet, locking: readonly Server[], period: number): object | undefined {
+  const server = locking.find(({ pod }) => deploymentNameOf(pod) === controllerOf(set)?.name);
+  if (server === undefined) return planRetry(set, period);
+  const { pod, deployment } = server;
+  if (deployment === undefined || (deployment.spec.paused && !isTerminating(pod))) return undefined;
+  const isOld = isControlledBy(set, deployment.metadata) && revisionOf(set) < revisionOf(deployment);
+  return isOld && set.spec.replicas > 0 ? { spec: { replicas: 0 } } : undefined;
+}
+
+/** Any change ends a ReplicaSet's backoff. It is a label, because `kubectl rollout undo` copies annotations to the Deployment. */
+function planRetry({ metadata, spec, status }: ReplicaSet, period: number): object | undefined {
+  const failure = findCondition(status?.conditions, 'ReplicaFailure');
+  const isRefused = failure && (status?.replicas ?? 0) < spec.replicas && listWorlds(spec.template.spec).length > 0;
+  const value = isRefused && shortHash(`${failure.lastTransitionTime} ${period}`);
+  return value && value !== metadata.labels?.[WAKE_ANNOTATION]
+    ? { metadata: { labels: { [WAKE_ANNOTATION]: value } } }
+    : undefined;
+}
+
+const runs = ({ status }: Pod): boolean => status?.containerStatuses?.some(({ state }) => state?.running) ?? false;
+
+const isOtherRevision = (a: Pod, b: Pod): boolean =>
+  deploymentNameOf(a) === deploymentNameOf(b) && controllerOf(a)?.uid !== controllerOf(b)?.uid;
+
+/** It was created before the running server had the lock. Once it is deleted, the policy refuses the next one. */
+export const isEarlyReplacement = ({ pod }: Server, locking: readonly Server[]): boolean =>
+  pod.status?.phase === 'Pending' &&
+  !runs(pod) &&
+  locking.some(({ pod: old }) => hasWorldLock(old) && runs(old) && isOtherRevision(pod, old));
+
+const isDeleted = ({ owner, deployment }: Server): boolean => !owner || isTerminating(deployment ?? owner);
+
+/** The volume on which a successor already runs: a newer revision, or any workload if this one has been deleted. */
+export function findSharedWorld(server: Server, servers: readonly Server[]): string | undefined {
+  const { pod, owner, deployment } = server;
+  const isOld = owner && deployment && hasOwnWorld(server) && revisionOf(owner) < revisionOf(deployment);
+  if (!runs(pod) || !(isOld || isDeleted(server))) return undefined;
+  return servers
+    .filter((other) => runs(other.pod) && !isDeleted(other) && (isDeleted(server) || isOtherRevision(pod, other.pod)))
+    .flatMap((other) => listWorlds(other.pod.spec))
+    .find((world) => listWorlds(pod.spec).includes(world));
 }

@@ -23,7 +23,7 @@ import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
 import { findWaitCause, type GuardedPod, type GuardState } from './pods.ts';
-import { findSharedVolume } from './shared-volume.ts';
+import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts';
 import { toGuardedStop } from './stop.ts';
 
 export const PROTECTED = 'Protected';
@@ -31,8 +31,6 @@ export const PROTECTED = 'Protected';
 const RESULT_AWAITED_MS = 90_000;
 
 export interface GuardSurroundings {
-  /** The API server asks the admission server about this namespace. */
-  isEnforced: boolean;
   closedPath?: ClosedPath;
   /** A pod that another guard selects too, and the names of the guards, oldest first. */
   conflict?: { pod: string; guards: string[] };
@@ -114,23 +112,28 @@ function describeProtection(findings: Finding[], state: GuardState): Condition {
 }
 
 /** What lets a stop cut players off. */
-function listGaps({ guard, servers }: GuardState, around: GuardSurroundings): Finding[] {
+function listGaps({ guard, servers, isEnforced }: GuardState, around: GuardSurroundings): Finding[] {
   const findings: Finding[] = [];
   const add = (reason: string, message: string, leavesUnprotected = true): number =>
     findings.push({ reason, message, leavesUnprotected });
-  if (!around.isEnforced)
+  if (!isEnforced)
     add(
       'NotEnforced',
       "Nothing waits, because Holdfast's webhooks do not cover this namespace. Install the chart, and check its values admission.podRemoval.enabled and admission.namespaceSelector.",
     );
-  const sharing = servers.find(findSharedVolume);
-  if (sharing?.deployment !== undefined) {
-    const { name, namespace } = sharing.deployment.metadata;
-    add(
-      'SharedVolume',
-      `An update of Deployment ${name} starts a second server on ${findSharedVolume(sharing)}, so it cannot wait for players. This corrects it and restarts nothing: ` +
-        `\`kubectl patch deployment ${name} -n ${namespace} -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'\`. Set it in the chart's values too, if they have a strategy.`,
-    );
+  for (const server of servers) {
+    const { name, namespace } = server.pod.metadata;
+    const world = findSharedWorld(server, servers);
+    if (world)
+      add(
+        'WorldRunsTwice',
+        `A second server runs on ${world}. To stop the old one at once: \`${forceCommand(namespace, [name])}\`.`,
+      );
+    else if (hasOwnWorld(server) && !needsWorldLock(server))
+      add(
+        'WorldRunsTwice',
+        `A canary would run beside pod ${name}, on its volume. Remove the Deployment's canary annotation.`,
+      );
   }
   if (around.conflict !== undefined) {
     const { pod, guards } = around.conflict;

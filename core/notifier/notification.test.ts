@@ -118,7 +118,7 @@ test('goes by the annotations of an event, whatever its words', () => {
 
 test.each([
   ['Normal', 'WaitingForPlayers', 'Paused', 'waits for players'],
-  ['Warning', 'SharedVolume', 'Failed', 'needs attention'],
+  ['Warning', 'WorldRunsTwice', 'Failed', 'needs attention'],
 ])('a %s event %s of a guard is sent as %s', (type, reason, event, headline) => {
   const sent = buildNotification(occurrence(reason, { type, action: 'Guard' }, 'PlayerGuard'), subject())!;
   expect(sent).toMatchObject({ event, command: 'holdfast get playerguard/lobby -n games' });

@@ -174,6 +174,9 @@ export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] =
   { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },
 ];
 
+/** To scale the old ReplicaSet of a guarded world to zero, and to wake the new one. */
+export const GUARD_RULES: PolicyRule[] = [rule('apps', ['replicasets'], [...WATCH, 'patch'])];
+
 /** A WebSocket upgrade is authorized as `get`, and since Kubernetes 1.35 also as `create`. */
 export const EXEC_HOOK_RULES: PolicyRule[] = [rule('', ['pods/exec'], ['get', 'create'])];
 

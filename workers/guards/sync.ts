@@ -12,25 +12,34 @@ import {
   WAKE_INTERVAL_MS,
 } from '../../core/guards/pods.ts';
 import { guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
-import { findSharedVolume } from '../../core/guards/shared-volume.ts';
+import { deploymentNameOf, hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { buildGuardStatus, GUARD_ACTION, type GuardSurroundings, listGuardEvents } from '../../core/guards/status.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
+import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
-import { deployments, hookRuns, playerGuards, pods, statefulSets } from '../../kubernetes/resource-types.ts';
+import {
+  deployments,
+  hookRuns,
+  playerGuards,
+  pods,
+  replicaSets,
+  statefulSets,
+} from '../../kubernetes/resource-types.ts';
 import type { ServerRecords } from '../players/server-records.ts';
 import { type GuardStores, listRemovalRuns } from '../players/servers.ts';
 import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
+import { syncWorlds } from './worlds.ts';
 
-/** Owners are not watched, so this is how soon a rollback ends a wait, or a patch ends `SharedVolume`. */
+/** StatefulSets are not watched, so this is how soon a rollback ends a wait. */
 const WAITING_INTERVAL_MS = 3_000;
 /** Each such reconcile lists the namespace's Deployments and StatefulSets. */
 const IDLE_INTERVAL_MS = 300_000;
@@ -40,7 +49,9 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   players: Pick<ServerRecords, 'playersOf'>;
   /** The pods that match the guard's selector. Undefined until they have been listed. */
   listSelected(guard: PlayerGuard): readonly Pod[] | undefined;
-  checkPaths(guard: PlayerGuard): Pick<GuardSurroundings, 'isEnforced' | 'closedPath'>;
+  /** A ReplicaSet has the labels of its pods, so the selector matches it too. */
+  listReplicaSets(guard: PlayerGuard): readonly ReplicaSet[];
+  checkPaths(guard: PlayerGuard): Pick<GuardState & GuardSurroundings, 'isEnforced' | 'closedPath'>;
   maxDrainMs?: number;
 }
 
@@ -68,6 +79,15 @@ async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   await settleEach(left, async (pod) => {
     await withdraw(ports, listRemovalRuns(ports.stores, pod).filter(guardNameOf), signal);
     await patchPod(ports, pod, nativeOwnerOf(pod) ? planUnguard(pod) : planDisowned(pod, guard !== undefined), signal);
+    if (!hasWorldLock(pod) || !nativeOwnerOf(pod)) return;
+    // Nothing else would end the backoff of a replacement that the policy has refused.
+    const { items } = await ports.client.list(replicaSets, { namespace: key.namespace, signal });
+    await syncWorlds(
+      ports,
+      [],
+      items.filter((set) => controllerOf(set)?.name === deploymentNameOf(pod)),
+      signal,
+    );
   });
   if (guard === undefined || selected !== undefined)
     await withdraw(ports, listLeftOverRuns(ports, key, [...labeled, ...(selected ?? [])]), signal);
@@ -80,15 +100,25 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const selected = listActive(ports, guard);
   if (guard === undefined || selected === undefined) return undefined;
   const own = selected.filter((pod) => listGuards(guards, pod)[0] === guard);
-  const state = { guard, servers: await readServers(ports, own, signal), nowMs: nowMs(), maxDrainMs };
+  const { isEnforced } = ports.checkPaths(guard);
+  // Those that terminate or have an older guard hold back their replacements too.
+  const locked = ports.listSelected(guard)?.filter(hasWorldLock) ?? [];
+  const all = await readServers(ports, [...new Set([...own, ...locked])], signal);
+  const state = { guard, servers: all.filter(({ pod }) => own.includes(pod)), nowMs: nowMs(), maxDrainMs, isEnforced };
   const syncPod = async (server: GuardedPod): Promise<void> => {
     if (findWaitCause(server, state.nowMs) === undefined) await withdraw(ports, server.runs, signal);
     await patchPod(ports, server.pod, planPodPatch(state, server), signal);
   };
   // The status comes last, because it says that the pods are protected. A refused patch must not keep it from being written.
   await settleEach(state.servers, syncPod).finally(() => writeStatus(ports, state, selected, signal));
-  if (selected.length === 0) return { afterMs: IDLE_INTERVAL_MS };
-  const isWaiting = state.servers.some((server) => server.runs.length > 0 || findSharedVolume(server));
+  // The selector may use a label that only pods have.
+  const owners = all.flatMap(({ owner, deployment }) => (deployment && owner) ?? []);
+  const sets = [
+    ...new Map([...ports.listReplicaSets(guard), ...owners].map((set) => [set.metadata.uid, set])).values(),
+  ];
+  if (isEnforced || locked.length > 0) await syncWorlds(ports, all, sets, signal);
+  if (selected.length === 0 && sets.every(({ spec }) => spec.replicas === 0)) return { afterMs: IDLE_INTERVAL_MS };
+  const isWaiting = state.servers.some((server) => server.runs.length > 0);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
 }
 

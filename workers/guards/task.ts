@@ -1,12 +1,12 @@
-/** The leader watches the pods that each PlayerGuard selects, and reconciles the guards. It needs no Temporal. */
+/** The leader watches the pods and ReplicaSets that each PlayerGuard selects, and reconciles the guards. It needs no Temporal. */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { guardNameOf, nativeOwnerOf } from '../../core/guards/select.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
+import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
-import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { pods } from '../../kubernetes/resource-types.ts';
+import { pods, replicaSets } from '../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { type Watch, WatchGroup } from '../../kubernetes/watch-group.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
@@ -22,7 +22,7 @@ const CONCURRENT_GUARDS = 8;
 /** Starts the reconciles once the guards have been listed, and after a standby has become active. */
 const RESYNC_MS = 1_000;
 
-type TaskPorts = Omit<GuardPorts, 'listSelected'> & {
+type TaskPorts = Omit<GuardPorts, 'listSelected' | 'listReplicaSets'> & {
   players: Pick<ServerRecords, 'onCount'>;
   log: Pick<Logger, 'warn'>;
   isStandby(): boolean;
@@ -70,17 +70,19 @@ export function runGuards(ports: TaskPorts): () => void {
     async reconcile(key, signal) {
       if (!guardStores.guards.in(key.namespace).isSynced) return { afterMs: RESYNC_MS };
       const isListed = selections.follow(key);
-      const requeue = await syncGuard({ ...ports, listSelected: (guard) => selections.list(guard) }, key, signal);
+      const requeue = await syncGuard({ ...ports, ...selections.readers }, key, signal);
       return isListed ? requeue : { afterMs: FIRST_LIST_MS };
     },
   });
 }
 
-/** One watch for each guard, because selectors cannot be joined, and most pods of a cluster are no game servers. */
+type Selection = { labelSelector: string; store: ObjectStore<Pod>; sets: ObjectStore<ReplicaSet>; watches: Watch[] };
+
+/** Watches for each guard, because selectors cannot be joined, and most pods of a cluster are no game servers. */
 class Selections {
   readonly #ports: TaskPorts;
   readonly #group: WatchGroup;
-  readonly #entries = new Map<string, { labelSelector: string; store: ObjectStore<Pod>; watch: Watch }>();
+  readonly #entries = new Map<string, Selection>();
   #queue: Queue | undefined;
 
   constructor(ports: TaskPorts) {
@@ -101,7 +103,7 @@ class Selections {
     const labelSelector = guard && formatLabelSelector(guard.spec.selector);
     const known = this.#entries.get(id);
     if (known !== undefined && known.labelSelector === labelSelector) return known.store.isSynced;
-    void known?.watch.stop();
+    for (const watch of known?.watches ?? []) void watch.stop();
     this.#entries.delete(id);
     if (labelSelector === undefined) return true;
     const store = new ObjectStore<Pod>({ trim: (pod) => (nativeOwnerOf(pod) ? pod : trimToIdentity(pod)) });
@@ -110,13 +112,20 @@ class Selections {
     });
     const onWatchError = (error: Error): void =>
       this.#ports.log.warn({ namespace, name, problem: formatErrorLine(error) }, "failed to watch a guard's pods");
-    const watch = this.#group.add(pods, store, { namespace, labelSelector, onWatchError });
-    this.#entries.set(id, { labelSelector, store, watch });
+    const sets = new ObjectStore<ReplicaSet>();
+    sets.onChange(() => this.#queue?.addAfter(key, POD_DELAY_MS));
+    const options = { namespace, labelSelector, onWatchError };
+    const watches = [this.#group.add(pods, store, options), this.#group.add(replicaSets, sets, options)];
+    this.#entries.set(id, { labelSelector, store, sets, watches });
     return false;
   }
 
-  list({ metadata: { namespace, name } }: PlayerGuard): Pod[] | undefined {
-    const store = this.#entries.get(`${namespace}/${name}`)?.store;
-    return store?.isSynced ? store.list().filter(nativeOwnerOf) : undefined;
-  }
+  readonly readers: Pick<GuardPorts, 'listSelected' | 'listReplicaSets'> = {
+    listSelected: ({ metadata: { namespace, name } }) => {
+      const store = this.#entries.get(`${namespace}/${name}`)?.store;
+      return store?.isSynced ? store.list().filter(nativeOwnerOf) : undefined;
+    },
+    listReplicaSets: ({ metadata: { namespace, name } }) =>
+      this.#entries.get(`${namespace}/${name}`)?.sets.list() ?? [],
+  };
 }

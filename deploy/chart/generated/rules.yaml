@@ -402,6 +402,16 @@ execHooks:
     verbs:
       - get
       - create
+guards:
+  - apiGroups:
+      - apps
+    resources:
+      - replicasets
+    verbs:
+      - get
+      - list
+      - watch
+      - patch
 protection:
   - apiGroups:
       - ""

@@ -24,6 +24,7 @@
 {{- end }}
 {{- if include "holdfast.protectsPods" . }}
   {{- $_ := set $roles "holdfast-protection" $generated.protection }}
+  {{- $_ := set $roles "holdfast-guards" $generated.guards }}
 {{- end }}
 {{- if (.Values.vm).enabled }}
   {{- $_ := set $roles "holdfast-vms" $generated.vms }}

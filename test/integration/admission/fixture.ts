@@ -47,7 +47,10 @@ export async function installWebhooks(
   const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'].flatMap(
     (kind) => objects[`${kind}/holdfast-admission`] ?? [],
   );
-  await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac] });
+  const forGuards = Object.keys(objects).flatMap((key) =>
+    /^(ClusterRole|Validating).*\/holdfast-(guards|one-server-per-world)$/.test(key) ? objects[key] : [],
+  );
+  await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac, ...forGuards] });
   const args: string[] = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0].args;
   const flags = Object.fromEntries(args.map((arg) => arg.split('=')));
   return {

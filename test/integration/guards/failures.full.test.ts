@@ -4,6 +4,7 @@ import { wasOutlastedByPlayers } from '../../../core/players/wait.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { API_VERSION, GUARD_LABEL, HELD_LABEL, HOLDFAST_API_VERSION, PLAYERS_LABEL } from '../../../crds/api.ts';
+import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -221,20 +222,63 @@ test.concurrent('maxWaitSeconds runs the hook again, and then cuts the player of
   await poll(world.events).toEqual(expect.arrayContaining(['PlayersCutOff']));
 });
 
-test.concurrent('a rolling update on one volume is reported and not held, and the suggested patch restarts nothing', async () => {
-  const spec = { strategy: { type: 'RollingUpdate' } };
-  const [fixed, unfixed] = await Promise.all([createWorld('fixed', { spec }), createWorld('twice', { spec })]);
-  await unfixed.setImage('game:2');
-  await unfixed.untilStopped();
+describe('a Deployment with the default strategy and one volume', () => {
+  const spec = { strategy: { type: null } };
+  type World = Awaited<ReturnType<typeof createWorld>>;
+  const untilRefused = (world: World) => world.kubectl('wait', world.workload, '--for=condition=ReplicaFailure');
+  const expectAlone = async (world: World) =>
+    expect(await world.list()).toMatchObject([{ metadata: { uid: world.pod.metadata.uid } }]);
 
-  const { reason, message } = await fixed.verdict();
-  expect(reason).toBe('SharedVolume');
-  const [, args, patch] = /kubectl (patch .*) -p '(.*?)'/.exec(message)!;
-  await cluster.kubectl(...args!.split(' '), '-p', patch!);
-  await fixed.setImage('game:2');
-  await fixed.untilWaiting('Update');
-  expect(await fixed.verdict()).toBeUndefined();
-  expect(await fixed.list()).toMatchObject([{ metadata: { uid: fixed.pod.metadata.uid } }]);
+  test.concurrent('keeps its pod through a rollback and a scale to zero, and restarts once for several versions', async () => {
+    const world = await createWorld('rolling-update', { spec });
+    await world.setImage('game:2');
+    await world.untilWaiting('Update');
+    await world.kubectl('rollout', 'undo', world.workload);
+    await poll(world.runs).toEqual([]);
+    await world.kubectl('scale', world.workload, '--replicas=0');
+    await world.untilWaiting('ScaleIn');
+    await world.kubectl('scale', world.workload, '--replicas=1');
+    await poll(world.runs).toEqual([]);
+    await world.setImage('game:2');
+    await world.untilWaiting('Update');
+    await world.setImage('game:3');
+    const sizes = async () =>
+      (await cluster.get('replicasets', '--selector=app=rolling-update')).items
+        .map((set: ReplicaSet) => `${set.spec.template.spec.containers[0]?.image} ${set.spec.replicas}`)
+        .sort();
+    await poll(sizes).toEqual(['game:1 0', 'game:2 0', 'game:3 1']);
+    await expectAlone(world);
+    expect(await world.verdict()).toBeUndefined();
+    world.game.players = 0;
+    await world.running('game:3');
+    expect(await world.list()).toHaveLength(1);
+  });
+
+  test.concurrent('waits while it is paused, and scales to two replicas', async () => {
+    const world = await createWorld('rolling-paused', { spec });
+    await world.kubectl('rollout', 'pause', world.workload);
+    await world.setImage('game:2');
+    await world.kubectl('scale', world.workload, '--replicas=2');
+    await world.untilStatus({ pods: 2 });
+    expect([await world.current(), await world.runs()]).toEqual([expect.anything(), []]);
+  });
+
+  test.concurrent('loses a replacement that was Pending before the guard, and goes on when the guard is deleted', async () => {
+    const world = await createWorld('rolling-pending', { spec });
+    await world.kubectl('delete', 'playerguard/rolling-pending');
+    await poll(async () => (await world.current())?.metadata.labels?.[GUARD_LABEL]).toEqual(undefined);
+    const unscheduled = { spec: { template: { spec: { nodeName: null, schedulerName: 'none' } } } };
+    await world.kubectl('patch', world.workload, '-p', JSON.stringify(unscheduled));
+    await poll(async () => (await world.list()).length).toEqual(2);
+    await world.apply(world.guard);
+    await world.untilWaiting('Update');
+    await poll(async () => (await world.list()).length).toEqual(1);
+    await untilRefused(world);
+    await expectAlone(world);
+    await world.kubectl('delete', 'playerguard/rolling-pending');
+    world.game.players = 0;
+    await poll(world.list).toMatchObject([{ spec: { schedulerName: 'none' } }]);
+  });
 });
 
 test.concurrent('the older of two guards applies, and a wrong selector is reported', async () => {
@@ -347,7 +391,12 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
   await stopHoldfast();
 
   await Promise.all([world, later, rolling, unguarded].map((each) => each.setImage('game:2')));
-  await Promise.all([unguarded.running('game:2'), rolling.untilStopped()]);
+  await unguarded.running('game:2');
+  await rolling.kubectl('wait', rolling.workload, '--for=condition=ReplicaFailure');
+  expect(await rolling.list()).toMatchObject([{ metadata: { uid: rolling.pod.metadata.uid } }]);
+  await rolling.kubectl('annotate', 'pod', rolling.pod.metadata.name, 'holdfast.dev/allow-removal=true');
+  await rolling.kubectl('delete', 'pod', rolling.pod.metadata.name);
+  await rolling.running('game:2');
   await world.kubectl('wait', world.workload, '--for=condition=ReplicaFailure');
   expect(await world.evict()).toMatchObject({ status: 429 });
   expect(await world.current()).toBeDefined();

@@ -26,3 +26,9 @@ export function isRefusedByBudget(pod: Pod, pods: Pod[], budget: Budget): boolea
   const spare = pods.filter((each) => isInBudget(each, budget) && isReady(each)).length - budget.minAvailable;
   return isReady(pod) ? spare < 1 : spare < 0 || budget.minAvailable === 0;
 }
+
+/** The policy of deploy/manifests/world-policy.ts. The model has one Deployment, and its pods go as soon as they are deleted. */
+export const isRefusedByWorldPolicy = (pods: Pod[]): boolean => pods.some(hasWorldLabel);
+
+export const hasWorldLabel = ({ metadata }: Pod): boolean =>
+  metadata.labels?.['holdfast.dev/shared-volume'] !== undefined;

@@ -111,12 +111,36 @@ test('a rollback ends the wait on a cordoned node', async () => {
   expect(cluster.guard?.status?.waiting).toBeUndefined();
 });
 
-test('a maxSurge of 0 shares the volume too, so an outage does not hold the old server', async () => {
-  const cluster = await start({ owner: 'SharedVolume', pace: 'unavailable' });
-  expect(attentionOf(cluster)?.reason).toBe('SharedVolume');
-  cluster.setFault('totalOutage', true);
+test.each(['surge', 'unavailable', 'both'] as const)(
+  'a rolling update of a world with the pace %s outlasts an outage and a rollback, and restarts once',
+  async (pace) => {
+    const cluster = await start({ owner: 'SharedVolume', pace });
+    expect(attentionOf(cluster)).toBeUndefined();
+    for (const [version, isDown] of [
+      [1, true],
+      [1, false],
+      [0, false],
+      [2, false],
+      [3, false],
+    ] as const) {
+      cluster.setFault('totalOutage', isDown);
+      cluster.apply({ version });
+      await run(cluster, 70);
+      expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v0-0']);
+    }
+    setPlayers(cluster, 0);
+    await run(cluster, 17);
+    expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v3-1']);
+  },
+);
+
+test('a world whose pod goes during an outage starts again', async () => {
+  const cluster = await start({ owner: 'SharedVolume' });
   cluster.apply({ version: 1 });
   await run(cluster, 10);
+  cluster.setFault('totalOutage', true);
+  cluster.annotate(cluster.pods[0]!);
+  await run(cluster, 20);
   expect(listVersions(cluster)).toEqual([1]);
 });
 
@@ -172,13 +196,19 @@ test('a run goes that a review has created while its guard was deleted', async (
   expect(cluster.runsOf(cluster.pods[0]!)).toEqual([]);
 });
 
-test('a deletion beside a replacement on the volume passes before the ReplicaSet shows its surplus', async () => {
-  const cluster = await start({ owner: 'SharedVolume', probe: 'deep' });
+test.each([
+  [2, [0], undefined],
+  [10, [0, 1], 'WorldRunsTwice'],
+])('a guard that comes %i seconds after a replacement leaves the versions %j', async (seconds, versions, reason) => {
+  const cluster = await start({ owner: 'SharedVolume', probe: 'deep', pullSeconds: 6 });
+  cluster.setGuard('first', undefined);
+  await run(cluster, 3);
   cluster.setFault('versionMute', true);
   cluster.apply({ version: 1 });
+  await run(cluster, seconds);
+  cluster.setGuard('first', {});
   await run(cluster, 10);
-  expect(listVersions(cluster)).toEqual([0, 1]);
-  expect(await cluster.holdfast.review(cluster.pods[0]!, cluster.native.user)).toMatchObject({ allowed: true });
+  expect([listVersions(cluster), attentionOf(cluster)?.reason]).toEqual([versions, reason]);
 });
 
 const protectionOf = ({ guard }: Cluster) => guard?.status?.conditions?.find(({ type }) => type === 'Protected');

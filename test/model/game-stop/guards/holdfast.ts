@@ -4,12 +4,21 @@ import type { QueryPlayers } from '../../../../activities/players/types.ts';
 import { isTerminal } from '../../../../core/hooks/phases.ts';
 import { POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
 import { GUARD_LABEL } from '../../../../crds/api.ts';
+import type { ReplicaSet } from '../../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
-import type { Pod } from '../../../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../../kubernetes/client.ts';
-import { hookTemplates, nodes, playerGuards, pods } from '../../../../kubernetes/resource-types.ts';
+import {
+  hookTemplates,
+  nodes,
+  playerGuards,
+  pods,
+  type ResourceType,
+  replicaSets,
+} from '../../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../../kubernetes/store.ts';
+import type { StoreReader } from '../../../../kubernetes/store-reader.ts';
 import { createClocks } from '../../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
@@ -41,6 +50,7 @@ export class Holdfast {
   readonly #guards;
   /** Behind the watches of the guards' selectors. */
   readonly #selected: Watch<Pod>;
+  readonly #selectedSets: Watch<ReplicaSet>;
   readonly #openWatches = new Set<() => void>();
   readonly #ports;
   #stops: (() => void)[] = [];
@@ -51,6 +61,7 @@ export class Holdfast {
     this.#connection = new Connection(world);
     this.#guards = new Watch(world, playerGuards);
     this.#selected = new Watch(world, pods);
+    this.#selectedSets = new Watch(world, replicaSets);
     const { client, hookRuns } = this.#connection;
     const { send } = client;
     client.send = (request, handle) => {
@@ -85,7 +96,7 @@ export class Holdfast {
   async step(): Promise<void> {
     const world = this.#world;
     const { api } = world;
-    for (const each of [this.#connection, this.#guards, this.#selected]) each.advance();
+    for (const each of [this.#connection, this.#guards, this.#selected, this.#selectedSets]) each.advance();
     for (const keepAlive of this.#openWatches) keepAlive();
     const isDown = world.has('controllerOutage');
     if (isDown) this.stop();
@@ -138,11 +149,12 @@ export class Holdfast {
     };
   }
 
-  /** A watch-list of the pods with one label, which no pod gains or loses. */
-  async *#watch(_: unknown, options: Parameters<KubernetesClient['watch']>[1]) {
-    const { store } = this.#selected;
+  /** A watch-list of the pods or ReplicaSets with one label, which none gains or loses. */
+  async *#watch(type: ResourceType, options: Parameters<KubernetesClient['watch']>[1]) {
+    const source = (type === pods ? this.#selected : this.#selectedSets).store;
+    const store: StoreReader<KubernetesObject> = source;
     const [key = '', value] = options.labelSelector!.split('=');
-    const isSelected = ({ metadata }: Pod): boolean => metadata.labels?.[key] === value;
+    const isSelected = ({ metadata }: KubernetesObject): boolean => metadata.labels?.[key] === value;
     const emitter = new EventEmitter();
     const changes = on(emitter, 'change', { signal: options.signal });
     const unsubscribe = store.onChange(({ kind, object }) => {
@@ -152,7 +164,7 @@ export class Holdfast {
     try {
       const initial = store.list().filter(isSelected);
       yield* initial.map((object) => ({ type: 'ADDED', object }));
-      yield { type: 'BOOKMARK', resourceVersion: String(store.highestResourceVersion), initialEnd: true };
+      yield { type: 'BOOKMARK', resourceVersion: String(source.highestResourceVersion), initialEnd: true };
       for await (const [event] of changes) yield event as object;
     } finally {
       unsubscribe();

@@ -5,9 +5,11 @@ import { controllerOf, controllerReferenceTo } from '../../../../core/util/owner
 import type { ReplicaSet, StatefulSet } from '../../../../crds/deployment.ts';
 import type { KubernetesObject, Pod, PodTemplateSpec } from '../../../../crds/kubernetes.ts';
 import { pods as podType } from '../../../../kubernetes/resource-types.ts';
+import { iso } from '../../../support/fixtures/pods.ts';
 import { merge } from '../../../support/strategic-merge.ts';
 import { buildRevisions } from '../manifests.ts';
 import type { World } from '../world.ts';
+import { isRefusedByWorldPolicy } from './api-server.ts';
 import type { GuardDraw } from './draw.ts';
 
 type Owner = ReplicaSet | StatefulSet;
@@ -32,6 +34,8 @@ export class NativeControllers {
   /** Of the template. A restart is a version like any other. */
   version = 0;
   replicas: number;
+  /** Is called before each pod is stored. */
+  onCreate = (_name: string): void => {};
   readonly #world: World;
   readonly #draw: GuardDraw;
   /** When each owner is synced next, by its name. */
@@ -88,6 +92,14 @@ export class NativeControllers {
     }
   }
 
+  /** Every owner that wants a pod waits for its next retry. */
+  get isBackingOff(): boolean {
+    const wanting = this.#owners.filter(({ spec }) => spec.replicas > 0);
+    return (
+      wanting.length > 0 && wanting.every(({ metadata }) => this.#queue.get(metadata.name)?.retryAtMs !== undefined)
+    );
+  }
+
   /** The pods that a sync would delete now. */
   listDoomed(): Pod[] {
     return this.#owners.flatMap((owner) => this.#chooseDoomed(owner));
@@ -110,7 +122,7 @@ export class NativeControllers {
     return this.#world.api.pods.filter((pod) => controllerOf(pod)?.name === metadata.name);
   }
 
-  /** Returns whether a deletion was refused. The status comes last, as in Kubernetes. */
+  /** Returns whether a request was refused. The status comes last, as in Kubernetes. */
   async #sync(owner: Owner, remove: (pod: Pod) => Promise<boolean>): Promise<boolean> {
     const { name } = owner.metadata;
     const pods = this.#podsOf(owner);
@@ -118,10 +130,14 @@ export class NativeControllers {
     for (const pod of this.#chooseDoomed(owner)) if (!(await remove(pod))) hasFailed = true;
     for (let index = 0; index < owner.spec.replicas; index += 1) {
       const pod = this.isStatefulSet ? pods.find((each) => ordinalOf(each) === index) : pods[index];
-      if (pod === undefined) this.#create(owner, `${name}-${this.isStatefulSet ? index : this.#created++}`);
+      if (pod === undefined && isRefusedByWorldPolicy(this.#world.api.pods)) hasFailed = true;
+      else if (pod === undefined) this.#create(owner, `${name}-${this.isStatefulSet ? index : this.#created++}`);
       if (this.#draw.owner === 'OrderedReady' && !(pod && isReady(pod))) break;
     }
-    const status = this.isStatefulSet ? { updateRevision: String(this.version) } : {};
+    const failure = { type: 'ReplicaFailure', status: 'True', lastTransitionTime: iso(this.#world.api.nowMs) };
+    const status = this.isStatefulSet
+      ? { updateRevision: String(this.version) }
+      : { conditions: hasFailed ? [owner.status?.conditions?.[0] ?? failure] : [] };
     this.#write(owner.kind!, name, { status: { ...status, replicas: pods.length } });
     return hasFailed;
   }
@@ -146,6 +162,7 @@ export class NativeControllers {
   #create(owner: Owner, name: string): void {
     const { metadata, spec } = owner.spec.template;
     const ownerReferences = [controllerReferenceTo(owner)];
+    this.onCreate(name);
     this.#world.api.server.create(podType, {
       metadata: { ...metadata, name, namespace: 'default', ownerReferences },
       spec,
@@ -167,7 +184,7 @@ export class NativeControllers {
     if (api.objects.get(name)?.metadata.annotations?.[REVISION] !== String(this.#revision)) {
       const annotations = { [REVISION]: String(++this.#revision) };
       const replicas = (api.objects.get(name) as ReplicaSet | undefined)?.spec.replicas ?? 0;
-      const metadata = { annotations, ownerReferences: [controllerReferenceTo(deployment)] };
+      const metadata = { annotations, labels: { app: 'lobby' }, ownerReferences: [controllerReferenceTo(deployment)] };
       this.#write('ReplicaSet', name, { metadata, spec: { ...this.#buildSpec(), replicas } });
       this.#write('Deployment', 'world', { metadata: { annotations } });
     }

@@ -6,11 +6,11 @@ import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts'
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { failsOwnProbe, findBrokenPromises } from '../promises.ts';
-import { actualStatusOf, isUp } from '../world.ts';
-import { isAnnotated } from './api-server.ts';
+import { isUp } from '../world.ts';
+import { hasWorldLabel, isAnnotated } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
 import { guardExcuses } from './excuses.ts';
-import { hasOneWorld } from './native.ts';
+import { hasOneWorld, versionOf } from './native.ts';
 
 export interface Removal {
   pod: Pod;
@@ -60,12 +60,16 @@ export class Promises {
   /** Since when each condition of `#lasts` has held. */
   readonly #since = new Map<string, number>();
   #lastFaultMs = Number.NEGATIVE_INFINITY;
+  /** The names of the pods that were created beside one that the leader could not have labeled. */
+  readonly #earlyPods = new Set<string>();
+  #secondsDown = 0;
   #mayPoll = false;
 
   constructor(cluster: Cluster) {
     const { holdfast, world } = cluster;
     this.#cluster = cluster;
     holdfast.onRequest = (request) => this.#checkRequest(request);
+    cluster.native.onCreate = (name) => this.#noteCreation(name);
     holdfast.onQuery = (pod) => this.#checkQuery(pod);
     holdfast.onFailure = (message) => {
       if (!world.struck.has('lostWrites') && !world.struck.has('laggingCache')) this.#report(message);
@@ -119,30 +123,40 @@ export class Promises {
       this.#checkLabels(pod);
       this.#checkEndOfWait(pod);
       this.#checkProgress(pod, doomed.includes(pod) ? 'owner' : evicting.has(pod.metadata.uid) ? 'drain' : undefined);
-      this.#checkVolume(pod, doomed.includes(pod));
     }
+    if (hasOneWorld(this.#cluster.draw)) this.#checkWorld();
   }
 
-  #checkVolume(pod: Pod, isDoomed: boolean): void {
-    const { world } = this.#cluster;
-    const key = `volume ${pod.metadata.uid}`;
-    const isShared = isDoomed && this.#runsBesideAnother(pod);
-    const isOverdue = this.#lasts(key, isShared, LIMITS.leader);
-    if (!isShared || world.api.nowMs <= this.#since.get(key)! + LIMITS.leader * 1000) return;
-    const hasLeaderFailed = (['controllerOutage', 'laggingCache', 'lostWrites'] as const).some((each) =>
-      world.struck.has(each),
-    );
-    if (!guardExcuses.apply({ sharedVolumeWithoutLeader: hasLeaderFailed && !isOverdue }))
-      this.#report('two servers keep running on one volume', pod);
+  #noteCreation(name: string): void {
+    const isUnlabeled = (pod: Pod): boolean => !hasWorldLabel(pod) && !this.#factsOf(pod).mustBeLabeled;
+    if (this.#cluster.pods.every(isUnlabeled) && this.#cluster.pods.length > 0) this.#earlyPods.add(name);
   }
 
-  #findBroken({ pod, by, isReviewed }: Removal): string[] {
+  #checkWorld(): void {
+    const { pods, native, guard } = this.#cluster;
+    const running = pods.filter((pod) => isUp(pod, 'game'));
+    const isShared = guard !== undefined && running.length > 1;
+    const notLabeled = running.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
+    if (isShared && !guardExcuses.apply({ notLabeled })) this.#report('two servers run on one world', running[1]);
+    const isHidden = isShared && !readAttention(guard.status?.conditions)?.message.includes('A second server runs');
+    if (this.#lasts('hidden', isHidden, LIMITS.leader)) this.#report('the status hides a second server', running[1]);
+
+    const isOutdated = (pod: Pod): boolean => versionOf(pod) !== native.version && !native.isAtRisk(pod);
+    if (this.#lasts('update', guard !== undefined && pods.some(isOutdated), LIMITS.leader))
+      this.#report('an update does not begin');
+    const isDown = pods.length === 0 && native.replicas > 0;
+    if (this.#lasts('down', isDown && guard !== undefined, LIMITS.leader)) this.#report('a world waits for a backoff');
+    // Unlike the limits above, this one also holds during every fault.
+    this.#secondsDown = isDown && !native.isBackingOff ? this.#secondsDown + 1 : 0;
+    if (this.#secondsDown > LIMITS.leader) this.#report('a world without a pod does not start');
+  }
+
+  #findBroken({ pod, by }: Removal): string[] {
     const { world, faults, isAdmissionDown } = this.#cluster;
     const facts = this.#factsOf(pod);
     // A controller does not say whether its deletion is the fix of a bad version.
     const cause = by === 'owner' ? 'recreate' : 'eviction';
     const isLabeled = listMarks(pod).includes('holdfast.dev/guard');
-    const isOwnerUnasked = by === 'owner' && !isReviewed && isAdmissionDown;
     // With StopPending, a server that has never answered need not have a label.
     const labels = { 'holdfast.dev/players': 'starting', ...pod.metadata.labels };
     const judged = { ...pod, metadata: { ...pod.metadata, labels } };
@@ -155,8 +169,6 @@ export class Promises {
         by === 'owner' &&
         failsOwnProbe(world, pod) &&
         broken.every((each) => each.includes('hook')),
-      sharedVolume: by === 'owner' && this.#runsBesideAnother(pod, true),
-      sharedVolumeInOutage: isOwnerUnasked && this.#cluster.draw.owner === 'SharedVolume',
       evictedInOutage:
         by === 'drain' && isAdmissionDown && !facts.mustBlockEviction && !listMarks(pod).includes('holdfast.dev/held'),
       pendingInOutage: by === 'drain' && isAdmissionDown && pod.status?.phase === 'Pending',
@@ -175,8 +187,6 @@ export class Promises {
         }) || excuses.apply({ capUnknown: by === 'drain' && isError && world.faults.has('lostWrites') });
       if (!isExcused) this.#report('an unguarded pod was refused', pod);
     }
-    if (by === 'owner' && !isError && this.#runsBesideAnother(pod))
-      this.#report('a refusal keeps two servers running on one volume', pod);
   }
 
   #checkRequest(request: Request): void {
@@ -184,7 +194,10 @@ export class Promises {
     const isOwn =
       ['hookruns', 'leases'].includes(plural) ||
       ['patch pods', 'replaceStatus playerguards'].includes(`${verb} ${plural}`);
-    if (isWrite(request) && !isOwn) this.#report(`Holdfast sent ${verb} ${plural}`);
+    const pod = this.#cluster.pods.find(({ metadata }) => metadata.name === request.name);
+    const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
+    const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
+    if (isWrite(request) && !isOwn && !isForWorld) this.#report(`Holdfast sent ${verb} ${plural}`);
   }
 
   #checkQuery(pod: Pod): void {
@@ -262,14 +275,6 @@ export class Promises {
   #asksForPerson({ metadata }: Pod): boolean {
     const { message = '' } = readAttention(this.#cluster.guard?.status?.conditions) ?? {};
     return message.includes(`--pod ${metadata.name} `);
-  }
-
-  /** A replacement that has crashed will start again. */
-  #runsBesideAnother(pod: Pod, countsCrashed = false): boolean {
-    const { draw, pods } = this.#cluster;
-    const runs = (each: Pod) => isUp(each, 'game') || (countsCrashed && actualStatusOf(each, 'game') !== undefined);
-    const hasOther = pods.some((other) => other.metadata.uid !== pod.metadata.uid && runs(other));
-    return hasOneWorld(draw) && isUp(pod, 'game') && hasOther;
   }
 
   #hasReason(pod: Pod, by: Removal['by']): boolean {
