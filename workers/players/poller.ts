@@ -14,6 +14,7 @@ import { explainQueryFailure } from '../../core/paths/findings.ts';
 import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/interval.ts';
 import {
   buildPlayerStatePatch,
+  changedAtMs,
   isOnProbation,
   type MissedQuery,
   nextPlayerState,
@@ -152,7 +153,7 @@ export class PlayerPoller {
         ? answer.players
         : {
             process: server.isRestarted ? 'new' : process,
-            lastAnswer: recallLastAnswer(server, pod, startingAs),
+            lastAnswer: recallLastAnswer(server, pod, startingAs, nowMs()),
             silence: isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short',
           },
     );
@@ -186,10 +187,16 @@ export class PlayerPoller {
 }
 
 /** A label outlasts an answer whose write has failed. */
-function recallLastAnswer(server: Server, pod: Pod, startingAs: string | undefined): MissedQuery['lastAnswer'] {
+function recallLastAnswer(
+  server: Server,
+  pod: Pod,
+  startingAs: string | undefined,
+  nowMs: number,
+): MissedQuery['lastAnswer'] {
   const label = playerStateOf(pod);
   // A guard may first see a game in the middle of its start.
-  if (label === undefined && server.players === undefined && isGuarded(pod) && !isReady(pod)) return 'none';
+  const mayBeStarting = isGuarded(pod) && (!isReady(pod) || nowMs < changedAtMs(pod) + SILENT_AFTER_MS);
+  if (label === undefined && server.players === undefined && mayBeStarting) return 'none';
   if (label === 'starting' && startingAs !== server.startedAs) return 'none';
   return isOccupiedOrSilent(label) && server.players !== 0 && !wasEmpty(pod) ? 'mayHavePlayers' : 'empty';
 }

@@ -27,12 +27,19 @@ export class Budget {
   /** The old pods that have never answered, and may serve all the same. Only their own moves can rely on that. */
   readonly #unanswered: Set<PodView>;
   #unansweredMarks: number;
+  /** The same for the pods at the target revision, which a scale-in may take. */
+  readonly #updatedUnanswered: Set<PodView>;
   /** In a fleet a move's first write withdraws the offer. The rest costs nothing more, whatever claims have done since. */
   readonly #isWithdrawn: (view: PodView) => boolean;
 
   constructor(views: PodView[], minAvailable: number, { isWithdrawn = () => false, old = [] }: BudgetOptions = {}) {
     this.#unanswered = new Set(old.filter((view) => view.unanswered === 'starting' && !isRestartPending(view)));
     this.#unansweredMarks = [...this.#unanswered].filter(({ mark }) => mark !== undefined).length;
+    this.#updatedUnanswered = new Set(
+      views.filter(
+        (view) => view.unanswered === 'starting' && view.stage.stage === 'none' && !this.#unanswered.has(view),
+      ),
+    );
     this.#isWithdrawn = isWithdrawn;
     const undisrupted = views.filter(isUndisrupted);
     this.#beforeRestart = new Set(
@@ -83,10 +90,13 @@ export class Budget {
   }
 
   #takeWithoutSlot(view: PodView): boolean {
+    const spare = this.free + this.#awaitingHook + this.#unanswered.size;
+    if (this.#updatedUnanswered.has(view))
+      return spare + this.#updatedUnanswered.size >= 1 && this.#updatedUnanswered.delete(view);
     if (!this.#unanswered.has(view)) return view.isBroken || !this.#isOverdrawn();
     // A hook may send the players away, so a marked pod holds its slot.
     const reserved = view.mark === undefined ? this.#unansweredMarks : 0;
-    if (this.free + this.#awaitingHook + this.#unanswered.size - reserved < 1) return false;
+    if (spare - reserved < 1) return false;
     if (view.mark !== undefined) this.#unansweredMarks -= 1;
     return this.#unanswered.delete(view);
   }
