@@ -37,7 +37,7 @@ export interface Server {
   isFrozen?: boolean;
   /** The game's process serves its players and its hooks, and refuses each query. */
   isRefusing?: boolean;
-  /** Since when the kubelet has found the running game unready. */
+  /** Set while the running game is unready. Kubernetes has one such time for all containers, so it may be a sidecar's. */
   probeFailsSinceMs?: number;
   /** When its current process last gave a count, and whether that had a player. */
   answeredAtMs?: number;
@@ -246,7 +246,9 @@ export class World {
       Object.assign(this.serverOf(pod), { isFrozen: false, isRefusing: false, hadPlayers: false });
     const server = this.serverOf(pod);
     const isFailing = this.draw.probe !== 'none' && isUp(next, 'game') && !actualStatusOf(next, 'game')?.ready;
-    server.probeFailsSinceMs = isFailing ? (server.probeFailsSinceMs ?? this.api.nowMs) : undefined;
+    server.probeFailsSinceMs = isFailing
+      ? Date.parse(conditionOf(next, 'ContainersReady')!.lastTransitionTime!)
+      : undefined;
     if (JSON.stringify(next.status) === JSON.stringify(pod.status)) return;
     if (this.#isLate(pod))
       this.api.objects.set(pod.metadata.name, { ...pod, unreported: containerStatuses } as NodePod);
