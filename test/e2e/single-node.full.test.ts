@@ -144,8 +144,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
     guarded.player.close();
     expect(await drain).toContain('node/real-1 drained');
     expect(await listOnNode()).toEqual([]);
-    await stack.realCluster().powerOff('real-1');
-    await stack.realCluster().powerOn('real-1');
+    await stack.rebootNode('real-1');
     await cluster.kubectl('uncordon', 'real-1');
     await expectHealthy(2);
     expect(await cluster.kubectl('get', 'events', '--field-selector=reason=RemovedBeforeHook')).toBe('');
