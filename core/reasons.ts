@@ -87,6 +87,7 @@ export const READY_REASONS = {
   ...BLOCKER_REASONS,
   RolloutInProgress: WAIT,
   ConfigChanging: WAIT,
+  Deleting: WAIT,
   PartitionReached: { needs: 'decision', isFromSpec: true },
   PausedByUser: RESUMABLE,
   PausedByCanaryPauseStep: RESUMABLE,

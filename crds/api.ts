@@ -124,6 +124,8 @@ export const PLAYERS_QUERY_ANNOTATION = 'holdfast.dev/players-query';
 export const GUARD_LABEL = 'holdfast.dev/guard';
 /** "true" on a pod whose game workload has players, a fleet or a pre-delete hook. The deletion webhook selects pods by it. */
 export const PROTECTED_LABEL = 'holdfast.dev/protected';
+/** On a game workload, a PlayerGuard or a HookTemplate: its deletion waits for the servers that need it. */
+export const SERVERS_FINALIZER = 'holdfast.dev/wait-for-servers';
 /** On a pod, with its own UID: the leader is to delete it as soon as it may stop. `holdfast restart --pod` writes it. */
 export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */

@@ -28,6 +28,7 @@ import { playersPolicyObjects } from './manifests/players-policy.ts';
 import {
   AGONES_SDK_RULES,
   EXEC_HOOK_RULES,
+  FINALIZER_RULES,
   GUARD_RULES,
   HOOK_KIND_VERBS,
   JOB_HOOK_RULES,
@@ -35,6 +36,7 @@ import {
   protectionRules,
   RULES,
   rbacObjects,
+  UNINSTALL_RULES,
 } from './manifests/rbac.ts';
 import { releasePolicyObjects } from './manifests/release-policy.ts';
 import { templateFieldsPolicyObjects } from './manifests/template-fields-policy.ts';
@@ -112,6 +114,8 @@ const chartRules = {
   execHooks: EXEC_HOOK_RULES,
   guards: GUARD_RULES,
   protection: protectionRules('clusterroles'),
+  finalizers: FINALIZER_RULES,
+  uninstall: UNINSTALL_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,
   deployments: DEPLOYMENT_RULES,
   vms: VM_CONTROLLER_RULES,

@@ -296,3 +296,11 @@ export const routeTypes: Readonly<Record<Route['kind'], ResourceType<Route>>> = 
   HTTPRoute: { group: GATEWAY_GROUP, version: 'v1', plural: 'httproutes', kind: 'HTTPRoute', namespaced: true },
   GRPCRoute: { group: GATEWAY_GROUP, version: 'v1', plural: 'grpcroutes', kind: 'GRPCRoute', namespaced: true },
 };
+
+/** The kinds that can have `SERVERS_FINALIZER`. */
+export const FINALIZED_TYPES: readonly ResourceType[] = [
+  gameDeployments,
+  gameStatefulSets,
+  playerGuards,
+  hookTemplates,
+];

@@ -69,6 +69,11 @@ export const TASKS = {
     file: 'config-maps/sweep.ts',
     writes: 'deletes, restores and adopts the copies of ConfigMaps',
   },
+  finalizers: {
+    runsOn: 'leader',
+    file: 'deletion/task.ts',
+    writes: 'the finalizer of game workloads, PlayerGuards and HookTemplates, and the status of a deleted workload',
+  },
   'change-causes': {
     runsOn: 'leader',
     file: 'workload/change-causes.ts',

@@ -77,6 +77,10 @@ const SETUP: readonly CommandModule[] = [
     load: async () => (await import('./doctor.ts')).addDoctorCommand,
   },
   {
+    summaries: { 'remove-finalizers': 'Let deletions end while no controller runs' },
+    load: async () => (await import('./remove-finalizers.ts')).addRemoveFinalizersCommand,
+  },
+  {
     summaries: { 'argocd-config': 'Print health checks and actions for Argo CD' },
     load: async () => (await import('./argocd.ts')).addArgoCdConfigCommand,
   },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CLAIM_LABEL, PLAYERS_CLAIM, PLAYERS_LABEL } from '../../crds/api.ts';
+import { CLAIM_LABEL, OPEN_LABEL, PLAYERS_CLAIM, PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aReleasedPod, withExited } from '../../test/support/fixtures/claims.ts';
@@ -157,5 +157,21 @@ describe('players who join by themselves', () => {
 
   it('a server is not offered before it has answered', () => {
     expect(patchOf(labeled(aPod('r2'), 'starting'))).toBeUndefined();
+  });
+});
+
+describe('a deleted fleet', () => {
+  const deleted = (fleet = {}): GameDeployment => {
+    const workload = fleetWith({}, { fleet: { maxPods: 9, ...fleet } });
+    return { ...workload, metadata: { ...workload.metadata, deletionTimestamp: iso(NOW) } };
+  };
+
+  it.each([{}, { claimsPerPod: 4 }])('withdraws its offers (%j)', (fleet) => {
+    expect(patchOf(aFreePod('r2'), { workload: deleted(fleet) })).toMatchObject(labeling(null));
+  });
+
+  it('keeps a claim, and closes it to joins', () => {
+    const { metadata } = patchOf(aClaimedPod('r2'), { workload: deleted() }) as Pod;
+    expect(metadata.labels).toEqual({ [OPEN_LABEL]: '1' });
   });
 });

@@ -107,8 +107,12 @@ export function isBeingMoved(pod: Pod, nowMs: number): boolean {
   return isResizing || inPlaceStageOf(pod, nowMs).stage !== 'none';
 }
 
+const isFleet = (workload: GameWorkload | undefined): workload is GameDeployment =>
+  workload?.kind === 'GameDeployment' && workload.spec?.fleet !== undefined;
+
+/** A deleted fleet only lets its claims end. */
 export const offersPods = (workload: GameWorkload | undefined): workload is GameDeployment =>
-  workload?.kind === 'GameDeployment' && workload.spec?.fleet !== undefined && !isTerminating(workload);
+  isFleet(workload) && !isTerminating(workload);
 
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node) || awaitsPing(pod)) return false;
@@ -125,7 +129,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
 
 /** An idle server that hangs is not claimed, or an abort could not take it back. */
 const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
-  offersPods(workload) && (isClaimed(pod) ? isOccupiedOrSilent(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
+  isFleet(workload) && (isClaimed(pod) ? isOccupiedOrSilent(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
 
 /** The planner would leave a claimed pod in the middle of its update, so until that ends its hook protects it. */
 function planClaimForPlayers(input: OfferInput): Changes | undefined {
@@ -196,14 +200,16 @@ function planSharedClaims(input: OfferInput, state: Changes | undefined): Change
 /** The value of `OPEN_LABEL` after the change `state`. A free pod needs one in any case, because it sets the form of its claim. */
 function countPlaces(input: OfferInput, state: Changes | undefined): number | undefined {
   const { pod, workload, node, nowMs, siblings = () => [] } = input;
-  if (!offersPods(workload) || node === undefined) return undefined;
+  if (!isFleet(workload) || node === undefined) return undefined;
   const { claimsPerPod } = workload.spec.fleet ?? {};
   // A claim that has one place, and fills it, takes no join.
   if (state === undefined && isClaimedForMatch(pod) && !isShared(pod))
-    return isListedForDeletion(pod, workload) || (claimsPerPod !== undefined && !isOwnClaim(pod, 'allocated'))
+    return isTerminating(workload) ||
+      isListedForDeletion(pod, workload) ||
+      (claimsPerPod !== undefined && !isOwnClaim(pod, 'allocated'))
       ? 1
       : undefined;
-  if (claimsPerPod === undefined) return undefined;
+  if (claimsPerPod === undefined || isTerminating(workload)) return undefined;
   if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
     return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
   if (state !== undefined || !isShared(pod) || makesRoom(pod, workload, siblings)) return undefined;
@@ -214,7 +220,7 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
   const { pod, workload, node } = input;
   if (!isActive(pod)) return {};
   const staysClaimed = isClaimed(pod) && state === undefined;
-  const isTold = staysClaimed && offersPods(workload) && isOutdated(pod, workload);
+  const isTold = staysClaimed && isFleet(workload) && isOutdated(pod, workload);
   const wanted = {
     [OPEN_LABEL]: countPlaces(input, state)?.toString() ?? null,
     [OUTDATED_LABEL]: isTold ? 'true' : null,
@@ -234,7 +240,7 @@ function findOccupancy(
 ): Occupancy | undefined {
   if (isAnnotationRefused) return undefined;
   if (state === undefined ? isClaimed(pod) : state.labels?.[STATE_LABEL] === 'claimed') return 'claimed';
-  if (!offersPods(workload))
+  if (!isFleet(workload))
     return (workload?.spec?.preDeleteUpdateStrategy?.hook ?? workload?.spec?.players) && isPastStart(pod)
       ? 'hooked'
       : undefined;

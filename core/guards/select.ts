@@ -25,9 +25,12 @@ const ageOrder = ({ metadata: a }: PlayerGuard, { metadata: b }: PlayerGuard): n
 /** Those that select the pod, oldest first. Only the first one applies. `guards` are those of the pod's namespace. */
 export function listGuards(guards: readonly PlayerGuard[], pod: Pod): PlayerGuard[] {
   if (nativeOwnerOf(pod) === undefined) return [];
+  // A deleted guard keeps its own pods, because its successor's query and hook may not fit them. It gets no others from that.
+  const yields = (guard: PlayerGuard): number =>
+    Number(isTerminating(guard) && guardNameOf(pod) !== guard.metadata.name);
   return guards
-    .filter((guard) => !isTerminating(guard) && matchesLabelSelector(guard.spec.selector, pod.metadata.labels))
-    .sort(ageOrder);
+    .filter((guard) => matchesLabelSelector(guard.spec.selector, pod.metadata.labels))
+    .sort((a, b) => yields(a) - yields(b) || ageOrder(a, b));
 }
 
 /** To the stop decision, the queries and the hooks, a guard is a game workload that has only these fields. */

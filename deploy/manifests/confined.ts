@@ -9,15 +9,17 @@ import {
   COMPUTE_API_VERSION,
   COMPUTE_GROUP,
   HOLDFAST_GROUP,
+  SERVERS_FINALIZER,
 } from '../../crds/api.ts';
+import { FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
 import { policyObjects } from './objects.ts';
-import { BCS_LOCK_RULES, protectionRules, rule } from './rbac.ts';
+import { BCS_LOCK_RULES, protectionRules, RBAC_GROUP, rule } from './rbac.ts';
 
-const matching = (apiGroups: string[], resources: string[]): object => ({
+const matching = (apiGroups: string[], resources: string[], operations = ['CREATE', 'UPDATE']): object => ({
   apiGroups,
   apiVersions: ['*'],
   resources,
-  operations: ['CREATE', 'UPDATE'],
+  operations,
   scope: 'Namespaced',
 });
 
@@ -27,18 +29,49 @@ const warningPolicy = policyObjects(
   {
     failurePolicy: 'Ignore',
     matchConstraints: {
-      resourceRules: [matching([API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP], ['*']), matching(['apps'], ['deployments'])],
+      resourceRules: [
+        matching([API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP], ['*']),
+        matching(['apps'], ['deployments']),
+        matching([API_GROUP, HOLDFAST_GROUP], ['*'], ['DELETE']),
+      ],
     },
     validations: [
       {
-        expression: `request.resource.group == "apps" && !object.metadata.?annotations[?"${CANARY_ANNOTATION}"].hasValue()`,
+        expression: `object == null || request.resource.group == "apps" && !object.metadata.?annotations[?"${CANARY_ANNOTATION}"].hasValue()`,
         messageExpression:
           '"Holdfast does not serve the namespace " + request.namespace + ", so " + (request.resource.group == "apps" ? "this Deployment rolls out without its steps" : "it ignores this object") + ". An administrator can add it to the value `namespaces` of the chart."',
+      },
+      {
+        expression: `object != null || !("${SERVERS_FINALIZER}" in oldObject.metadata.?finalizers.orValue([]))`,
+        messageExpression:
+          '"Holdfast no longer serves this namespace, so the deletion waits for: holdfast remove-finalizers -n " + request.namespace',
       },
     ],
   },
   'Warn',
 );
+
+/** The deletion of a namespace would take the controller's Roles before it has removed its finalizers, and so never end. */
+const rolePolicy = policyObjects('holdfast-keep-roles', {
+  failurePolicy: 'Ignore',
+  matchConstraints: {
+    resourceRules: [matching([RBAC_GROUP], ['roles', 'rolebindings'], ['DELETE'])],
+    objectSelector: { matchLabels: { 'app.kubernetes.io/part-of': 'holdfast' } },
+  },
+  matchConditions: [
+    {
+      name: 'by-the-namespace-controller',
+      expression:
+        'request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]',
+    },
+  ],
+  validations: [
+    {
+      expression: `!has(namespaceObject.metadata.deletionTimestamp) || namespaceObject.status.?conditions.orValue([]).exists(each, each.type == "NamespaceFinalizersRemaining" && each.status == "False")`,
+      message: "Holdfast's Roles stay until no object of the namespace has a finalizer.",
+    },
+  ],
+});
 
 export const CONFINED = {
   clusterResources: CLUSTER_RESOURCES,
@@ -53,5 +86,8 @@ export const CONFINED = {
   readinessGate: READINESS_GATE,
   vmApiVersion: COMPUTE_API_VERSION,
   rolloutCondition: RECORD_CONDITION,
+  finalizer: SERVERS_FINALIZER,
+  finalizedKinds: FINALIZED_TYPES.map(({ group, version, kind }) => `${group}/${version}/${kind}`),
+  rolePolicy,
   warningPolicy,
 };

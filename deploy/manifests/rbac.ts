@@ -24,7 +24,7 @@ import {
 } from '../../crds/api.ts';
 import { MEMBER_VERBS } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { admissionPolicies, admissionPolicyBindings } from '../../kubernetes/resource-types.ts';
+import { admissionPolicies, admissionPolicyBindings, FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
 import { object } from './objects.ts';
 
 export interface PolicyRule {
@@ -62,8 +62,8 @@ export const BCS_LOCK_RULES: PolicyRule[] = [
 ];
 
 /**
- * No rule allows writing a workload or HookTemplate spec, which users own. See write-paused.ts for the opt-in
- * exception.
+ * No rule allows writing a workload or HookTemplate spec, which users own. The exceptions are write-paused.ts and
+ * `FINALIZER_RULES`.
  */
 export const RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural, IMAGE_LOADER.plural], WATCH),
@@ -176,6 +176,18 @@ export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] =
 
 /** To scale the old ReplicaSet of a guarded world to zero, and to wake the new one. */
 export const GUARD_RULES: PolicyRule[] = [rule('apps', ['replicasets'], [...WATCH, 'patch'])];
+
+const onFinalizedKinds = (verbs: string[]): PolicyRule[] =>
+  FINALIZED_TYPES.map(({ group, plural }) => rule(group, [plural], verbs));
+
+/** For the task `finalizers`. RBAC cannot limit a patch to one field. */
+export const FINALIZER_RULES: PolicyRule[] = [...onFinalizedKinds(['patch']), rule('', ['namespaces'], ['get'])];
+
+/** For the chart's Job that runs `holdfast remove-finalizers`. */
+export const UNINSTALL_RULES: PolicyRule[] = [
+  ...onFinalizedKinds(['get', 'list', 'patch']),
+  { ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get']), resourceNames: [NAME] },
+];
 
 /** A WebSocket upgrade is authorized as `get`, and since Kubernetes 1.35 also as `create`. */
 export const EXEC_HOOK_RULES: PolicyRule[] = [rule('', ['pods/exec'], ['get', 'create'])];

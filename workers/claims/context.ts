@@ -2,16 +2,12 @@
 
 import { findController, type Ports, type Stores } from '../../activities/ports.ts';
 import type { ClaimContext } from '../../core/claims/end.ts';
-import { isTerminating } from '../../core/pods/predicates.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { listStopRuns } from '../hooks/stop-runs.ts';
 
-/** Undefined once the workload is being deleted, which ends its matches on purpose. */
-export function findFleet({ gameDeployments }: Stores, pod: Pod): GameDeployment | undefined {
-  const workload = findController(gameDeployments, pod);
-  return workload === undefined || isTerminating(workload) ? undefined : workload;
-}
+export const findFleet = ({ gameDeployments }: Stores, pod: Pod): GameDeployment | undefined =>
+  findController(gameDeployments, pod);
 
 export function readClaimContext(
   { stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>,

@@ -23,7 +23,7 @@ import { findFleet, readClaimContext } from './context.ts';
 type EndPorts = Pick<RecorderPorts, 'stores' | 'recorder' | 'nowMs'>;
 type Counters = Pick<ClaimCounters, 'countClaim' | 'countEnd'>;
 
-/** The hook's result, `podsToDelete` or the workload's deletion can reach its cache after the pod's deletion. */
+/** The hook's result or `podsToDelete` can reach its cache after the pod's deletion. */
 const CACHE_LAG_MS = 1_000;
 
 /** Returns the function that ends the leader's term. */

@@ -67,7 +67,7 @@ export async function syncGuard(ports: GuardPorts, key: Key, signal: AbortSignal
 
 /** Undefined if the guard is gone, or until its pods have been listed. */
 const listActive = (ports: GuardPorts, guard: PlayerGuard | undefined): Pod[] | undefined =>
-  guard && !isTerminating(guard) ? ports.listSelected(guard)?.filter(isActive) : undefined;
+  guard && ports.listSelected(guard)?.filter(isActive);
 
 async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<void> {
   const { guardStores } = ports;
@@ -171,7 +171,9 @@ async function writeStatus(ports: GuardPorts, state: GuardState, selected: Pod[]
   const { guard } = state;
   const { namespace } = guard.metadata;
   const [conflict] = selected.flatMap((pod) => {
-    const guards = listGuards(guardStores.guards.in(namespace).list(), pod).map(({ metadata }) => metadata.name);
+    const guards = listGuards(guardStores.guards.in(namespace).list(), pod).flatMap((each) =>
+      isTerminating(each) ? [] : each.metadata.name,
+    );
     return guards.length > 1 ? [{ pod: pod.metadata.name, guards }] : [];
   });
   const hook = guard.spec.preDeleteHook;

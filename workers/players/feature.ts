@@ -11,6 +11,7 @@ import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
 import { createClocks } from '../admission/clocks.ts';
 import { DEFAULT_RESULT_SECONDS } from '../admission/config.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
+import { keepFinalizers } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
 import { exposeClosedPaths } from '../metrics/paths.ts';
@@ -60,6 +61,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('protection-labels', () => keepLabels(ports, (workload) => hasBudget && isEnforced(workload))),
     onLeader('pod-removals', () => finishRemovals({ ...ports, ...review })),
     onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
+    onLeader('finalizers', () => keepFinalizers({ ...ports, hasWebhooks })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];
   const budgets = hasWebhooks && watchBudgets(caches);

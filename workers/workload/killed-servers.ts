@@ -5,7 +5,6 @@
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { getCachedController } from '../../activities/workload/kinds.ts';
 import { describeKill, findKill, type Kill } from '../../core/pods/killed.ts';
-import { isTerminating } from '../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 
@@ -29,7 +28,7 @@ export function reportKilledServers({ stores, recorder }: Pick<RecorderPorts, 's
     const kill = change.kind === 'modified' ? findKill(change.previous, change.object) : undefined;
     if (kill === undefined) return;
     const workload = getCachedController(stores, change.object);
-    if (workload === undefined || isTerminating(workload)) return;
+    if (workload === undefined) return;
     const waiting = collected.get(workload.metadata.uid);
     if (waiting === undefined) warn(workload, [kill]);
     else if (!waiting.some(({ pod }) => pod === kill.pod)) waiting.push(kill);

@@ -104,7 +104,9 @@ function countDeletions(deletions: Deletion[]): string {
 
 function warnAboutMatches(deletions: Deletion[]): string[] {
   const claimed = deletions.reduce((sum, each) => sum + (each.claimed ?? 0), 0);
-  return claimed === 0 ? [] : [`This ends the matches on ${count(claimed, 'claimed pod')}.`];
+  return claimed === 0
+    ? []
+    : [`This waits for the matches on ${count(claimed, 'claimed pod')}, or ends them without the chart's webhooks.`];
 }
 
 /** What holds players or data comes first, because the list may be cut off. */

@@ -5,6 +5,7 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { DELETE_PROTECTION_LABEL } from '../../../core/compute-node/names.ts';
 import { hasConfig, isConfigChanging } from '../../../core/config-maps/template.ts';
+import { hasFinalizer } from '../../../core/deletion/finalizer.ts';
 import { hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
 import { HASH_LABEL } from '../../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
@@ -17,6 +18,7 @@ import {
   ALLOCATOR_SECRETS,
   limitedClientSecretOf,
 } from '../../../core/installation/allocator.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import { isAborted } from '../../../core/reasons.ts';
 import { boundCommand } from '../../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
@@ -33,6 +35,7 @@ import {
   computeNodeBackups,
   computeNodes,
   deployments,
+  FINALIZED_TYPES,
   gameDeployments,
   gameStatefulSets,
   hookRuns,
@@ -81,6 +84,7 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
     vms: () => findVms(context),
     disks: () => findLeftoverDisks(context),
     drains: () => findWaitingDrains(context),
+    deletions: () => findWaitingDeletions(context),
     guards: () => findGuards(context),
     'host-ports': () => findProtectedNamespaces(context),
     leftovers: () => findLeftovers(context),
@@ -217,6 +221,19 @@ async function findWaitingDrains(context: DoctorContext): Promise<Finding[]> {
     );
   const matches = (await findAwaitedMatches(context).catch(ignoreForbidden)) ?? [];
   return orOk([...findings, ...matches], 'No drain waits for a hook');
+}
+
+async function findWaitingDeletions({ client }: DoctorContext): Promise<Finding[]> {
+  const objects = (await Promise.all(FINALIZED_TYPES.map((type) => listAll(client, type)))).flat();
+  const findings = objects
+    .filter((object) => isTerminating(object) && hasFinalizer(object))
+    .map((object) =>
+      problem(
+        `${argsOf(object)} is deleted, and waits for servers that would be stopped without Holdfast`,
+        'Wait until it is gone.',
+      ),
+    );
+  return orOk(findings, 'No deletion waits for a server');
 }
 
 /** A drain that waits for a match has no HookRun. Only a warning, because a cordon alone does not show a drain. */

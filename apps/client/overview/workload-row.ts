@@ -55,7 +55,11 @@ function toStatus(rollout: Rollout): Status {
   const { conditions } = workload.status ?? {};
   const message = printable(outcome.message);
   if (workload.metadata.deletionTimestamp !== undefined)
-    return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
+    return {
+      tone: 'idle',
+      label: 'Deleting',
+      message: outcome.reason === 'Deleting' ? message : 'The workload is being deleted',
+    };
   // The leader writes this condition alone, because the workflow that would write a verdict cannot run.
   const outage = findCondition(conditions, OUTAGE_CONDITION);
   if (outage !== undefined) return toWaitingStatus('Outage mode', outage);

@@ -36,7 +36,7 @@ export interface Deletion extends Identity {
   by: string;
   /** The pods that are deleted with it. */
   pods?: number;
-  /** How many of `pods` are claimed. Their matches end. */
+  /** How many of `pods` are claimed. The deletion waits for their matches. */
   claimed?: number;
 }
 

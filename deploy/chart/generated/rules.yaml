@@ -453,6 +453,78 @@ protection:
       - get
     resourceNames:
       - holdfast-protection
+finalizers:
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+    verbs:
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamestatefulsets
+    verbs:
+      - patch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - playerguards
+    verbs:
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - hooktemplates
+    verbs:
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - namespaces
+    verbs:
+      - get
+uninstall:
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamestatefulsets
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - playerguards
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - hooktemplates
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - admissionregistration.k8s.io
+    resources:
+      - validatingwebhookconfigurations
+    verbs:
+      - get
+    resourceNames:
+      - holdfast
 hookKindVerbs:
   - get
   - patch
@@ -878,6 +950,48 @@ confined:
   readinessGate: InPlaceUpdateReady
   vmApiVersion: compute.holdfast.dev/v1alpha1
   rolloutCondition: RolloutState
+  finalizer: holdfast.dev/wait-for-servers
+  finalizedKinds:
+    - tkex.tencent.com/v1alpha1/GameDeployment
+    - tkex.tencent.com/v1alpha1/GameStatefulSet
+    - holdfast.dev/v1alpha1/PlayerGuard
+    - tkex.tencent.com/v1alpha1/HookTemplate
+  rolePolicy:
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata:
+        name: holdfast-keep-roles
+      spec:
+        failurePolicy: Ignore
+        matchConstraints:
+          resourceRules:
+            - apiGroups:
+                - rbac.authorization.k8s.io
+              apiVersions:
+                - "*"
+              resources:
+                - roles
+                - rolebindings
+              operations:
+                - DELETE
+              scope: Namespaced
+          objectSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: holdfast
+        matchConditions:
+          - name: by-the-namespace-controller
+            expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
+        validations:
+          - expression: '!has(namespaceObject.metadata.deletionTimestamp) || namespaceObject.status.?conditions.orValue([]).exists(each, each.type == "NamespaceFinalizersRemaining" && each.status == "False")'
+            message: Holdfast's Roles stay until no object of the namespace has a finalizer.
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicyBinding
+      metadata:
+        name: holdfast-keep-roles
+      spec:
+        policyName: holdfast-keep-roles
+        validationActions:
+          - Deny
   warningPolicy:
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicy
@@ -909,9 +1023,21 @@ confined:
                 - CREATE
                 - UPDATE
               scope: Namespaced
+            - apiGroups:
+                - tkex.tencent.com
+                - holdfast.dev
+              apiVersions:
+                - "*"
+              resources:
+                - "*"
+              operations:
+                - DELETE
+              scope: Namespaced
         validations:
-          - expression: request.resource.group == "apps" && !object.metadata.?annotations[?"holdfast.dev/canary"].hasValue()
+          - expression: object == null || request.resource.group == "apps" && !object.metadata.?annotations[?"holdfast.dev/canary"].hasValue()
             messageExpression: '"Holdfast does not serve the namespace " + request.namespace + ", so " + (request.resource.group == "apps" ? "this Deployment rolls out without its steps" : "it ignores this object") + ". An administrator can add it to the value `namespaces` of the chart."'
+          - expression: object != null || !("holdfast.dev/wait-for-servers" in oldObject.metadata.?finalizers.orValue([]))
+            messageExpression: '"Holdfast no longer serves this namespace, so the deletion waits for: holdfast remove-finalizers -n " + request.namespace'
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicyBinding
       metadata:

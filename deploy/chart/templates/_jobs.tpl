@@ -38,3 +38,53 @@ of the Job's other container. The Job must be Indexed, and leave `completions` a
 - { apiGroups: [""], resources: [pods], verbs: [get] }
 - { apiGroups: [batch], resources: [jobs], verbs: [patch], resourceNames: [{{ . }}] }
 {{- end }}
+
+{{/* A hook that runs one command of the CLI, with its own account. Takes root, component, job, hook, args and optionally rules. */}}
+{{- define "holdfast.commandJob" -}}
+{{- $own := . }}
+{{- with .root }}
+{{- $name := print "holdfast-" $own.component }}
+{{- $job := $own.job }}
+{{- $hook := printf "annotations:%s\nlabels:%s" ($own.hook | nindent 2) (include "holdfast.labels" . | nindent 2) | nindent 2 }}
+{{- $namespace := quote .Release.Namespace }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- $hook }}
+  name: {{ $name }}
+  namespace: {{ $namespace }}
+{{- $rules := concat (include "holdfast.endJobRules" $job | fromYamlArray) ($own.rules | default list) }}
+{{- include "holdfast.boundRole" (dict "root" . "name" $name "account" $name "rules" $rules "namespace" .Release.Namespace "annotations" $own.hook) }}
+{{- include "holdfast.networkPolicy" (dict "root" . "name" $name "component" $own.component "annotations" $own.hook) }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {{- $hook }}
+  name: {{ $job }}
+  namespace: {{ $namespace }}
+spec:
+  completionMode: Indexed
+  activeDeadlineSeconds: 600
+  # For `kubectl apply`, which deletes nothing.
+  ttlSecondsAfterFinished: 60
+  template:
+    {{- /* It calls only the API server, so it needs no service mesh. */}}
+    {{- $labels := dict "sidecar.istio.io/inject" "false" "istio.io/dataplane-mode" "none" }}
+    {{- $annotations := dict "sidecar.istio.io/inject" "false" "linkerd.io/inject" "disabled" }}
+    metadata: {{ include "holdfast.componentMetadata" (list . $own.component (dict "labels" $labels "annotations" $annotations)) }}
+    spec:
+      restartPolicy: OnFailure
+      serviceAccountName: {{ $name }}
+      {{- include "holdfast.pod" . | nindent 6 }}
+      {{- with (.Values.affinity).nodeAffinity }}
+      affinity:
+        nodeAffinity: {{ toJson . }}
+      {{- end }}
+      containers:
+        - name: {{ $own.component }}
+          {{- include "holdfast.container" (merge (dict) .Values.image (dict "tag" .Chart.AppVersion)) | nindent 10 }}
+          resources: {{ include "holdfast.fixedResources" (list . "50m" "128Mi" "512Mi") }}
+          args: {{ toJson $own.args }}
+        {{- include "holdfast.endJobContainer" (list . $own.component) | nindent 8 }}
+{{- end }}
+{{- end }}

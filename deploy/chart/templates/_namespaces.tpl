@@ -3,7 +3,7 @@
 {{- if include "holdfast.hasController" . }}{{ .Values.namespaces | default list | uniq | sortAlpha | join "," }}{{ end }}
 {{- end }}
 
-{{/* A role and its binding. Takes root, name, account and rules. With a namespace it is a Role, and else a ClusterRole. */}}
+{{/* A role and its binding. Takes root, name, account, rules and optionally annotations. With a namespace it is a Role, and else a ClusterRole. */}}
 {{- define "holdfast.boundRole" -}}
 {{- $kind := empty .namespace | ternary "ClusterRole" "Role" }}
 {{- range $each := list $kind (printf "%sBinding" $kind) }}
@@ -14,6 +14,9 @@ metadata:
   name: {{ $.name }}
   {{- with $.namespace }}
   namespace: {{ quote . }}
+  {{- end }}
+  {{- with $.annotations }}
+  annotations: {{- . | nindent 4 }}
   {{- end }}
   labels:
     {{- include "holdfast.labels" $.root | nindent 4 }}

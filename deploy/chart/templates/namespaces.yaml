@@ -41,6 +41,8 @@
   {{- include "holdfast.boundRole" (dict "root" $ "name" "holdfast-bcs-locks" "account" "holdfast" "rules" $confined.bcsLocks "namespace" $confined.bcsNamespace) }}
 {{- end }}
 
+{{- range $confined.rolePolicy }}{{ include "holdfast.confinedPolicy" (list $ .) }}{{ end }}
+
 {{- range $confined.warningPolicy }}
 {{- with .spec.matchConstraints }}
   {{- $_ := set . "namespaceSelector" (dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $listed))) }}

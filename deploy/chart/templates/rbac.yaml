@@ -12,7 +12,7 @@
 {{- if include "holdfast.hasAgonesSdk" . }}
   {{- $controllerRules = concat $controllerRules $generated.agonesSdk }}
 {{- end }}
-{{- $roles := dict "holdfast" $controllerRules }}
+{{- $roles := dict "holdfast" $controllerRules "holdfast-finalizers" $generated.finalizers }}
 {{- if .Values.writePaused }}
   {{- $_ := set $roles "holdfast-write-paused" $generated.writePaused }}
 {{- end }}

@@ -68,7 +68,7 @@ describe('a chart whose drains do not wait', () => {
       '-p={"status":{"bootCount":1}}',
     );
   });
-  afterAll(() => cluster.helm(['uninstall', 'games', '--namespace=operators']));
+  afterAll(() => cluster.helm(['uninstall', '--no-hooks', 'games', '--namespace=operators']));
 
   test('gets warnings, of which the user of one namespace sees their own', async () => {
     expect(await doctor()).toMatchObject(

@@ -122,7 +122,7 @@ describe('the chart', () => {
     await cluster.kubectl('label', 'computenode/vm', `${label}=true`);
     expect((await doctor('--before-uninstall')).vms).toContain(`\`kubectl label computenode/vm -n default ${label}-\``);
     await cluster.kubectl('label', 'computenode/vm', `${label}-`);
-    await cluster.helm(['uninstall', 'games', NAMESPACE]);
+    await cluster.helm(['uninstall', '--no-hooks', 'games', NAMESPACE]);
     await cluster.kubectl('delete', 'gd,deployments,computenodes,computebackuprepositories,hookruns', '--all');
     await cluster.kubectl('delete', 'services,poddisruptionbudgets', '--selector=holdfast.dev/deployment');
   });

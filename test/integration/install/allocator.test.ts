@@ -163,7 +163,7 @@ if (IS_FULL)
       expect((await cluster.tryHoldfast('doctor', '--before-uninstall')).stdout).toMatch(
         /leaves Namespace .*holdfast-allocator/,
       );
-      await cluster.helm(['uninstall', 'holdfast', SYSTEM]);
+      await cluster.helm(['uninstall', '--no-hooks', 'holdfast', SYSTEM]);
       const values = { image: IMAGE, allocator: { namespaces: ['games'] } };
       await cluster.helm(['install', 'holdfast', 'deploy/chart', SYSTEM], values);
       expect((await cluster.get('namespace/holdfast-allocator')).status.phase).toBe('Active');

@@ -397,7 +397,7 @@ if (IS_FULL)
       const optIn = { deployments: { mode: 'opt-in' } };
       await upgrade(CHART, optIn, '--reuse-values');
       const before = await cluster.get('gamedeployment/arena');
-      await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
+      await cluster.helm(['uninstall', '--no-hooks', 'holdfast', NAMESPACE]);
       expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
       expect((await cluster.get('crds')).items).toHaveLength(15);
       for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])

@@ -49,7 +49,7 @@ if (IS_FULL)
   describe('with lookup', () => {
     const helm = (verb: string, values: object = {}, ...flags: string[]) =>
       cluster.helm([verb, 'holdfast', 'deploy/chart', SYSTEM, ...flags], { image: IMAGE, ...values });
-    const uninstall = () => cluster.helm(['uninstall', 'holdfast', SYSTEM]);
+    const uninstall = () => cluster.helm(['uninstall', '--no-hooks', 'holdfast', SYSTEM]);
     const granted = async () => listGranted(await cluster.get('clusterrole/holdfast'));
     const diagnose = async () => {
       const { findings } = JSON.parse((await cluster.tryHoldfast('doctor', '-o', 'json')).stdout);

@@ -70,6 +70,7 @@ test('what holds something back is limited to the list, and what protects is not
     'holdfast-delete-protection-workloads',
     'holdfast-deployment-warnings',
     'holdfast-keep-canary-steps',
+    'holdfast-keep-roles',
     'holdfast-one-server-per-world',
     'holdfast-replica-sets',
   ]);

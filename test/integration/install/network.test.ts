@@ -60,7 +60,7 @@ const allows = (rules: Rendered[] = [], port: number, peer?: Rendered) =>
 
 /** When each tool creates an object. Helm's hooks come before all other objects. */
 function orderOf({ metadata: { annotations = {} } }: Rendered) {
-  const helm = annotations['helm.sh/hook'] ? Number(annotations['helm.sh/hook-weight']) : Number.POSITIVE_INFINITY;
+  const helm = annotations['helm.sh/hook'] ? Number(annotations['helm.sh/hook-weight'] ?? 0) : Number.POSITIVE_INFINITY;
   return { helm, argoCd: Number(annotations['argocd.argoproj.io/sync-wave'] ?? 0) };
 }
 

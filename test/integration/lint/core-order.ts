@@ -26,6 +26,7 @@ const ORDER = [
   'protection',
   'paths',
   'guards',
+  'deletion',
   'commands',
   'installation',
   'release',

@@ -62,7 +62,7 @@ test('the deletion of a fleet warns of its matches', async () => {
   await claimOne('gone');
   const rendered = await cluster.helm(['template', 'c', writeChart(cluster, 'chart', [aConfigMap('c')])]);
   const { stdout } = await runPlan(cluster, rendered);
-  expect(stdout).toContain('gamedeployment/gone with 3 pods\n  warning  This ends the matches on 1 claimed pod.');
+  expect(stdout).toContain('gamedeployment/gone with 3 pods\n  warning  This waits for the matches on 1 claimed pod,');
 });
 
 test('a policy that forbids host ports blocks their addition', async () => {

@@ -184,7 +184,7 @@ describe('a release', () => {
       'validatingadmissionpolicybinding/holdfast-vm-protection',
       'validatingadmissionpolicybinding/holdfast-vm-namespace-protection',
     ];
-    await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
+    await cluster.helm(['uninstall', '--no-hooks', 'holdfast', NAMESPACE]);
     expect((await cluster.get('daemonsets', VM_NAMESPACE)).items).toEqual([]);
     const { items } = await cluster.get(...kept);
     expect(items).toHaveLength(kept.length);

@@ -1,0 +1,43 @@
+/** `holdfast remove-finalizers`: the way out while no controller does that. The chart runs it after an uninstall. */
+import { type Command, Option } from 'commander';
+import { hasFinalizer, setFinalizer } from '../../core/deletion/finalizer.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
+import { argsOf, builtIn, listAll } from '../client/doctor/resources.ts';
+import { type NamespaceFlags, withCluster } from './cluster.ts';
+import { addClusterOptions, addNamespaceOption } from './options.ts';
+
+type Flags = NamespaceFlags & { allNamespaces?: boolean; ifUninstalled?: boolean };
+
+export function addRemoveFinalizersCommand(program: Command): void {
+  const command = program
+    .command('remove-finalizers')
+    .description(
+      "Removes Holdfast's finalizer from game workloads, PlayerGuards and HookTemplates, for when no controller does. Those that are deleted then go without waiting for players. --namespace takes several, separated by commas.",
+    )
+    .option('-A, --all-namespaces', 'in all namespaces')
+    .addOption(new Option('--if-uninstalled', "do nothing while the chart's webhooks exist").hideHelp());
+  addNamespaceOption(addClusterOptions(command)).action((flags: Flags) =>
+    withCluster(flags, async (client, namespaces) => {
+      const configurations = builtIn('admissionregistration.k8s.io', 'ValidatingWebhookConfiguration');
+      const webhooks = flags.ifUninstalled && (await findObject(client, configurations, { name: 'holdfast' }));
+      if (webhooks && !isTerminating(webhooks)) process.stdout.write('Holdfast is installed: its finalizers stay.\n');
+      else for (const each of flags.allNamespaces ? [undefined] : namespaces.split(',')) await removeIn(client, each);
+    }),
+  );
+}
+
+async function removeIn(client: KubernetesClient, namespace: string | undefined): Promise<void> {
+  for (const type of FINALIZED_TYPES)
+    for (const listed of (await listAll(client, type, namespace)).filter(hasFinalizer)) {
+      await retryOnConflict(async () => {
+        const object = await findObject(client, type, listed.metadata);
+        if (object) await client.patch(type, object.metadata, mergePatch(object.metadata, setFinalizer(object, false)));
+      });
+      process.stdout.write(`Removed the finalizer of ${argsOf(listed)}\n`);
+    }
+}
