@@ -341,7 +341,7 @@ test('a version that never answers is kept until the named command, and so is on
   const command = `holdfast restart --pod ${hung.metadata.name} -n ${hung.metadata.namespace} --force`;
   await poll(world.verdict).toMatchObject({ message: expect.stringContaining(command) });
   await world.untilStatus({ conditions: [{ type: 'Protected', status: 'True' }, { type: 'NeedsAttention' }] });
-  expect((await world.current())?.metadata.uid).toBe(hung.metadata.uid);
+  expect((await world.running('game:hangs')).metadata.uid).toBe(hung.metadata.uid);
   await cluster.holdfast(...command.split(' ').slice(1));
   const game = node.serverOf(await world.running('game:3'));
   for (const each of [...idle, game]) Object.assign(each, { isSilent: false, players: 0 });
