@@ -149,14 +149,6 @@ const EVENT_RULES: readonly EventRule[] = [
     reason: 'SuccessfulCreatePostHookRun',
     prefix: 'Started the post-update hook of',
   },
-  {
-    name: 'costly',
-    matches: (move) => 'isCostly' in move,
-    reason: 'CostlyPodsFirst',
-    isWarning: true,
-    prefix: 'Scale-in chose',
-    suffix: ' despite a deletion cost. Pods without a cost go last, so give every pod one',
-  },
 ];
 
 export function findAppliedMoves(moves: Move[], results: WaveResult[]): Move[] {

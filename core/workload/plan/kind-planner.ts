@@ -18,8 +18,6 @@ export interface PodSelection {
   now: PodView[];
   /** The pods of an update that will be surplus at the end of its surge, so a restart in place would be in vain. */
   surplus?: ReadonlySet<PodView>;
-  /** The pods of a scale-in whose deletion cost does the opposite of what the user probably expects. */
-  costly?: ReadonlySet<PodView>;
 }
 
 /** Returns the difference between a revision and the target revision. */

@@ -42,9 +42,16 @@ describe('scale-in order', () => {
     const given = [onNode('odd', '-8'), onNode('costly')];
     expect(first(given)).toBe(given[1]!.metadata.name);
   });
-  it.each(['ascend', 'descend'])('sorts a missing or invalid pod cost last (%s)', (method) => {
-    const given = [onNode('cheap', ''), onNode('cheap', 'ff'), onNode('cheap', '10')];
-    expect(first(given, method)).toBe(given[2]!.metadata.name);
+  it.each([
+    ['ascend', '100', '-1'],
+    ['descend', '-100', '1'],
+  ])('counts a missing or invalid pod cost as 0 (%s)', (method, later, earlier) => {
+    for (const missing of [undefined, '', 'ff']) {
+      const [busy, plain, idle] = [later, missing, earlier].map((cost) => onNode('cheap', cost)) as [Pod, Pod, Pod];
+      expect(first([busy, plain], method)).toBe(plain.metadata.name);
+      expect(first([plain, busy], method)).toBe(plain.metadata.name);
+      expect(first([plain, idle], method)).toBe(idle.metadata.name);
+    }
   });
   it('prefers a pod whose hook a BCS operator started, but not one that only has the annotation', () => {
     const annotation = { 'io.tencent.bcs.dev/game-pod-deleting': 'true' };

@@ -40,7 +40,7 @@ interface ScaleInPlan extends PartialPlan {
 
 export function planScaleIn(
   snapshot: PlanSnapshot,
-  { now: views, costly }: PodSelection,
+  { now: views }: PodSelection,
   getReason: (view: PodView) => string,
 ): ScaleInPlan {
   const outsideBuffer = new Set(views.length === 0 ? [] : snapshot.outsideBuffer);
@@ -48,13 +48,9 @@ export function planScaleIn(
     snapshot,
     views.filter((view) => !outsideBuffer.has(view)),
   );
-  const decisions = views.map((view) => {
-    const decision = planDeletion(snapshot, view, getReason(view), spare.has(view) || outsideBuffer.has(view));
-    const { move } = decision;
-    // Only the pod's first move has the flag, so that there is one warning.
-    const isCostly = costly?.has(view) && view.mark === undefined && move !== undefined && move.act !== 'create';
-    return isCostly ? { ...decision, move: { ...move, isCostly } } : decision;
-  });
+  const decisions = views.map((view) =>
+    planDeletion(snapshot, view, getReason(view), spare.has(view) || outsideBuffer.has(view)),
+  );
   // Nothing waits for the hook of a pod that is not a replica. It can run for as long as a match.
   const reported = decisions.filter(
     ({ blocker }, index) => blocker?.reason !== 'GateWaiting' || !outsideBuffer.has(views[index]!),

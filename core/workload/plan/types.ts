@@ -39,8 +39,6 @@ interface PodItem {
   reason: string;
   /** An `updated` mark that the same patch writes. See hooks/drained-pods.ts. */
   postUpdateMark?: Mark;
-  /** The scale-in takes this pod, which has a positive deletion cost, and keeps one that has none. */
-  isCostly?: true;
 }
 
 /** A move that can stop a game. */

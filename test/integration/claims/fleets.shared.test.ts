@@ -253,16 +253,13 @@ if (IS_FULL)
       },
     );
 
-    it('warns when a scale-in takes the only pod that has a cost', async () => {
+    it('a scale-in keeps the only pod that has a cost', async () => {
       const ns = await fixture.namespace('cost');
       await ns.apply(gameDeployment('lobby', { replicas: 2 }));
       const [busy] = (await ns.untilPods({ 'game:1': 2 })).map(nameOf);
       await ns.kubectl('annotate', 'pod', busy!, 'controller.kubernetes.io/pod-deletion-cost=100');
       await ns.kubectl('scale', 'gd/lobby', '--replicas=1');
-      expect(await ns.untilEvent('CostlyPodsFirst')).toMatchObject({
-        type: 'Warning',
-        note: expect.stringContaining(busy!),
-      });
+      expect((await ns.untilPods({ 'game:1': 1 })).map(nameOf)).toEqual([busy]);
     });
 
     it('replaces servers that succeed after serving, without a backoff', async () => {

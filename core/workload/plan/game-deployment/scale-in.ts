@@ -1,7 +1,6 @@
 /** Chooses the GameDeployment pods to delete on scale-in. */
 
 import { hasReleaseLabel } from '../../../release-label.ts';
-import { findCostlyPods } from '../deletion-cost.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { waitsWithoutSlot } from '../occupied-pods.ts';
 import { isDown, isInService, isStuck, type PodView } from '../pod-view.ts';
@@ -119,10 +118,8 @@ export function choosePodsToDelete(snapshot: DeploymentSnapshot): PodSelection {
   const chosen = [
     ...new Set([...toDelete, ...findBrokenSupersededPods(snapshot, toDelete), ...snapshot.toRemove.keys()]),
   ];
-  const staying = [...candidates.old, ...candidates.updated];
-  const costly = findCostlyPods(toDelete.slice(toReplace.length), staying, snapshot.input.workload);
   // The pods never wait for each other. Only the budget limits how many move at once.
-  return { chosen, now: chosen, costly };
+  return { chosen, now: chosen };
 }
 
 export function describeDeletion(snapshot: DeploymentSnapshot, view: PodView): string {
