@@ -24,7 +24,7 @@ import type { Stop, StopCause, StopRun } from './types.ts';
 const HOOKS: Record<StopCause, { types: LifecycleHookType[]; onlyWithPlayers?: true }> = {
   restart: { types: ['preinplace', 'predelete'] },
   nextContainer: { types: ['preinplace', 'predelete'], onlyWithPlayers: true },
-  hotPatch: { types: ['preinplace', 'predelete'], onlyWithPlayers: true },
+  hotPatch: { types: ['preinplace', 'predelete'] },
   recreate: { types: ['predelete', 'preinplace'] },
   scaleIn: { types: ['predelete'] },
   eviction: { types: ['predelete'] },

@@ -51,7 +51,7 @@ function checkHotPatch(workload: GameWorkload): string | undefined {
   if (updateStrategy?.type !== 'HotPatchUpdate' || hotPatchConfigOf(template) !== undefined) return undefined;
   if (isHotPatchMisplaced(workload))
     return `The annotation ${HOT_PATCH_CONFIG_ANNOTATION} works only in spec.template.metadata. Moving it there recreates the pods.`;
-  return `HotPatchUpdate without the pod annotation ${HOT_PATCH_CONFIG_ANNOTATION} restarts containers without draining their players, unless the nodes run the kubelet of BCS. Add the annotation, which recreates the pods, or use InplaceUpdate.`;
+  return `HotPatchUpdate without the pod annotation ${HOT_PATCH_CONFIG_ANNOTATION} restarts containers while their pods stay in service, unless the nodes run the kubelet of BCS. Add the annotation, which recreates the pods, or use InplaceUpdate.`;
 }
 
 function checkTolerations(workload: GameWorkload): string | undefined {

@@ -50,10 +50,10 @@ describe('HotPatchUpdate', () => {
     expect(plan({ spec: { replicas: 2, updateStrategy }, ...given }).moves).toEqual([]);
   });
 
-  it('runs no lifecycle hook', () => {
+  it('waits for the hook, because a standard kubelet restarts the game', () => {
     const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
     const result = plan({ spec: { replicas: 2, updateStrategy: hot, preDeleteUpdateStrategy }, pods: pods(2, 'r1') });
-    expect(result.moves.map(({ act }) => act)).toEqual(['patch-images']);
+    expect(result).toMatchObject({ moves: [], blockers: [{ reason: 'HookTemplateMissing' }] });
   });
 
   it('writes the annotations of the BCS operators and keeps only one state annotation', () => {

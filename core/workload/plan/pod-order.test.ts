@@ -119,7 +119,7 @@ describe('spread on scale-in', () => {
 });
 
 describe('update order', () => {
-  const costs = [99, undefined, 7, 100];
+  const costs = [7, 99, undefined, 100];
   const given = costs.map((cost, ordinal) => aStatefulPod(ordinal, 'r1').annotated(costing(cost)).build());
   const updated = (pods: Pod[], method: string) => {
     const workload = aWorkload({ replicas: 4, updateStrategy: { maxUnavailable: 4 } });
@@ -129,7 +129,7 @@ describe('update order', () => {
   };
 
   it('a GameDeployment updates the cheapest pods, in the direction of the sort method', () => {
-    expect([updated(given, 'ascend'), updated(given, 'descend')]).toEqual(['-2 -0', '-3 -0']);
+    expect([updated(given, 'ascend'), updated(given, 'descend')]).toEqual(['-2 -0', '-3 -1']);
   });
   it('a GameDeployment updates a broken pod before a cheaper one', () => {
     expect(updated(given.with(1, aStatefulPod(1, 'r1').notReady().build()), 'ascend')).toBe('-1 -2');

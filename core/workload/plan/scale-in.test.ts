@@ -29,7 +29,7 @@ describe('scale-in during minReadySeconds', () => {
   });
 
   it('does not delete the last available pod, even if it is the cheapest', () => {
-    const cheap = aPod('r2').annotated({ [POD_DELETION_COST_ANNOTATION]: '1' });
+    const cheap = aPod('r2').annotated({ [POD_DELETION_COST_ANNOTATION]: '-1' });
     expect(plan({ ...STABLE, spec, pods: [cheap.build(), ...young(2)] }).moves).toEqual([]);
   });
 

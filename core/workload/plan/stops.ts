@@ -100,7 +100,8 @@ export function decidePodStop(
   const { pod, mark, isNodeReady, isReady } = view;
   const { cause, revision = snapshot.target } = request;
   // This runs for every old pod in every plan, so it leaves out what cannot matter.
-  const needsRestarts = isInPlace(request) && (!isReady || workload.spec.players !== undefined);
+  const needsRestarts =
+    cause === 'hotPatch' || (isInPlace(request) && (!isReady || workload.spec.players !== undefined));
   return decideStop({
     cause,
     pod,

@@ -35,7 +35,6 @@ export const excuses = new Excuses({
   evictedFromLostNode: admission('is on a node that is gone or not Ready, unless its game still reports players;'),
   hostPortExited: fleets('The containers with its host ports exit, and will not restart.'),
   // Hooks
-  hotPatchWithoutPlayers: stopping('pre-update, or else pre-delete; only with `spec.players`'),
   laterStep: stopping('pre-update, or else pre-delete; only if it finds a player'),
   idleOnLostNode: fleets(
     'Holdfast deletes them without a hook, and only if they are spent or to stay within `maxPods`.',

@@ -106,8 +106,8 @@ export class Judge {
 
   #describe(pod: Pod): Stop {
     const acting = this.#holdfast.acting!;
-    if (acting === 'eviction') return { pod, cause: acting, isHotPatch: false };
-    if (acting.act !== 'delete') return { pod, cause: 'restart', isHotPatch: 'isHot' in acting };
-    return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn', isHotPatch: false };
+    if (acting === 'eviction') return { pod, cause: acting };
+    if (acting.act !== 'delete') return { pod, cause: 'restart' };
+    return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn' };
   }
 }

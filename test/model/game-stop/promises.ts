@@ -13,7 +13,6 @@ import { isUp, type World } from './world.ts';
 export interface Stop {
   pod: Pod;
   cause: 'restart' | 'recreate' | 'scaleIn' | 'eviction';
-  isHotPatch: boolean;
   /** An earlier patch has begun this update. */
   isLaterStep?: boolean;
   isOutdated?: boolean;
@@ -91,11 +90,10 @@ function findDueHook({ draw }: World, { cause }: Stop): string | undefined {
 }
 
 function mayOmitHook(world: World, stop: Stop): boolean {
-  const { pod, cause, isHotPatch } = stop;
+  const { pod, cause } = stop;
   const { draw } = world;
   const isLost = world.has('kubeletOutage');
   return excuses.apply({
-    hotPatchWithoutPlayers: isHotPatch && draw.players === 'none',
     annotated: isOverridden(stop),
     evictedFromLostNode: cause === 'eviction' && isLost,
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,

@@ -14,7 +14,7 @@ function judgeRestarts({ world }: Script): string[] {
   onTestFinished(() => apply.mockRestore());
   world.api.onPodWrite = (pod, after) => {
     if (isUp(pod, 'game') && !(after && isUp(after, 'game'))) {
-      findings.push(...findBrokenPromises(world, { pod, cause: 'restart', isHotPatch: false }));
+      findings.push(...findBrokenPromises(world, { pod, cause: 'restart' }));
       const conditions = apply.mock.calls.flatMap(([each]) => Object.entries(each));
       findings.push(...conditions.flatMap(([name, holds]) => (holds ? name : [])));
     }

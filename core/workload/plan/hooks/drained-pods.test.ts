@@ -127,7 +127,7 @@ describe.each(HOOKED_KINDS)('a drained pod (%s)', (kind) => {
   });
 
   it('keeps a pending post-update hook through a hot patch', () => {
-    expect(movesOf([RESTORED], { type: 'HotPatchUpdate' })).toMatchObject([
+    expect(movesOf([DRAINED, RESTORED], { type: 'HotPatchUpdate' })).toMatchObject([
       { isHot: true, postUpdateMark: { containers: ['game'] } },
     ]);
   });

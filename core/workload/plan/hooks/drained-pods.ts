@@ -31,7 +31,7 @@ function needsNewMark(snapshot: PlanSnapshot, view: PodView, move: Move): boolea
     case 'patch-metadata':
       return isDrained;
     case 'patch-images':
-      // A hot patch has no hook of its own, and removes both marks.
+      // A hot patch has no post-update hook of its own, and removes both marks.
       return move.isHot === true && (isDrained || isHookPending);
     case 'mark':
       if (move.mark.kind === 'updated' || move.mark.attempt === view.mark?.attempt) return false;

@@ -160,7 +160,7 @@ export class Promises {
     // With StopPending, a server that has never answered need not have a label.
     const labels = { 'holdfast.dev/players': 'starting', ...pod.metadata.labels };
     const judged = { ...pod, metadata: { ...pod.metadata, labels } };
-    const broken = findBrokenPromises(world, { pod: judged, cause, isHotPatch: false, isOutdated: true });
+    const broken = findBrokenPromises(world, { pod: judged, cause, isOutdated: true });
     if (broken.length === 0 || excuses.apply({ annotated: isAnnotated(pod) })) return [];
     const isExcused = guardExcuses.apply({
       notLabeled: !isLabeled && !facts.mustBeLabeled,
