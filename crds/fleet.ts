@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { MAX_CLAIMS_PER_POD, MAX_REPLICAS, STATE_LABEL } from './api.ts';
 import { valuesShape } from './fleet-values.ts';
 import type { IntOrString, PodTemplateSpec } from './kubernetes.ts';
-import { count } from './primitives.ts';
+import { count, timestamp } from './primitives.ts';
 import type { Rule } from './rule.ts';
 
 const agonesHealthSchema = z.object({
@@ -68,6 +68,9 @@ export const fleetStatusSchema = z.object({
     .max(10_000)
     .optional()
     .describe('The free and claimed pods of each revision that has any, sorted by name.'),
+  since: timestamp
+    .optional()
+    .describe('When `spec.fleet` was added, if the workload had pods. Those are never offered.'),
   halted: z
     .boolean()
     .optional()

@@ -51,6 +51,7 @@ import {
   findAbortedRevision,
   findWhySpent,
   formatRestartCounts,
+  isBecomingFleet,
   OFFER_ANNOTATION,
   readRestartCountsAtOffer,
 } from './spent.ts';
@@ -116,6 +117,7 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node) || awaitsPing(pod)) return false;
+  if (isBecomingFleet(workload)) return false;
   const { minReadySeconds = 0 } = workload.spec;
   if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || isOccupiedOrSilent(playerStateOf(pod)))
     return false;

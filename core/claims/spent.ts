@@ -6,6 +6,7 @@ import { getMoveMark } from '../pods/marks.ts';
 import { ownContainersOf } from '../pods/own-containers.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 import { isRetired, retiredBy, stateOf } from './claim.ts';
 
 /**
@@ -57,6 +58,17 @@ export function isRevisionWanted(revision: string, input: Omit<SpentInput, 'isLi
   return revision === status.updateRevision || (revision === status.currentRevision && keepsStable);
 }
 
+/** `spec.fleet` has been added to a workload with pods, and its status does not yet say when. */
+export const isBecomingFleet = ({ status = {} }: GameWorkload): boolean =>
+  !('fleet' in status && status.fleet) && (status.replicas ?? 0) > 0;
+
+/** Players may have joined such a pod without a claim. An adopted pod can be older than its workload. */
+function predatesFleet({ metadata }: Pod, workload: GameWorkload): boolean {
+  if (workload.kind !== 'GameDeployment' || metadata.annotations?.[OFFER_ANNOTATION] !== undefined) return false;
+  const since = workload.status?.fleet?.since ?? workload.metadata.creationTimestamp;
+  return parseTimestampMs(metadata.creationTimestamp) < parseTimestampMs(since);
+}
+
 export const WHY_RETIRED = {
   request: 'its eviction or deletion was requested',
   shutdown: 'its game has called Shutdown',
@@ -70,6 +82,7 @@ export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   if (isRetired(pod)) return WHY_RETIRED[retiredBy(pod) ?? 'request'];
   if (getMoveMark(pod)?.isFailedStart) return 'it has failed, although its game still runs';
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
+  if (predatesFleet(pod, input.workload)) return 'it is older than spec.fleet, and may have players';
   if (!wasUnclaimed(pod)) return undefined;
   // The new process has seen the claim at its start, and may have loaded that match.
   if (hasRestartedSinceOffer(pod)) return 'it restarted during its claim';

@@ -291,7 +291,7 @@ describe('a fleet', () => {
   const hostPorts = [{ name: 'players', from: 7000, to: 7009 }];
 
   test.each([
-    ['offered as free', { edit: { fleet: { maxPods: 9 } } }],
+    ['replaced at once', { edit: { fleet: { maxPods: 9 } } }],
     ['no more pods can be claimed', fleet({ fleet: undefined })],
     ['leaves room for 1 of 4', fleet({ fleet: { maxPods: 3 } })],
     ['expires 2 of the claims', fleet({ fleet: { maxPods: 20, claimSeconds: 1 } }, HOOK)],

@@ -174,7 +174,7 @@ function withoutWaits({ workload, ...input }: Input): Input {
   const spec = { ...workload.spec, updateStrategy: { ...workload.spec.updateStrategy, paused: false } };
   const running = { ...withoutAnnotations(workload, [SUSPEND_ANNOTATION]), spec } as GameWorkload;
   // The planner reads the progress of a prewarm from these objects, and waits for none without them.
-  return { ...input, workload: withoutExpiry(running), controllerRevisions: undefined };
+  return { ...input, workload: withoutExpiry(running, input.nowMs), controllerRevisions: undefined };
 }
 
 /** The hooks that need a HookTemplate. */

@@ -5,7 +5,7 @@ import { getCachedController } from '../../activities/workload/kinds.ts';
 import { isOpen, stateOf } from '../../core/claims/claim.ts';
 import { offersPods, planOffer } from '../../core/claims/offer.ts';
 import { closesAtMs, isUpdateTakingOver, needsRoom } from '../../core/claims/places.ts';
-import { findAbortedRevision } from '../../core/claims/spent.ts';
+import { findAbortedRevision, isBecomingFleet } from '../../core/claims/spent.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { templateOf } from '../../core/revisions/revisions.ts';
@@ -33,6 +33,7 @@ function offerProjection(workload: GameWorkload): string {
     updateStrategy?.partition,
     isUpdateTakingOver(workload),
     needsRoom(workload),
+    isBecomingFleet(workload),
   ];
   return JSON.stringify([workload.metadata.generation, rollout, findAbortedRevision(workload)]);
 }

@@ -1690,6 +1690,11 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             format: int32
+                    since:
+                      description: When `spec.fleet` was added, if the workload had pods. Those are never offered.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                     halted:
                       description: True while a rollout is stopped, so that claimed pods are replaced with the stable revision.
                       type: boolean

@@ -11,12 +11,14 @@ import {
   isOffered,
   isReserved,
 } from '../../../claims/claim.ts';
+import { isBecomingFleet } from '../../../claims/spent.ts';
 import {
   availableAtMs,
   conditionOf,
   describeContainerFailure,
   describeInitContainerFailure,
 } from '../../../pods/predicates.ts';
+import { formatRfc3339 } from '../../../util/timestamps.ts';
 import { summarizeBlockers } from '../blockers.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
@@ -139,7 +141,8 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const { asked, input } = snapshot;
   const { nowMs, workload, updateRevision, stableRevision } = input;
   const isHalted = updateRevision !== stableRevision && isContained(snapshot);
-  const fleet = { ...countClaims(snapshot), ...(isHalted && { halted: true }) };
+  const since = isBecomingFleet(workload) ? formatRfc3339(nowMs) : workload.status?.fleet?.since;
+  const fleet = { ...countClaims(snapshot), ...(since && { since }), ...(isHalted && { halted: true }) };
   const isRefilling = isOnlyRefilling(snapshot, fleet, plan);
 
   const offers = [...getOfferBlockers(snapshot), ...getReservationBlockers(snapshot)];
