@@ -58,6 +58,8 @@ export const BLOCKER_REASONS = {
   GateWaiting: { ...WAIT, isRoutine: true, stopsClock: true },
   GateFailed: POD_HOOK,
   PostInplaceHookFailed: POD_HOOK,
+  /** `skip` ends it as it ends the failure of a hook. */
+  KilledAfterGracePeriod: { ...POD_HOOK, verbs: ['skip'], label: 'Save killed' },
   HookTemplateMissing: { ...DEGRADED, stopsClock: true },
   HookArgumentUnresolved: { ...DEGRADED, stopsClock: true },
   /** Only with `fallback: Fail`. Otherwise the pods are recreated, and the blocker is a notice. */

@@ -6,6 +6,7 @@ import type { NamespaceRules } from '../../core/pods/added-containers.ts';
 import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { findValuesProblem } from '../../core/pods/declared-values.ts';
+import { findLongerGrace } from '../../core/pods/grace-period.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
@@ -152,7 +153,8 @@ async function performDelete(item: Extract<Move, { act: 'delete' }>, context: Mo
     if (pod === undefined || !(await confirmNodeUnreachable(ports.client, pod))) return { result: 'moved' };
   }
   const before = ports.stores.pods.in(namespace).getByUid(item.uid);
-  const outcome = await deletePod(tools, { ...item, namespace });
+  const gracePeriodSeconds = before && findLongerGrace(context.observed.workload, before);
+  const outcome = await deletePod(tools, { ...item, namespace, gracePeriodSeconds });
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, before);
   return outcome;
 }

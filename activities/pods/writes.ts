@@ -78,6 +78,7 @@ interface Deletion {
   resourceVersion: string;
   spends: boolean;
   force?: true;
+  gracePeriodSeconds?: number;
 }
 
 /** Deletes exactly this version. Never retries on a newer one, because the pod may be serving traffic by then. */
@@ -93,7 +94,7 @@ export async function deletePod(tools: WriteTools, item: Deletion): Promise<Writ
       uid,
       resourceVersion,
       notAfter,
-      ...(force && { gracePeriodSeconds: 0 }),
+      gracePeriodSeconds: force ? 0 : item.gracePeriodSeconds,
     });
     return { result: 'done', pod };
   } catch (error) {

@@ -8,7 +8,7 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 import { isSdkContainer } from './agones-sdk.ts';
 import { containerStatusOf, runningContainers, terminationGraceSecondsOf } from './containers.ts';
 import { LOADER_CONTAINER } from './hot-patch/loader-status.ts';
-import { appliedAtMs } from './in-place/completion.ts';
+import { KUBELET_MARGIN_MS, stopTimeMs } from './in-place/completion.ts';
 import { imagePatchOf } from './in-place/state.ts';
 import { ownSpecOf } from './own-containers.ts';
 
@@ -23,53 +23,52 @@ export interface Kill {
   containers: string[];
   during: 'deletion' | 'in-place update';
   graceSeconds: number;
-}
-
-/** Compares two successive versions of a pod, so that each kill is found once. */
-export function findKill(before: Pod, after: Pod): Kill | undefined {
-  const exits = runningContainers(ownSpecOf(after)).flatMap(({ name }) => findSigkill(before, after, name) ?? []);
-  if (exits.length === 0) return undefined;
-  const { name: pod, deletionTimestamp, deletionGracePeriodSeconds = 0 } = after.metadata;
-  const toKill = (during: Kill['during'], graceSeconds: number, late: Exit[]): Kill | undefined =>
-    // Whoever sets no period at all asks for the kill.
-    graceSeconds > 0 && late.length > 0
-      ? { pod, containers: late.map(({ name }) => name), during, graceSeconds }
-      : undefined;
-  if (deletionTimestamp === undefined) {
-    const late = exits.filter((exit) => hasOutlastedUpdate(before, exit));
-    return toKill('in-place update', terminationGraceSecondsOf(after.spec), late);
-  }
-  // A pod's deletionTimestamp is the end of its period.
-  const late = exits.filter(({ atMs }) => atMs + CLOCK_SKEW_MS >= parseTimestampMs(deletionTimestamp));
-  return toKill('deletion', deletionGracePeriodSeconds, late);
-}
-
-interface Exit {
-  name: string;
   atMs: number;
 }
 
-function findSigkill(before: Pod, after: Pod, name: string): Exit | undefined {
-  const previous = containerStatusOf(before, name);
-  if (previous?.state?.running === undefined || name === LOADER_CONTAINER || isSdkContainer(before, name))
-    return undefined;
-  const { state, lastState } = containerStatusOf(after, name) ?? {};
-  const exit = [state?.terminated, lastState?.terminated].find((each) => each?.containerID === previous.containerID);
-  if (exit?.exitCode !== SIGKILL_EXIT_CODE || OTHER_CAUSES.has(exit.reason)) return undefined;
-  return { name, atMs: parseTimestampMs(exit.finishedAt) };
+/** A deletion with a shorter period ends before it can be observed, and whoever asks for it expects no save. */
+const MIN_OBSERVED_GRACE_SECONDS = 5;
+
+const listServerContainers = (pod: Pod): string[] =>
+  runningContainers(ownSpecOf(pod)).flatMap(({ name }) =>
+    name === LOADER_CONTAINER || isSdkContainer(pod, name) ? [] : name,
+  );
+
+export const isStillStopping = (pod: Pod): boolean =>
+  (pod.metadata.deletionGracePeriodSeconds ?? 0) >= MIN_OBSERVED_GRACE_SECONDS &&
+  listServerContainers(pod).some((name) => containerStatusOf(pod, name)?.state?.running !== undefined);
+
+/** The kill by the pod's deletion, or else by its last update. */
+export function findKill(pod: Pod): Kill | undefined {
+  const { name, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
+  const during = deletionTimestamp === undefined ? 'in-place update' : 'deletion';
+  const graceSeconds = during === 'deletion' ? deletionGracePeriodSeconds : terminationGraceSecondsOf(pod.spec);
+  const containers = listServerContainers(pod).filter((each) => getKilledAtMs(pod, each) > 0);
+  // Whoever sets no period at all asks for the kill.
+  if (containers.length === 0 || graceSeconds === 0) return undefined;
+  const atMs = Math.max(...containers.map((each) => getKilledAtMs(pod, each)));
+  return { pod: name, containers, during, graceSeconds, atMs };
 }
 
-function hasOutlastedUpdate(pod: Pod, { name, atMs }: Exit): boolean {
+/** Returns 0 unless the container has outlasted its grace period. */
+function getKilledAtMs(pod: Pod, name: string): number {
+  const { state, lastState } = containerStatusOf(pod, name) ?? {};
+  const { deletionTimestamp } = pod.metadata;
+  const exit = state?.terminated ?? (deletionTimestamp === undefined ? lastState?.terminated : undefined);
+  if (exit?.exitCode !== SIGKILL_EXIT_CODE || OTHER_CAUSES.has(exit.reason)) return 0;
+  const atMs = parseTimestampMs(exit.finishedAt);
+  // A pod's deletionTimestamp is the end of its period.
+  if (deletionTimestamp !== undefined) return atMs + CLOCK_SKEW_MS >= parseTimestampMs(deletionTimestamp) ? atMs : 0;
   const patch = imagePatchOf(pod);
   const recorded = patch?.lastContainerStatuses[name];
-  if (patch === undefined || recorded === undefined) return false;
+  if (patch === undefined || recorded === undefined || recorded.containerID !== exit.containerID) return 0;
+  const sincePatchMs = atMs - parseTimestampMs(recorded.updateTimestamp ?? patch.updateTimestamp);
   // The record stays on the pod, and must not explain a later kill, such as that of a liveness probe.
-  if (recorded.containerID !== containerStatusOf(pod, name)?.containerID || appliedAtMs(pod, name, patch) <= atMs)
-    return false;
-  // The period began with the replaced patch, whose time is not recorded.
-  if (recorded.replacesPatch) return true;
-  const patchedAtMs = parseTimestampMs(recorded.updateTimestamp ?? patch.updateTimestamp);
-  return atMs + CLOCK_SKEW_MS >= patchedAtMs + terminationGraceSecondsOf(pod.spec) * 1000;
+  if (sincePatchMs > stopTimeMs(pod, patch, recorded) + KUBELET_MARGIN_MS) return 0;
+  // After a replaced patch, the period began at a time that is not recorded.
+  return recorded.replacesPatch || sincePatchMs + CLOCK_SKEW_MS >= terminationGraceSecondsOf(pod.spec) * 1000
+    ? atMs
+    : 0;
 }
 
 /** `others` counts the further kills that the Warning stands for. */

@@ -10,6 +10,7 @@ import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts
 import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
 import { buildFirstValues } from './declared-values.ts';
+import { withSaveGrace } from './grace-period.ts';
 import { ordinalOf } from './ordinals.ts';
 import { recordOwnContainers } from './own-containers.ts';
 import { holdsUpDrains } from './protected.ts';
@@ -63,7 +64,7 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string,
     apiVersion: 'v1',
     kind: 'Pod',
     metadata,
-    spec: isGameStatefulSet(workload) ? withIdentity(workload, name, spec) : spec,
+    spec: withSaveGrace(workload, isGameStatefulSet(workload) ? withIdentity(workload, name, spec) : spec),
   });
 }
 

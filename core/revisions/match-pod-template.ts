@@ -11,6 +11,7 @@ import { isGameStatefulSet } from '../kinds.ts';
 import { hasAgonesSdk, withoutSdkProgram, withProbesOutsideMesh } from '../pods/agones-sdk.ts';
 import { findFleetChange } from '../pods/declared-values.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
+import { SAVE_GRACE_SECONDS } from '../pods/grace-period.ts';
 import { getHostPorts, withHostPorts, withoutHostPorts } from '../pods/host-ports.ts';
 import {
   hasLoader,
@@ -72,8 +73,13 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
 function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
   const comparable = withoutInitVariables(withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod)))));
   const spec = withoutHostPorts(withoutLoaderProgram(comparable.spec), pod);
+  // Pods of 0.8.0 and of BCS lack the grace period that Holdfast adds.
+  const isAdded = (key: string, value: unknown): boolean =>
+    key === 'terminationGracePeriodSeconds' && value === SAVE_GRACE_SECONDS && !workload.spec.template.spec[key];
   const templateFields = Object.fromEntries(
-    Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
+    Object.entries(withoutUnset(fieldsOf(spec))).filter(
+      ([key, value]) => !PER_POD_FIELDS.includes(key) && !isAdded(key, value),
+    ),
   );
   const shared = ['containers', 'initContainers'].reduce(
     (fields: Fields, key) => mapField(fields, key, mapItems(withoutPerPodFields)),

@@ -1,4 +1,5 @@
 /** Decides whether a user command is valid in the rollout's current state. */
+import { factsOf } from '../reasons.ts';
 import { isBackgroundHookOpen } from './background-hook.ts';
 import { isAtGate } from './release-gate.ts';
 import {
@@ -102,7 +103,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
  * disrupt pods whose hooks failed.
  */
 export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
-  blocked?.reason === 'GateFailed' || blocked?.reason === 'PostInplaceHookFailed';
+  factsOf(blocked?.reason).isPodHookFailure === true;
 
 const hasFailure = (state: RolloutState): boolean =>
   state.hook?.status === 'failed' || failureOutsideStep(state) !== undefined || hasFailedLifecycleHook(state);

@@ -25,8 +25,9 @@ export function reportKilledServers({ stores, recorder }: Pick<RecorderPorts, 's
     setTimeout(() => warn(workload, next), QUIET_MS).unref();
   };
   return stores.pods.onChange((change) => {
-    const kill = change.kind === 'modified' ? findKill(change.previous, change.object) : undefined;
-    if (kill === undefined) return;
+    if (change.kind !== 'modified') return;
+    const kill = findKill(change.object);
+    if (kill === undefined || kill.atMs === findKill(change.previous)?.atMs) return;
     const workload = getCachedController(stores, change.object);
     if (workload === undefined) return;
     const waiting = collected.get(workload.metadata.uid);

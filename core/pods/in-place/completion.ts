@@ -141,7 +141,7 @@ function isPatchObserved({ metadata: { generation }, status }: Pod, patch: Recor
 }
 
 /** The kubelet stops changed containers one at a time, and each may use the whole grace period. */
-function stopTimeMs({ spec }: Pod, patch: RecordedPatch, recorded: RecordedContainer): number {
+export function stopTimeMs({ spec }: Pod, patch: RecordedPatch, recorded: RecordedContainer): number {
   return terminationGraceSecondsOf(spec) * 1000 * patchedTogether(patch, recorded).length;
 }
 

@@ -35,7 +35,7 @@ import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
 import { markIfRoutine } from './sample.ts';
-import { planScaleIn } from './scale-in.ts';
+import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
@@ -90,6 +90,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
 ): Plan {
   const { input, blockers: specErrors } = checkHostPorts(observed);
   const snapshot = kind.buildSnapshot(input);
+  const { saves, hold } = snapshot;
   const decision = decide(kind, snapshot);
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
@@ -97,6 +98,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
   const reached =
     !snapshot.prewarm.isHolding &&
+    hold.forSave === undefined &&
     !mayBeSuperseded(input, snapshot.target) &&
     !decision.moves.some(isAdoption) &&
     kind.isAllowanceReached(snapshot, decision.moves);
@@ -118,6 +120,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     blockers: summarizeBlockers([
       // The rollout hears only of the first blocker.
       ...getLostCanaryBlockers(snapshot, decision.moves),
+      ...getSaveBlockers(snapshot, decision),
       ...specErrors,
       ...getReplacedPortBlockers(snapshot),
       ...getUpdateFailureBlockers(snapshot),
@@ -134,7 +137,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       hasPendingHooks ||
       decision.extras.isWaiting ||
       snapshot.resizing.length > 0,
-    ...(!isEmpty(failures) && { startFailures: failures }),
+    ...((saves || !isEmpty(failures)) && { startFailures: { ...failures, ...(saves && { saves }) } }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
       ...decision.extras.deadlinesMs,
@@ -146,6 +149,10 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   };
   return markIfRoutine(kind, snapshot, decision.toDelete, kind.finish?.(snapshot, plan) ?? plan);
 }
+
+/** A GameStatefulSet reports its terminating pods itself. */
+const getSaveBlockers = ({ hold: { forSave } }: PlanSnapshot, { blockers }: Decision): Plan['blockers'] =>
+  forSave && !blockers.some(({ reason }) => reason === forSave.reason) ? [forSave] : [];
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
 function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
@@ -205,7 +212,7 @@ const mustCreatesWait = ({ input: { workload }, active }: PlanSnapshot): boolean
  * scale-in first, then partly updated pods, then new updates.
  */
 function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
-  const toDelete = kind.choosePodsToDelete(snapshot);
+  const toDelete = withoutSurgeDeletes(snapshot, kind.choosePodsToDelete(snapshot));
   const scaleIn = planScaleIn(snapshot, toDelete, (view) => kind.describeDeletion(snapshot, view));
   // Partly updated pods are finished even if they will be deleted later. Left out of service, they would hold the
   // budget that the earlier deletes need.

@@ -41,6 +41,8 @@ export interface RolloutHold {
   isLasting: boolean;
   blockers: Blocker[];
   deadlinesMs: number[];
+  /** Set if saves.ts holds the rollout. */
+  forSave?: Blocker;
 }
 
 /** A game in a crash loop answers between its crashes. */

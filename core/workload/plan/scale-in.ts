@@ -33,6 +33,14 @@ function findSparePods({ active, limits }: PlanSnapshot, chosen: PodView[]): Rea
   return new Set(young.slice(0, Math.max(0, young.length - shortfall)));
 }
 
+/** A surge gets rid of its old pods by a scale-in, which must wait for a save as an update does. Any other goes on. */
+export function withoutSurgeDeletes({ hold, old, active, limits }: PlanSnapshot, toDelete: PodSelection): PodSelection {
+  const mayBeSurge = limits.replicas > 0 && limits.maxSurge > 0 && active.length <= limits.replicas + limits.maxSurge;
+  return hold.forSave && mayBeSurge
+    ? { ...toDelete, now: toDelete.now.filter((view) => !old.includes(view)) }
+    : toDelete;
+}
+
 interface ScaleInPlan extends PartialPlan {
   /** The number of deletes that are waiting only for budget. */
   waitingForBudget: number;

@@ -10,11 +10,12 @@ import { isPercent } from '../../util/int-or-percent.ts';
 import { POD_UID_LABEL } from '../../well-known-keys.ts';
 import { Budget } from './budget.ts';
 import { readFailures } from './failed-starts/history.ts';
-import type { StartFailures } from './failed-starts/types.ts';
+import type { Saves, StartFailures } from './failed-starts/types.ts';
 import type { WorkloadLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
 import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
 import { assessRolloutHold, type RolloutHold } from './rollout-hold.ts';
+import { holdForSaves, watchSaves } from './saves.ts';
 import type { Plan, PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
@@ -37,6 +38,7 @@ export interface PlanSnapshot extends PodGroups {
   isPaused: boolean;
   prewarm: PrewarmHold;
   hold: RolloutHold;
+  saves: Saves | undefined;
   /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
   isOnDelete: boolean;
   /**
@@ -104,6 +106,7 @@ export function buildPlanSnapshot(
   const { target, isPaused } = resolveTarget(input);
   const old = active.filter(({ revision }) => revision !== target);
   const prewarm = assessPrewarm(input);
+  const saves = watchSaves(input, views);
   return {
     input,
     limits,
@@ -117,7 +120,8 @@ export function buildPlanSnapshot(
     stable: input.stableRevision,
     isPaused: isPaused || prewarm.isHolding,
     prewarm,
-    hold: assessRolloutHold(input, views, target, ofAllPods),
+    hold: holdForSaves(assessRolloutHold(input, views, target, ofAllPods), saves, old, target),
+    saves,
     isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
     splitsWhilePaused: (isPercent(partition ?? 0) || input.allowance?.canaryPods !== undefined) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,

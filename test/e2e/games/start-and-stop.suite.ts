@@ -16,7 +16,7 @@ async function updateMinetest(developer: Commands, script: string, type: string)
   const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   const [pod] = await deploy(developer, SET, {
     spec: { updateStrategy: { type }, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] },
-    podSpec: { securityContext: { fsGroup: 1000 } },
+    podSpec: { securityContext: { fsGroup: 1000 }, terminationGracePeriodSeconds: 30 },
     container: {
       image: minetestImage(1).name,
       command: ['sh', '-c', script],

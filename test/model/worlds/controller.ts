@@ -11,7 +11,12 @@ import { REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Plan } from '../../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../../core/workload/plan/unresolved-writes.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
-import { recordIssuedNames, recordObservation, recordWave } from '../../../core/workload/state-updates.ts';
+import {
+  recordIssuedNames,
+  recordObservation,
+  recordWave,
+  resetBackoffs,
+} from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { trimPod } from '../../../workers/trim.ts';
 import { FakeCluster } from '../../support/fixtures/fake-cluster.ts';
@@ -66,8 +71,8 @@ export class Controller {
     const key = { kind, namespace: 'default', name };
     const attempt = anAttempt();
     const context = (): PlanContext => {
-      const { unresolved, issued, backOff } = state;
-      return { ...rollout, unresolved, issued, backOff, gates: {} };
+      const { unresolved, issued, backOff, startFailures, hookCommands } = state;
+      return { ...rollout, unresolved, issued, backOff, startFailures, gates: hookCommands };
     };
     if (!isFenceReached(cluster.stores, key, state.fence, uid)) cluster.catchUp();
     const request = { key, uid, context: context(), fence: state.fence, quorum: state.needsConsistentRead };
@@ -80,6 +85,7 @@ export class Controller {
     const unresolved = pruneUnresolvedWrites(pending.unresolved, input.pods, retired);
     const issued = pruneIssuedPods(pending.issued, input.pods, { unresolved, isQuorum: false, retired });
     recordObservation(state, { fence, unresolved, issued, counts });
+    resetBackoffs(state, plan);
     if (moves.length === 0) return plan;
     recordIssuedNames(state, moves);
     const { stableRevision, updateRevision } = input;

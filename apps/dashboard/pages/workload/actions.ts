@@ -55,6 +55,10 @@ function listRepairs(rollout: Rollout): Action[] {
   // With a step, `retry` would not reach failed image pulls.
   if (reason === 'PrewarmFailed')
     return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary', step: undefined }];
+  if (reason === 'KilledAfterGracePeriod') {
+    const consequence = 'The other servers are updated, even if they are killed before they have saved.';
+    return [{ verb: 'skip', label: 'Update anyway', emphasis: 'danger', consequence }];
+  }
   if (!factsOf(reason).isPodHookFailure) return [];
   const retry: Action = { verb: 'retry', label: 'Retry pod hooks', emphasis: 'primary' };
   if (!verbs.includes('skip')) return [retry];

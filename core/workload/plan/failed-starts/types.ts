@@ -30,6 +30,16 @@ export interface SlowStart {
   tookMs: number;
 }
 
+/** How the old servers with a volume stop in the rollout to `revision`. See ../saves.ts. */
+export interface Saves {
+  revision: string;
+  /** `atMs` is the end of the grace period. */
+  stopping: { pod: string; uid: string; atMs: number }[];
+  /** The first one. With `isUnseen`, the pod was gone when it was next observed, after its grace period. */
+  kill?: { pod: string; atMs: number; isUnseen?: boolean };
+  isSkipped?: boolean;
+}
+
 /** Stored in the workflow's state. Each `atMs` is the time of the entry's last round, and each list has the oldest first. */
 export interface StartFailures {
   streaks: Streak[];
@@ -38,4 +48,6 @@ export interface StartFailures {
   ports: { port: number; atMs: number; pod: string }[];
   /** Only for a fleet, and absent if empty. */
   slowStarts?: SlowStart[];
+  /** No start, but the workflow keeps this object for the planner without reading it. */
+  saves?: Saves;
 }

@@ -1,0 +1,110 @@
+import { describe, expect, it } from 'vitest';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { plan } from '../../../test/support/fixtures/plans.ts';
+import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
+import { IN_PLACE_STATE_ANNOTATION } from '../../well-known-keys.ts';
+
+type Changes = Parameters<typeof plan>[0];
+
+const aWorld = (revision: string, name: string) =>
+  aPod(revision, name).with(({ spec }) => {
+    spec.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'worlds' } }];
+    Object.assign(spec.containers[0]!, { volumeMounts: [{ name: 'data', mountPath: '/data' }] });
+  });
+
+const planWith = (first: Pod, changes: Changes = {}) =>
+  plan({
+    spec: { replicas: 2, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 1 } },
+    pods: [first, aWorld('r1', 'lobby-b').build()],
+    ...changes,
+  });
+
+describe('after an update in place', () => {
+  const updated = (exitCode: number): Pod =>
+    aWorld('r2', 'lobby-a')
+      .annotated({
+        [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
+          revision: 'r2',
+          updateTimestamp: iso(NOW - 900_000),
+          lastContainerStatuses: { game: { containerID: 'old', imageID: 'old', specImage: 'game:r1' } },
+        }),
+      })
+      .with(({ status }) => {
+        const terminated = { exitCode, containerID: 'old', finishedAt: iso(NOW - 870_000) };
+        status!.containerStatuses![0]!.lastState = { terminated };
+      })
+      .build();
+  const NEXT = [{ pod: 'lobby-b' }];
+
+  it('the next server goes if the first has saved', () => {
+    expect(planWith(updated(0)).moves).toMatchObject(NEXT);
+  });
+
+  it('a kill halts the rollout, with the pod, the cause and the way on', () => {
+    const { moves, blockers, reached } = planWith(updated(137));
+    expect([moves, reached]).toEqual([[], false]);
+    expect(blockers[0]).toMatchObject({
+      reason: 'KilledAfterGracePeriod',
+      message: expect.stringMatching(/lobby-a was killed .*terminationGracePeriodSeconds.*skip/),
+    });
+  });
+
+  it('the halt outlasts the evidence on the pod', () => {
+    const { startFailures } = planWith(updated(137));
+    expect(planWith(updated(0), { startFailures }).moves).toEqual([]);
+  });
+
+  it.each<[string, Changes['gates'], object[]]>([
+    ['a skip', { skippedAtMs: NOW }, NEXT],
+    ['a skip of that pod', { pods: { 'lobby-a': { skippedAtMs: NOW } } }, NEXT],
+    ['an earlier skip', { skippedAtMs: NOW - 880_000 }, []],
+    ['a retry', { retriedAtMs: NOW }, []],
+  ])('%s', (_, gates, moves) => {
+    expect(planWith(updated(137), { gates }).moves).toMatchObject(moves);
+  });
+
+  it('an abort goes ahead', () => {
+    const allowance = { revision: 'r1', partition: 0, paused: false };
+    expect(planWith(updated(137), { allowance }).moves).toMatchObject([{ pod: 'lobby-a' }]);
+  });
+
+  it('the kill of the last server holds nothing', () => {
+    const result = plan({ spec: { replicas: 1 }, pods: [updated(137)] });
+    expect(result).toMatchObject({ reached: true, blockers: [] });
+  });
+});
+
+describe('while a deleted server stops', () => {
+  const stopping = aWorld('r1', 'lobby-a')
+    .with(({ metadata }) =>
+      Object.assign(metadata, { deletionTimestamp: iso(NOW + 60_000), deletionGracePeriodSeconds: 600 }),
+    )
+    .node('lonely')
+    .build();
+  const others = [aWorld('r2', 'lobby-c').build(), aWorld('r1', 'lobby-b').build()];
+  const planOn = (node: { ready: boolean } | undefined) =>
+    planWith(stopping, {
+      pods: [stopping, ...others],
+      nodes: { 'node-1': { ready: true }, ...(node && { lonely: node }) },
+    });
+
+  it('the next one waits, and the plan looks again just before the period ends', () => {
+    expect(planOn({ ready: true })).toMatchObject({
+      moves: [],
+      blockers: [{ reason: 'PodTerminating', pod: 'lobby-a' }],
+      lookAgainAtMs: NOW + 59_000,
+    });
+  });
+
+  it.each([{ ready: false }, undefined])('a lost node holds nothing (%j)', (node) => {
+    expect(planOn(node).moves).toMatchObject([{ pod: 'lobby-b' }]);
+  });
+
+  it.each([
+    [30_000, []],
+    [61_000, [{ reason: 'KilledAfterGracePeriod', message: expect.stringContaining('not seen') }]],
+  ])('a pod that is found gone after %i ms', (afterMs, blockers) => {
+    const { startFailures } = planOn({ ready: true });
+    expect(planWith(stopping, { pods: others, startFailures, nowMs: NOW + afterMs }).blockers).toMatchObject(blockers);
+  });
+});
