@@ -117,7 +117,6 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node) || awaitsPing(pod)) return false;
-  if (isBecomingFleet(workload)) return false;
   const { minReadySeconds = 0 } = workload.spec;
   if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || isOccupiedOrSilent(playerStateOf(pod)))
     return false;
@@ -126,7 +125,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
     abortedRevision: findAbortedRevision(workload),
     isListed: isListedForDeletion(pod, workload),
   });
-  return whySpent === undefined && findBrokenRange(pod, workload) === undefined;
+  return whySpent === undefined && !isBecomingFleet(workload) && findBrokenRange(pod, workload) === undefined;
 }
 
 /** An idle server that hangs is not claimed, or an abort could not take it back. */

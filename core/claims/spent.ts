@@ -1,4 +1,5 @@
 /** Decides which unclaimed pods of a fleet will never be offered again. The planner and the offer loop share this. */
+import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
@@ -6,7 +7,7 @@ import { getMoveMark } from '../pods/marks.ts';
 import { ownContainersOf } from '../pods/own-containers.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { isRetired, retiredBy, stateOf } from './claim.ts';
 
 /**
@@ -59,8 +60,10 @@ export function isRevisionWanted(revision: string, input: Omit<SpentInput, 'isLi
 }
 
 /** `spec.fleet` has been added to a workload with pods, and its status does not yet say when. */
-export const isBecomingFleet = ({ status = {} }: GameWorkload): boolean =>
-  !('fleet' in status && status.fleet) && (status.replicas ?? 0) > 0;
+export const isBecomingFleet = ({ status }: GameDeployment): boolean => !status?.fleet && (status?.replicas ?? 0) > 0;
+
+export const findFleetSince = (workload: GameDeployment, nowMs: number): string | undefined =>
+  isBecomingFleet(workload) ? formatRfc3339(nowMs) : workload.status?.fleet?.since;
 
 /** Players may have joined such a pod without a claim. An adopted pod can be older than its workload. */
 function predatesFleet({ metadata }: Pod, workload: GameWorkload): boolean {

@@ -18,7 +18,7 @@ const OTHER_CAUSES: ReadonlySet<string | undefined> = new Set(['OOMKilled', 'Con
 /** The node stamps the exit, and another machine the start of the period. */
 const CLOCK_SKEW_MS = 5_000;
 
-export interface Kill {
+interface Kill {
   pod: string;
   containers: string[];
   during: 'deletion' | 'in-place update';
@@ -71,17 +71,15 @@ function getKilledAtMs(pod: Pod, name: string): number {
     : 0;
 }
 
-/** `others` counts the further kills that the Warning stands for. */
-export function describeKill({ pod, containers, during, graceSeconds }: Kill, others: number): Cause {
+export function describeKill({ pod, containers, during, graceSeconds }: Kill): Cause {
   const subject =
     containers.length === 1
       ? `Container ${containers[0]} of pod ${pod} was`
       : `Containers ${containers.join(', ')} of pod ${pod} were`;
-  const more = others === 0 ? '' : ` The same happened to ${others} more ${others === 1 ? 'pod' : 'pods'}.`;
   return {
     reason: 'KilledAfterGracePeriod',
     message:
-      `${subject} killed at the end of the ${graceSeconds} s grace period of its ${during}, and may not have saved.${more} ` +
+      `${subject} killed at the end of the ${graceSeconds} s grace period of its ${during}, and may not have saved. ` +
       'If a script starts the server, use "exec" so that SIGTERM reaches it. If the server ignores SIGTERM, stop it in ' +
       'preStop, or save with an rcon hook. If it needs more time, raise terminationGracePeriodSeconds.',
   };

@@ -3,12 +3,9 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed, isReserved } from '../claims/claim.ts';
 import { planOffer } from '../claims/offer.ts';
-import { isBecomingFleet } from '../claims/spent.ts';
-import { asksBeforeStop } from '../game-stop/decide.ts';
 import { resolveReplicas } from '../kinds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { fieldsOf } from '../util/plain-json.ts';
-import { formatRfc3339 } from '../util/timestamps.ts';
 import { findPodsOutsideBuffer } from '../workload/plan/game-deployment/outside-buffer.ts';
 import type { Plan, PlanInput } from '../workload/plan/types.ts';
 
@@ -29,13 +26,10 @@ export const countReservedPlaces = (input: Input): number =>
     : 0;
 
 /** Every hook passes in a preview, but that of an expired claim passes only once its match is over. */
-export function withoutExpiry(workload: GameWorkload, nowMs: number): GameWorkload {
+export function withoutExpiry(workload: GameWorkload): GameWorkload {
   const fleet = fleetOf(workload);
   if (fleet === undefined) return workload;
-  // No status is written in a preview either.
-  const status = { ...workload.status, fleet: { since: formatRfc3339(nowMs) } };
-  const spec = { ...workload.spec, fleet: { maxPods: fleet.maxPods } };
-  return { ...workload, spec, ...(isBecomingFleet(workload) && { status }) } as GameWorkload;
+  return { ...workload, spec: { ...workload.spec, fleet: { maxPods: fleet.maxPods } } } as GameWorkload;
 }
 
 /** Returns the pod with the labels that the leader would give it. The planner's budget counts only offered pods. */
@@ -57,8 +51,6 @@ export function warnAboutClaims(live: GameWorkload | undefined, input: Input, pl
   const warnings = plan.blockers.filter(({ reason }) => reason === 'FleetFull').map(({ message }) => message);
   if (before !== undefined && after === undefined)
     warnings.push('Without spec.fleet, no more pods can be claimed. Claimed pods stay until their claims end.');
-  if (before === undefined && after !== undefined && pods.length > 0 && !asksBeforeStop(workload, 'scaleIn'))
-    warnings.push('With spec.fleet, all existing pods are replaced at once, even if they have players now.');
   const expires = (pod: Pod): boolean => claimExpiresAtMs(pod, after) <= nowMs && claimExpiresAtMs(pod, before) > nowMs;
   const expired = pods.filter(isClaimed).filter(expires).length;
   if (expired > 0)

@@ -291,7 +291,6 @@ describe('a fleet', () => {
   const hostPorts = [{ name: 'players', from: 7000, to: 7009 }];
 
   test.each([
-    ['replaced at once', { edit: { fleet: { maxPods: 9 } } }],
     ['no more pods can be claimed', fleet({ fleet: undefined })],
     ['leaves room for 1 of 4', fleet({ fleet: { maxPods: 3 } })],
     ['expires 2 of the claims', fleet({ fleet: { maxPods: 20, claimSeconds: 1 } }, HOOK)],
@@ -432,4 +431,11 @@ test.each([
     skipReason,
     indexes,
   ]);
+});
+
+test('adding spec.fleet replaces every pod', () => {
+  const live = aWorkload({ replicas: 4, template: templateOf('game:1') });
+  live.status = { replicas: 4, currentRevision: 'r1', updateRevision: 'r1' };
+  const applied = { ...live, spec: { ...live.spec, fleet: { maxPods: 9 } } };
+  expect(totalsOf({ state: { live, applied } })).toEqual({ recreate: 4 });
 });

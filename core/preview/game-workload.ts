@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { fleetOf, isClaimed } from '../claims/claim.ts';
-import { OFFER_ANNOTATION } from '../claims/spent.ts';
+import { findFleetSince, OFFER_ANNOTATION } from '../claims/spent.ts';
 import { hasConfig, withRevisionTemplate } from '../config-maps/template.ts';
 import { UserFacingError } from '../errors.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
@@ -124,7 +124,9 @@ const listConfigBlockers = ({ status }: GameWorkload): Finding[] =>
 function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState): Input {
   const movedHostPorts = live && isGameStatefulSet(live) ? live.status?.movedHostPorts : undefined;
   const config = hasConfig(applied) ? applied.status?.config : undefined;
-  const status = (movedHostPorts ?? config) && { movedHostPorts, config };
+  const fleet =
+    live?.kind === 'GameDeployment' && fleetOf(applied) ? { since: findFleetSince(live, nowMs) } : undefined;
+  const status = (movedHostPorts ?? config ?? fleet) && { movedHostPorts, config, fleet };
   const workload = restoreBarePauses({ ...applied, status } as GameWorkload);
   const versioned = withRevisionTemplate(workload);
   const { template } = versioned.spec;
@@ -174,7 +176,7 @@ function withoutWaits({ workload, ...input }: Input): Input {
   const spec = { ...workload.spec, updateStrategy: { ...workload.spec.updateStrategy, paused: false } };
   const running = { ...withoutAnnotations(workload, [SUSPEND_ANNOTATION]), spec } as GameWorkload;
   // The planner reads the progress of a prewarm from these objects, and waits for none without them.
-  return { ...input, workload: withoutExpiry(running, input.nowMs), controllerRevisions: undefined };
+  return { ...input, workload: withoutExpiry(running), controllerRevisions: undefined };
 }
 
 /** The hooks that need a HookTemplate. */

@@ -32,6 +32,7 @@ import { withoutInitVariables } from './old-formats.ts';
 
 /** Spec fields that do not come from the template: identity, placement and fields written after creation. */
 const PER_POD_FIELDS = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 'ephemeralContainers'];
+const GRACE = 'terminationGracePeriodSeconds';
 /** Admission adds a service account token volume with a different suffix for each pod. */
 const TOKEN_VOLUME_PREFIX = 'kube-api-access-';
 
@@ -74,12 +75,10 @@ function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
   const comparable = withoutInitVariables(withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod)))));
   const spec = withoutHostPorts(withoutLoaderProgram(comparable.spec), pod);
   // Pods of 0.8.0 and of BCS lack the grace period that Holdfast adds.
-  const isAdded = (key: string, value: unknown): boolean =>
-    key === 'terminationGracePeriodSeconds' && value === SAVE_GRACE_SECONDS && !workload.spec.template.spec[key];
+  const isAdded = spec[GRACE] === SAVE_GRACE_SECONDS && !workload.spec.template.spec[GRACE];
+  const ignored = isAdded ? [...PER_POD_FIELDS, GRACE] : PER_POD_FIELDS;
   const templateFields = Object.fromEntries(
-    Object.entries(withoutUnset(fieldsOf(spec))).filter(
-      ([key, value]) => !PER_POD_FIELDS.includes(key) && !isAdded(key, value),
-    ),
+    Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !ignored.includes(key)),
   );
   const shared = ['containers', 'initContainers'].reduce(
     (fields: Fields, key) => mapField(fields, key, mapItems(withoutPerPodFields)),

@@ -66,7 +66,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'an update with the default settings', () 
     expect(await readLog(`${name}-0`)).toBe('1 loaded');
   }
 
-  test.concurrent('lets worlds save for 40 s', async () => {
+  test('lets worlds save for 40 s', async () => {
     await deploy(buildWorlds('large', 1, 40));
     await cluster.apply(buildWorlds('large', 2, 40));
     for (const pod of ['large-1', 'large-0'])
@@ -74,14 +74,14 @@ describeWith(REAL_NODE_PREREQUISITES, 'an update with the default settings', () 
     await cluster.waitFor('gamestatefulset/large', 'Ready');
   });
 
-  test.concurrent('halts after a killed save, and gives the next world the period of a new template', async () => {
+  test('halts after a killed save, and gives the next world the period of a new template', async () => {
     await killFirstWorld('raised');
     await cluster.apply(buildWorlds('raised', 2, 15, { terminationGracePeriodSeconds: 60 }));
     await expect.poll(() => readLog('raised-0')).toBe('1 loaded, 1 saving, 1 saved, 2 loaded');
     await cluster.waitFor('gamestatefulset/raised', 'Ready');
   });
 
-  test.concurrent('runs the hook before a hot patch that restarts the game', async () => {
+  test('runs the hook before a hot patch that restarts the game', async () => {
     for (const version of [1, 2]) await publishGameServer(cluster.stack, version);
     const web = { url: 'http://{{ args.PodIP }}:8080/status', jsonPath: '{$.players}' };
     const metric = { name: 'players', interval: '2s', successfulLimit: 1, successCondition: 'asInt(result) == 0' };

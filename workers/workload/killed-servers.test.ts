@@ -110,8 +110,5 @@ test('a large rollout gets one Warning a minute', async () => {
   expect(fixture.messages).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(120_000);
   kill('lobby-late');
-  expect(fixture.messages.slice(1)).toEqual([
-    expect.stringMatching(/pod lobby-1 .* 48 more pods/),
-    expect.stringContaining('pod lobby-late'),
-  ]);
+  expect(fixture.messages.slice(1)).toEqual([expect.stringContaining('pod lobby-late')]);
 });

@@ -11,14 +11,13 @@ import {
   isOffered,
   isReserved,
 } from '../../../claims/claim.ts';
-import { isBecomingFleet } from '../../../claims/spent.ts';
+import { findFleetSince } from '../../../claims/spent.ts';
 import {
   availableAtMs,
   conditionOf,
   describeContainerFailure,
   describeInitContainerFailure,
 } from '../../../pods/predicates.ts';
-import { formatRfc3339 } from '../../../util/timestamps.ts';
 import { summarizeBlockers } from '../blockers.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
@@ -141,7 +140,7 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const { asked, input } = snapshot;
   const { nowMs, workload, updateRevision, stableRevision } = input;
   const isHalted = updateRevision !== stableRevision && isContained(snapshot);
-  const since = isBecomingFleet(workload) ? formatRfc3339(nowMs) : workload.status?.fleet?.since;
+  const since = findFleetSince(workload, nowMs);
   const fleet = { ...countClaims(snapshot), ...(since && { since }), ...(isHalted && { halted: true }) };
   const isRefilling = isOnlyRefilling(snapshot, fleet, plan);
 
