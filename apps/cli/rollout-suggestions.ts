@@ -3,7 +3,7 @@
 import { isAborted } from '../../core/reasons.ts';
 import { isPausedByBackgroundHook } from '../../core/rollout/background-hook.ts';
 import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
-import { isGoingBack } from '../../core/rollout/skip-steps.ts';
+import { targetsFormerStable } from '../../core/rollout/skip-steps.ts';
 import { describeRetry } from '../../core/rollout/view.ts';
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
@@ -29,7 +29,7 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   const membership = findMembership(workload, rollout);
   if (isAborted) {
     const title = `If it was not at fault, to start again${skipsSteps ? '' : ' at step 0'}:`;
-    if (isGoingBack(workload.status)) return suggest('To go on with the rollback:', holdfast('retry'));
+    if (targetsFormerStable(workload.status)) return suggest('To go on with the rollback:', holdfast('retry'));
     // A member goes back with its Release.
     const revert = membership
       ? ''
@@ -53,7 +53,7 @@ export function renderSuggestions(state: RolloutState, width: number): string {
     ...(hookRun === undefined ? [] : [suggest("To see the hook's query and measurements:", get)]),
     suggest(`To ${describeRetry(rollout.from === 'run' ? rollout.report.view : {})}:`, holdfast('retry')),
     suggest('To continue without it:', holdfast('skip')),
-    ...(isGoingBack(workload.status) ? [] : [suggest('To roll all pods back:', holdfast('abort'))]),
+    ...(targetsFormerStable(workload.status) ? [] : [suggest('To roll all pods back:', holdfast('abort'))]),
   ].join('\n');
 }
 

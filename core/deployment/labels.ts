@@ -1,7 +1,7 @@
 /** Keeps the labels of a Deployment's ReplicaSets up to date: which are held, and how their rollouts ended. */
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
-import { isRollbackUnderWay } from '../rollout/skip-steps.ts';
+import { findPass } from '../rollout/passed.ts';
 import { hasCanaryAnnotation } from './forms.ts';
 import { HELD_LABEL, type Held, heldLabels, isHeldAsStable, NOT_HELD, STABLE_VALUES } from './held.ts';
 import {
@@ -71,7 +71,8 @@ function findOutcome({ deployment, record, isRecordNew, stableName }: Snapshot, 
   // In replace mode, this saves a write in each rollout of a Deployment that has no canary.
   if (name === stableName && !isUnproven) return hasCanaryAnnotation(deployment) ? 'Completed' : undefined;
   // The revision that a rollback has left.
-  if (name === stored?.from && stableName === stored.to && isRollbackUnderWay(stored.last?.view)) return 'RolledBack';
+  if (name === stored?.from && stableName === stored.to && findPass(stored.last?.view) === 'rollback')
+    return 'RolledBack';
   if ([stored, record].some((each) => each?.to === name && isAborted(each))) return 'Aborted';
   // A rollback needs to know that the revision has completed before.
   if (name === record?.to) return current === 'Completed' ? current : undefined;

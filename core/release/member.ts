@@ -15,7 +15,7 @@ import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { isFailure, readAttention } from '../outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
 import { hasOpenRollout } from '../rollout/release-gate.ts';
-import { isGoingBack } from '../rollout/skip-steps.ts';
+import { targetsFormerStable } from '../rollout/skip-steps.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
@@ -84,7 +84,7 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     ...judgment,
     ...(release?.withdrawn && { gate: 'Admitted' }),
     waitsForPlayers: release?.waitsForPlayers === true && judgment.cause === undefined,
-    ...(isGoingBack(status) && judgment.step === undefined && { isRollingBack: true }),
+    ...(targetsFormerStable(status) && judgment.step === undefined && { isRollingBack: true }),
     hasUpdatedPods: status.updatedReplicas !== 0,
     sequence: status.sequences?.rollout,
   };

@@ -5,7 +5,6 @@
  */
 
 import { isPausedByBackgroundHook } from './background-hook.ts';
-import { isRollbackUnderWay } from './skip-steps.ts';
 import type { RolloutView } from './types.ts';
 
 /** `unchecked`: the rollout has neither steps nor an open background hook. `rollback`: its target passed earlier. */
@@ -15,9 +14,11 @@ type Position = Pick<RolloutView, 'phase' | 'stepIndex' | 'stepCount' | 'backgro
 
 /** A member of a Release has not passed until it is confirmed, because the Release may still abort it. */
 export function findPass(view: Position | null | undefined): Pass | undefined {
-  if (isRollbackUnderWay(view)) return 'rollback';
-  if (!view || view.phase === 'Aborted' || view.stepIndex < view.stepCount) return undefined;
-  if (isPausedByBackgroundHook(view) || (view.release?.gate ?? 'Passed') !== 'Passed') return undefined;
+  if (!view || view.phase === 'Aborted') return undefined;
+  const { gate = 'Passed', isWithdrawn } = view.release ?? {};
+  // A rollback passes with its first admission.
+  if (view.skipReason === 'rollback' && (gate !== 'Waiting' || isWithdrawn)) return 'rollback';
+  if (view.stepIndex < view.stepCount || isPausedByBackgroundHook(view) || gate !== 'Passed') return undefined;
   if (view.stepCount > 0) return 'checked';
   return (view.backgroundHook?.status ?? 'ended') === 'ended' ? 'unchecked' : undefined;
 }

@@ -4,7 +4,7 @@ import type { Canary } from '../../crds/canary.ts';
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../pods/in-place/diff.ts';
-import type { RolloutView, SkipReason } from './types.ts';
+import type { SkipReason } from './types.ts';
 
 export interface StableHistory {
   stable: string;
@@ -33,16 +33,11 @@ export function previousAfter(history: StableHistory, next: string): string[] {
   return index < 0 ? [stable, ...previous] : previous.slice(index + 1);
 }
 
-/** To a revision before the stable one, neither aborted by a user nor waiting for its first admission. */
-export const isRollbackUnderWay = (
-  view: Pick<RolloutView, 'skipReason' | 'phase' | 'release'> | null | undefined,
-): boolean =>
-  view?.skipReason === 'rollback' &&
-  view.phase !== 'Aborted' &&
-  (view.release?.gate !== 'Waiting' || view.release.isWithdrawn === true);
-
-/** The spec names a revision that was stable earlier. An abort or another rollback leads to the one that it is leaving. */
-export const isGoingBack = (status: Pick<GameWorkloadStatus, 'updateRevision' | 'previousRevisions'> = {}): boolean =>
+/**
+ * The spec names a revision that was stable earlier. An abort or another rollback leads to the one that it is leaving.
+ * Unlike `isRollback`, this needs only the status, and also holds beyond `rollbackWindow`, where the steps run.
+ */
+export const targetsFormerStable = (status: Partial<GameWorkloadStatus> = {}): boolean =>
   status.previousRevisions?.includes(status.updateRevision ?? '') === true;
 
 /** A revert in Git keeps the annotation of a restart in between, so its template is that of no earlier revision. */

@@ -215,12 +215,9 @@ export const isPastSteps = (state: RolloutState): boolean => !(currentStep(state
 export const skipsSteps = (state: Pick<RolloutState, 'rolledBack' | 'skipReason'>): boolean =>
   state.rolledBack || state.skipReason !== undefined;
 
-/** To the stable revision, or to one before it. */
-export const isRollback = ({
-  rolledBack,
-  skipReason,
-}: Partial<Pick<RolloutState, 'rolledBack' | 'skipReason'>>): boolean =>
-  rolledBack === true || skipReason === 'rollback' || skipReason === 'rollbackWindow';
+/** The rollout started as a return without steps: to the stable revision, or to one before it. An abort does not change that. */
+export const isRollback = (state: Partial<Pick<RolloutState, 'rolledBack' | 'skipReason'>>): boolean =>
+  state.rolledBack === true || state.skipReason === 'rollback' || state.skipReason === 'rollbackWindow';
 
 /** A failed background hook or a crash. Unlike the failed hook of a step, these can come at any step. */
 export const failureOutsideStep = (state: RolloutState): { message: string; atMs: number } | undefined =>

@@ -8,7 +8,7 @@ import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { oldestLiveRevision } from '../revisions/revisions.ts';
 import { becomesStable, findPass } from '../rollout/passed.ts';
-import { isGoingBack } from '../rollout/skip-steps.ts';
+import { targetsFormerStable } from '../rollout/skip-steps.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { PassedRevision } from './rollout-choice.ts';
@@ -22,10 +22,12 @@ export const isRolloutStopped = (status: GameWorkload['status'], updateRevision:
 /** Like `findPassedRevision`, from the status, where no workflow's state is at hand. It does not say which hook or pause has stopped the rollout. */
 function recoverPassedRevision({ spec, status = {} }: GameWorkload): PassedRevision | undefined {
   const { updateRevision: revision, currentStepIndex: stepIndex = 0, canary, release, pauseConditions = [] } = status;
-  const isRollback = isGoingBack(status) && stepIndex >= stepsOf(spec).length && !status.updateStrategy?.partition;
+  // The status has no `skipReason`. A return that is past its steps stands in for it.
+  const isReturn =
+    targetsFormerStable(status) && stepIndex >= stepsOf(spec).length && !status.updateStrategy?.partition;
   const pass = findPass({
-    skipReason: isRollback ? 'rollback' : undefined,
-    phase: isAborted(status) || (pauseConditions.length > 0 && !isRollback) ? 'Aborted' : 'Progressing',
+    skipReason: isReturn ? 'rollback' : undefined,
+    phase: isAborted(status) || (pauseConditions.length > 0 && !isReturn) ? 'Aborted' : 'Progressing',
     stepIndex,
     stepCount: stepsOf(spec).length,
     release: release && { name: release.name, gate: release.gate },

@@ -46,7 +46,8 @@ const toStableHistory = ({ workload, entries, stable }: History): StableHistory 
   isEqual: equalTemplates,
 });
 
-function findOpenRollback(history: History): HistoryEntry | undefined {
+/** Unlike `targetsFormerStable`, this compares templates, so it also finds a return to the stable revision, and a revert after a restart. */
+function findTargetOfOpenReturn(history: History): HistoryEntry | undefined {
   const { stable, update } = history;
   if (stable === undefined) return undefined;
   if (matchesSpec(history, stable)) return isInProgress(history) ? stable : undefined;
@@ -57,7 +58,7 @@ function getDefaultTarget(history: History): HistoryEntry {
   const { stable, entries, workload } = history;
   const name = formatWorkloadName(workload);
   // Any default would be the revision that the rollback is leaving, or go back further than the user has asked.
-  const open = findOpenRollback(history);
+  const open = findTargetOfOpenReturn(history);
   if (open !== undefined)
     throw new OperationError(
       'AlreadyRollingBack',

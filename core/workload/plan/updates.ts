@@ -39,7 +39,7 @@ export interface UpdatePlan extends PartialPlan {
 }
 
 /** If no pod has ever served, a new template becomes stable immediately. Updating to it is not a rollback. */
-const isRollback = ({ target, stable, input }: PlanSnapshot): boolean =>
+const returnsToStable = ({ target, stable, input }: PlanSnapshot): boolean =>
   target === stable && input.hasNeverServed !== true;
 
 /** Returns a memoized diff against the target revision. A missing revision rules out an in-place update. */
@@ -54,7 +54,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     const fullDiff: RevisionDiff = isComparable
       ? diffRevisions(from.template, target.template)
       : { kind: 'other', where: `revision ${revision} (it is gone)` };
-    const diff = isRollback(snapshot) ? withoutRestart(fullDiff) : fullDiff;
+    const diff = returnsToStable(snapshot) ? withoutRestart(fullDiff) : fullDiff;
     cache.set(revision, diff);
     return diff;
   };

@@ -2,7 +2,7 @@
 
 import { availableOf, HASH_LABEL, isActive, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import { isCompleted, type RolloutRecord } from '../../../core/deployment/rollout-record.ts';
-import { isRollbackUnderWay } from '../../../core/rollout/skip-steps.ts';
+import { findPass } from '../../../core/rollout/passed.ts';
 import type { RolloutState } from '../../../core/rollout/state.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
@@ -81,7 +81,7 @@ export class Invariants {
       if (record === undefined) this.#isGatewayLate = Math.max(...this.#gateway.weights) > 0;
       if (record !== undefined && isCompleted(record)) this.#followRevert(record);
       // A rollback that another template interrupts has made its target stable.
-      if (isRollbackUnderWay(record?.last?.view) && !isCompleted(record) && cluster.record?.to !== record?.to)
+      if (findPass(record?.last?.view) === 'rollback' && !isCompleted(record) && cluster.record?.to !== record?.to)
         this.#stable = this.#named(record?.to)!;
       // Without pods, the replace mode has no stable revision to keep.
       if (cluster.mode === 'replace' && active.length === 0 && record?.from === record?.to)

@@ -2,7 +2,7 @@
 
 import { NOT_OBSERVED } from '../../../../core/outcome/outcome.ts';
 import { factsOf } from '../../../../core/reasons.ts';
-import { isGoingBack } from '../../../../core/rollout/skip-steps.ts';
+import { targetsFormerStable } from '../../../../core/rollout/skip-steps.ts';
 import { exemptClaims } from '../../../client/claims/describe.ts';
 import {
   findOutcomeWait,
@@ -31,7 +31,7 @@ export function listActions(rollout: Rollout): Action[] {
 
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
   const { revision, step } = open;
-  if (open.isAborted && isGoingBack(rollout.workload.status))
+  if (open.isAborted && targetsFormerStable(rollout.workload.status))
     return [{ verb: 'retry', label: 'Continue the rollback', emphasis: 'primary', revision, step }];
   if (open.isAborted) {
     const consequence = `This ships the aborted revision ${revision} again, from its first step. Do that only if its template was not at fault. To get rid of it, roll back instead.`;
@@ -115,5 +115,5 @@ function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed:
     consequence: describe(`${back} The spec keeps the new template until you roll back.`),
   };
   const hasStepsLeft = step !== undefined && step < steps.length && release?.gate !== 'Waiting';
-  return [...(hasStepsLeft ? [promote] : []), ...(isGoingBack(workload.status) ? [] : [abort])];
+  return [...(hasStepsLeft ? [promote] : []), ...(targetsFormerStable(workload.status) ? [] : [abort])];
 }
