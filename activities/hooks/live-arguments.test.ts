@@ -56,14 +56,15 @@ interface Options {
   query?: string;
   given?: Record<string, string>;
   declared?: HookArgument[];
-  kind?: string;
+  /** The canary of a Deployment. */
+  replicaSet?: string;
   runAgeSeconds?: number;
   hasSeries?: boolean;
 }
 
 /** Takes the one measurement of a step hook. Returns the query that was sent, or else the run's message. */
 async function measure(canary: { pod: Pod }[], options: Options = {}) {
-  const { query = BY_NAME, given = {}, declared, kind = 'GameDeployment', runAgeSeconds = 3000 } = options;
+  const { query = BY_NAME, given = {}, declared, replicaSet, runAgeSeconds = 3000 } = options;
   const queries: string[] = [];
   const result = options.hasSeries === false ? [] : [{ value: [0, '0'] }];
   const server = createServer(async (request, response) => {
@@ -74,18 +75,24 @@ async function measure(canary: { pod: Pod }[], options: Options = {}) {
   const metrics = [{ name: 'errors', successCondition: 'result[0] < 1', consecutiveErrorLimit: 0, provider }];
   const template = { metadata: { name: 'errors' }, spec: { args: declared, metrics } } as HookTemplate;
   expect(validateHookTemplate(template.spec)).toEqual([]);
+  const kind = replicaSet ? 'Deployment' : 'GameDeployment';
   const owner = { kind, metadata: { name: 'lobby', namespace: 'default', uid: 'w' } };
   const built = buildHookRun({
     template,
     owner,
     step: { templateName: 'errors', args: Object.entries(given).map(([name, value]) => ({ name, value })) },
-    purpose: { type: 'canary', revision: kind === 'Deployment' ? 'lobby-r2' : 'r2', stepIndex: 0, attempt: 1 },
+    purpose: { type: 'canary', revision: replicaSet ?? 'r2', stepIndex: 0, attempt: 1 },
     defaults: rolloutArguments(owner.metadata, { stable: 'r1', canary: 'r2' }),
   });
   if (!('hookRun' in built)) throw new Error(built.message);
   const fixture = await MeasurementFixture.open();
   onTestFinished(() => fixture.close());
   for (const { pod } of canary) fixture.api.client.put('pods', pod);
+  if (replicaSet) {
+    const spec = { selector: { matchLabels: { 'pod-template-hash': 'r2' } }, template: templateOf('game:r2') };
+    const set = { metadata: { name: replicaSet, namespace: 'default', uid: replicaSet }, spec };
+    fixture.api.client.put('replicasets', set);
+  }
   fixture.given([]);
   fixture.api.change((run) => {
     const { name, uid } = run.metadata;
@@ -131,15 +138,18 @@ describe('CanaryPods and Window', () => {
     expect(await measure([created('a', 200), created('b', 5)], { runAgeSeconds: 3 })).toBe(waits('b'));
   });
 
-  it("select a Deployment's own ReplicaSet, even if CanaryRevision is overridden", async () => {
-    const ownedBy = (name: string, set: string, hash: string) =>
-      created(name, 100).with(({ metadata }) => {
-        metadata.labels = { 'pod-template-hash': hash };
-        metadata.ownerReferences = controller('ReplicaSet', set, set);
-      });
-    const pods = [ownedBy('a', 'lobby-r2', 'r2'), ownedBy('b', 'lobby-r1', 'r1'), ownedBy('c', 'twin-r2', 'r2')];
-    expect(await measure(pods, { kind: 'Deployment', given: { CanaryRevision: 'v2' } })).toBe(asks('a', '100s'));
-  });
+  it.each(['lobby-r2', `${'long-'.repeat(13)}r2`])(
+    'select only ReplicaSet %s, even with another CanaryRevision',
+    async (replicaSet) => {
+      const ownedBy = (name: string, set: string, hash: string) =>
+        created(name, 100).with(({ metadata }) => {
+          metadata.labels = { 'pod-template-hash': hash };
+          metadata.ownerReferences = controller('ReplicaSet', set, set);
+        });
+      const pods = [ownedBy('a', replicaSet, 'r2'), ownedBy('b', 'lobby-r1', 'r1'), ownedBy('c', 'twin-r2', 'r2')];
+      expect(await measure(pods, { replicaSet, given: { CanaryRevision: 'v2' } })).toBe(asks('a', '100s'));
+    },
+  );
 
   it('wait for missing data while the window grows, and never pass without it', async () => {
     expect(await measure([created('a', 299)], { hasSeries: false })).toMatch(/^Running: .* waiting for data/);

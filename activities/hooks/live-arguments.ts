@@ -1,5 +1,4 @@
 /** Reads the canary's pods for the arguments that change between measurements. */
-import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCanaryStepRun } from '../../core/hooks/expiry.ts';
 import {
   BEFORE_CANARY_LABEL,
@@ -9,17 +8,16 @@ import {
   selectsByRevision,
 } from '../../core/hooks/live-arguments.ts';
 import { revisionLabelValue } from '../../core/hooks/names.ts';
-import { POD_LABEL_ANNOTATION } from '../../core/hooks/new-hook-run.ts';
 import { toCanaryPod } from '../../core/pods/in-place/running-since.ts';
-import { isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { isActive } from '../../core/pods/predicates.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import { WORKLOAD_REVISION_LABEL } from '../../core/well-known-keys.ts';
 import type { ObjectMeta, Pod } from '../../crds/kubernetes.ts';
 import type { MetricProvider } from '../../crds/provider.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { pods } from '../../kubernetes/resource-types.ts';
-import { listControlled } from '../ports.ts';
+import { replicaSets } from '../../kubernetes/resource-types.ts';
+import { listRevisionPods } from '../rollout/revision-pods.ts';
 import type { ProviderContext } from './providers/types.ts';
 
 /** @throws TemplateError, or the abort reason. */
@@ -33,7 +31,7 @@ export async function readLiveArguments(provider: MetricProvider, context: Provi
   const isDeployment = controllerOf({ metadata })?.kind === 'Deployment';
   const needsPods = dependsOnCanaryAge(provider, args) || (!isDeployment && selectsByRevision(provider));
   try {
-    const found = needsPods ? await (isDeployment ? listDeploymentPods : listGamePods)(metadata, context) : [];
+    const found = needsPods ? await listCanaryPods(metadata, context) : [];
     const [createdAtMs, nowMs] = [parseTimestampMs(metadata.creationTimestamp), ports.nowMs()];
     const canary = found.filter(isActive).map((pod) => toCanaryPod(pod, createdAtMs, nowMs));
     return resolveLiveArguments(provider, args, canary, nowMs);
@@ -44,21 +42,15 @@ export async function readLiveArguments(provider: MetricProvider, context: Provi
   }
 }
 
-function listGamePods(run: ObjectMeta, { ports: { stores } }: ProviderContext): Pod[] {
-  const owner = { metadata: { namespace: run.namespace, uid: controllerOf({ metadata: run })?.uid } };
-  const all = stores ? listControlled(stores.pods, owner) : [];
-  return all.filter((pod) => revisionOf(pod) === run.labels?.[WORKLOAD_REVISION_LABEL]);
-}
-
-/** No cache has the pods of Deployments. Another Deployment with the same template has the same hash. */
-async function listDeploymentPods(run: ObjectMeta, { ports, signal }: ProviderContext): Promise<Pod[]> {
-  const labelSelector = `${HASH_LABEL}=${run.annotations?.[POD_LABEL_ANNOTATION] ?? ''}`;
-  const { items } = await ports.client.list(pods, {
-    namespace: run.namespace,
-    labelSelector,
-    mayBeStale: true,
-    signal,
-  });
-  const revision = run.labels?.[WORKLOAD_REVISION_LABEL];
-  return items.filter((pod) => revisionLabelValue(controllerOf(pod)?.name ?? '') === revision);
+async function listCanaryPods(metadata: ObjectMeta, { ports, run, signal }: ProviderContext): Promise<Pod[]> {
+  const [{ namespace }, owner] = [run, controllerOf({ metadata })];
+  const workloadUid = owner?.kind === 'Deployment' ? undefined : owner?.uid;
+  const list = (revision: string) => listRevisionPods(ports, { namespace, revision, workloadUid }, signal);
+  const label = metadata.labels?.[WORKLOAD_REVISION_LABEL] ?? '';
+  const { pods, spec } = await list(label);
+  if (workloadUid || spec) return pods;
+  // The label has only the end of a ReplicaSet's name, if that is long.
+  const { items } = await ports.client.list(replicaSets, { namespace, mayBeStale: true, signal });
+  const name = items.map((set) => set.metadata.name).find((each) => revisionLabelValue(each) === label);
+  return name === undefined ? [] : (await list(name)).pods;
 }

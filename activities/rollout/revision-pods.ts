@@ -8,7 +8,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { pods, replicaSets } from '../../kubernetes/resource-types.ts';
 import { listControlled, type Ports } from '../ports.ts';
 
-export type PodSource = Pick<Ports, 'client'> & Partial<Pick<Ports, 'stores'>>;
+export type PodSource = { client: Pick<Ports['client'], 'get' | 'list'>; stores?: Pick<Ports['stores'], 'pods'> };
 
 /** Without `workloadUid`, the revision is a Deployment's ReplicaSet, whose template has `spec`. @throws ApiError. */
 export async function listRevisionPods(

@@ -42,9 +42,6 @@ export const UNVERIFIED_ARGUMENTS_ANNOTATION = 'holdfast.dev/unverified-argument
 /** What asked for the run, in words, for its page in Temporal's UI. */
 export const CAUSE_ANNOTATION = 'holdfast.dev/cause';
 
-/** On the run of a Deployment's rollout: the `pod-template-hash` of the canary. A user can override `CanaryRevision`. */
-export const POD_LABEL_ANNOTATION = 'holdfast.dev/canary-pod-template-hash';
-
 /** Values of the label `hookrun-type`. */
 export type HookRunType =
   | 'canary-step'
@@ -145,9 +142,7 @@ function assemble(options: BuildHookRunOptions, args: GivenArgument[], dropped: 
   const { metrics, policy } = template.spec;
   const activeDeadlineSeconds = step.activeDeadlineSeconds ?? template.spec.activeDeadlineSeconds;
   const ttlSecondsAfterFinished = step.ttlSecondsAfterFinished ?? template.spec.ttlSecondsAfterFinished;
-  const hash = owner.kind === 'Deployment' && options.defaults?.find(({ name }) => name === 'CanaryRevision')?.value;
   const annotations = {
-    ...(hash && { [POD_LABEL_ANNOTATION]: hash }),
     ...(cause !== undefined && { [CAUSE_ANNOTATION]: cause }),
     ...(dropped.length > 0 && { [DROPPED_ARGUMENTS_ANNOTATION]: dropped.join(',') }),
     ...(unverified.length > 0 && { [UNVERIFIED_ARGUMENTS_ANNOTATION]: unverified.join(',') }),
