@@ -1,7 +1,8 @@
 /** `spec.players`, which both workload kinds and PlayerGuards have. */
 import { z } from 'zod';
 import { MAX_PLAYER_HEADERS } from './api.ts';
-import { declaredPort, HEADER_RULE, headerShape, secretKeySchema, tlsSchema } from './provider.ts';
+import { secretKeySchema } from './credentials.ts';
+import { declaredPort, HEADER_RULE, headerShape, tlsSchema } from './provider.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const oneLine = (maxLength: number) =>

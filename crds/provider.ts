@@ -1,19 +1,15 @@
 /** Schemas of the metric providers. See docs/reference/hook-providers.md. */
 import { z } from 'zod';
+import { basicAuthSchema, credentialFields, secretKeySchema } from './credentials.ts';
 import { labelMap } from './label.ts';
 import { podTemplateSchema } from './pod-template.ts';
-import { count, objectName } from './primitives.ts';
+import { count } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const text = z.string().max(65_536);
 
 /** The name or the `containerPort` of a port that a container declares. */
 export const declaredPort = z.union([z.int32().min(1).max(65_535), z.string().min(1).max(15)]);
-
-export const secretKeySchema = z.object({
-  name: objectName.describe('Name of a Secret in the same namespace. Its values are cached for 10 seconds.'),
-  key: z.string().min(1).max(253).describe("Key in the Secret's data."),
-});
 
 export const tlsSchema = z.object({
   ca: text.optional().describe("PEM-encoded CA certificates to trust instead of the system's."),
@@ -44,7 +40,10 @@ export const HEADER_RULE: Rule<WebHeader> = {
   isValid: ({ value, valueFrom }) => (value === undefined) !== (valueFrom === undefined),
 };
 
-const headerSchema = withRules(headerShape, [HEADER_RULE]);
+const headersSchema = z
+  .array(withRules(headerShape, [HEADER_RULE]))
+  .max(64)
+  .optional();
 
 const expectedStatus = withRules(z.int32().min(100).max(599), [
   {
@@ -54,44 +53,6 @@ const expectedStatus = withRules(z.int32().min(100).max(599), [
     isValid: (status) => status < 300 || status > 399,
   },
 ]);
-
-const oauth2Schema = z.object({
-  tokenUrl: z
-    .string()
-    .min(1)
-    .max(2048)
-    .describe("URL of the token endpoint, without arguments. The provider's `tls` applies to it too."),
-  clientId: secretKeySchema.describe('Secret key that holds the client ID.'),
-  clientSecret: secretKeySchema.describe('Secret key that holds the client secret.'),
-  scopes: z.array(z.string().max(256)).max(32).optional().describe('Scopes to request.'),
-  parameters: z
-    .record(z.string(), z.string().max(2048))
-    .meta({ maxProperties: 16 })
-    .optional()
-    .describe('Further parameters of the token request, such as `audience` or `resource`.'),
-  clientAuthentication: z
-    .enum(['Post', 'Basic'])
-    .optional()
-    .describe('Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).'),
-});
-
-const awsName = z
-  .string()
-  .max(63)
-  .regex(/^[a-z0-9-]+$/);
-
-const sigv4Schema = z.object({
-  region: awsName.describe('AWS region, such as `eu-west-1`.'),
-  service: awsName.optional().describe('Signing name of the service. Defaults to `aps`, the managed Prometheus.'),
-  accessKeyId: secretKeySchema.describe('Secret key that holds the access key ID.'),
-  secretAccessKey: secretKeySchema.describe('Secret key that holds the secret access key.'),
-  sessionToken: secretKeySchema.optional().describe('Secret key that holds the token of temporary credentials.'),
-});
-
-const credentialFields = {
-  oauth2: oauth2Schema.optional().describe("Sends a bearer token from OAuth 2.0's client credentials grant."),
-  sigv4: sigv4Schema.optional().describe('Signs the request with AWS Signature Version 4.'),
-};
 
 const atMostOne = <Name extends string>(...names: Name[]): Rule<Partial<Record<Name, unknown>>> => ({
   cel: `${names.map((name) => `(has(self.${name}) ? 1 : 0)`).join(' + ')} <= 1`,
@@ -108,11 +69,7 @@ const webShape = z.object({
     .describe(
       'HTTP method; defaults to `GET`. A request may be sent more than once, so the endpoint should be idempotent.',
     ),
-  headers: z
-    .array(headerSchema)
-    .max(64)
-    .optional()
-    .describe('Request headers. Each needs exactly one of `value` and `valueFrom`.'),
+  headers: headersSchema.describe('Request headers. Each needs exactly one of `value` and `valueFrom`.'),
   body: text.optional().describe('Request body. May contain `{{ args.NAME }}`. Not allowed with `GET` or `HEAD`.'),
   expectedStatuses: z
     .array(expectedStatus)
@@ -159,11 +116,6 @@ const webProviderSchema = withRules(webShape, [
   },
 ]);
 
-const basicAuthSchema = z.object({
-  username: secretKeySchema.describe('Secret key that holds the user name.'),
-  password: secretKeySchema.describe('Secret key that holds the password.'),
-});
-
 const prometheusShape = z.object({
   address: text
     .optional()
@@ -174,11 +126,9 @@ const prometheusShape = z.object({
   query: text
     .optional()
     .describe('The PromQL query. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.'),
-  headers: z
-    .array(headerSchema)
-    .max(64)
-    .optional()
-    .describe('Request headers, such as `X-Scope-OrgID`. Each needs exactly one of `value` and `valueFrom`.'),
+  headers: headersSchema.describe(
+    'Request headers, such as `X-Scope-OrgID`. Each needs exactly one of `value` and `valueFrom`.',
+  ),
   timeoutSeconds: count
     .optional()
     .describe('Query timeout in seconds, at most 600, which is also sent to Prometheus. Defaults to 30 if 0 or unset.'),
@@ -348,10 +298,7 @@ export const metricProviderSchema = withRules(providerShape, [
   },
 ]);
 
-export type SecretKey = z.infer<typeof secretKeySchema>;
 export type ProviderTls = z.infer<typeof tlsSchema>;
-export type OAuth2 = z.infer<typeof oauth2Schema>;
-export type Sigv4 = z.infer<typeof sigv4Schema>;
 export type ProviderCredentials = Pick<WebProvider, 'oauth2' | 'sigv4'>;
 export type WebHeader = z.infer<typeof headerShape>;
 export type WebProvider = z.infer<typeof webShape>;

@@ -2,7 +2,7 @@
  * Chooses the password to send to a game. A running game keeps the one that it started with, and many games ban an address
  * after a few wrong ones. See docs/reference/hook-providers.md#rotate-a-password.
  */
-import type { SecretKey } from '../../crds/provider.ts';
+import type { SecretKey } from '../../crds/credentials.ts';
 import { PasswordRefused } from './rcon/console.ts';
 
 /** A Secret key, and the field in which the user has named it. */

@@ -4,8 +4,8 @@
  */
 
 import { replaceText } from '../../core/hooks/text-search.ts';
+import type { SecretKey } from '../../crds/credentials.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { SecretKey } from '../../crds/provider.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ResourceType, secrets } from '../../kubernetes/resource-types.ts';

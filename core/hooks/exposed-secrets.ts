@@ -1,6 +1,7 @@
 /** Finds the requests that carry a Secret to a place that whoever sets `hook.args` can choose. */
+import type { SecretKey } from '../../crds/credentials.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
-import type { MetricProvider, PrometheusProvider, SecretKey } from '../../crds/provider.ts';
+import type { MetricProvider, PrometheusProvider } from '../../crds/provider.ts';
 import type { Place, Syntax } from './places/place.ts';
 import { promql } from './places/promql.ts';
 import { httpUrl } from './places/url.ts';

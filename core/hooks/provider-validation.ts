@@ -1,5 +1,6 @@
 /** Provider validation that the CRD schema cannot express. */
 
+import type { SecretKey } from '../../crds/credentials.ts';
 import type { Metric } from '../../crds/metric.ts';
 import type {
   ExecProvider,
@@ -9,7 +10,6 @@ import type {
   PrometheusProvider,
   ProviderTls,
   RconProvider,
-  SecretKey,
   WebHeader,
   WebProvider,
 } from '../../crds/provider.ts';

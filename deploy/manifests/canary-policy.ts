@@ -1,15 +1,9 @@
 /** The admission policies that warn of mistakes in a canary, as `findLargeFirstStep` and `findIgnoredAnnotation` do. */
 import { IGNORED_ANNOTATION, NOT_CONTROLLED } from '../../core/rollout/ignored-annotation.ts';
 import { describeLargeFirstStep } from '../../core/rollout/large-first-step.ts';
-import {
-  API_GROUP,
-  API_VERSION_NAME,
-  CANARY_ANNOTATION,
-  CANARY_ANNOTATION_POLICY,
-  CANARY_POLICY,
-} from '../../crds/api.ts';
+import { API_GROUP, API_VERSION_NAME, CANARY_ANNOTATION_POLICY, CANARY_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { policyObjects } from './objects.ts';
+import { annotationOf, hasCanary, policyObjects } from './objects.ts';
 import { WORKLOADS } from './rbac.ts';
 
 type Version = 'object' | 'oldObject';
@@ -18,8 +12,7 @@ const IS_DEPLOYMENT = 'request.resource.group == "apps"';
 
 /** `dyn` hides the schemas of the three kinds from the type check. */
 const specOf = (version: Version): string => `dyn(${version}).spec`;
-const annotationOf = (version: Version): string =>
-  `dyn(${version}).metadata.?annotations[?"${CANARY_ANNOTATION}"].orValue("")`;
+const canaryOf = (version: Version): string => `${annotationOf(`dyn(${version})`)}.orValue("")`;
 const stepsOf = (version: Version): string => `${specOf(version)}.?updateStrategy.?canary.?steps.orValue([])`;
 
 /** CEL cannot parse the annotation's YAML. Comments are matched too, so that a step in one is not. */
@@ -28,7 +21,7 @@ const FIELD_OR_COMMENT = String.raw`#.*|\b(partition|canaryReplicas)\W?\s*:\s*\W
 /** The partitions of the steps as text, with an empty one for each `canaryReplicas`. */
 const PARTITIONS =
   `${IS_DEPLOYMENT} ? ` +
-  `string(${annotationOf('object')}).findAll(r'${FIELD_OR_COMMENT}').map(text, !text.startsWith("#"), text.startsWith("partition") ? text.find("[0-9]+%?") : "") : ` +
+  `string(${canaryOf('object')}).findAll(r'${FIELD_OR_COMMENT}').map(text, !text.startsWith("#"), text.startsWith("partition") ? text.find("[0-9]+%?") : "") : ` +
   `${stepsOf('object')}.map(step, has(step.partition) || has(step.canaryReplicas), has(step.partition) ? string(step.partition) : "")`;
 
 const numberIn = (text: string): string => `int(${text}.find("[0-9]+"))`;
@@ -61,7 +54,7 @@ const MESSAGE = describeLargeFirstStep({
 });
 
 /** Scaling, and the controller's own writes, change none of these. */
-const CHANGES_ROLLOUT = [stepsOf, annotationOf, (version: Version): string => `${specOf(version)}.template`]
+const CHANGES_ROLLOUT = [stepsOf, canaryOf, (version: Version): string => `${specOf(version)}.template`]
   .map((read) => `${read('object')} != ${read('oldObject')}`)
   .join(' || ');
 
@@ -81,7 +74,7 @@ export const canaryPolicyObjects = (): KubernetesObject[] =>
       matchConditions: [
         {
           name: 'steps-or-template-change',
-          expression: `(${IS_DEPLOYMENT} ? ${annotationOf('object')} != "" : size(${stepsOf('object')}) > 0) && (oldObject == null || ${CHANGES_ROLLOUT})`,
+          expression: `(${IS_DEPLOYMENT} ? ${canaryOf('object')} != "" : size(${stepsOf('object')}) > 0) && (oldObject == null || ${CHANGES_ROLLOUT})`,
         },
       ],
       variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
@@ -90,8 +83,7 @@ export const canaryPolicyObjects = (): KubernetesObject[] =>
     'Warn',
   );
 
-const hasAnnotation = (path: string): string => `${path}.?metadata.?annotations[?"${CANARY_ANNOTATION}"].hasValue()`;
-const [ON_OBJECT, ON_TEMPLATE] = [hasAnnotation('dyn(object)'), hasAnnotation(`${specOf('object')}.?template`)];
+const [ON_OBJECT, ON_TEMPLATE] = [hasCanary('dyn(object)'), hasCanary(`${specOf('object')}.?template`)];
 const IS_MISPLACED = `request.kind.kind != "Deployment" || ${ON_TEMPLATE}`;
 
 /** The chart adapts the match condition `not-controlled` to its values. */

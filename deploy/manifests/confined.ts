@@ -5,14 +5,13 @@ import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import {
   API_GROUP,
   API_VERSION,
-  CANARY_ANNOTATION,
   COMPUTE_API_VERSION,
   COMPUTE_GROUP,
   HOLDFAST_GROUP,
   SERVERS_FINALIZER,
 } from '../../crds/api.ts';
 import { FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
-import { policyObjects } from './objects.ts';
+import { hasCanary, policyObjects } from './objects.ts';
 import { BCS_LOCK_RULES, protectionRules, RBAC_GROUP, rule } from './rbac.ts';
 
 const matching = (apiGroups: string[], resources: string[], operations = ['CREATE', 'UPDATE']): object => ({
@@ -37,7 +36,7 @@ const warningPolicy = policyObjects(
     },
     validations: [
       {
-        expression: `object == null || request.resource.group == "apps" && !object.metadata.?annotations[?"${CANARY_ANNOTATION}"].hasValue()`,
+        expression: `object == null || request.resource.group == "apps" && !${hasCanary('object')}`,
         messageExpression:
           '"Holdfast does not serve the namespace " + request.namespace + ", so " + (request.resource.group == "apps" ? "this Deployment rolls out without its steps" : "it ignores this object") + ". An administrator can add it to the value `namespaces` of the chart."',
       },

@@ -4,7 +4,7 @@ import { DESIRED_ANNOTATION, REVISION_ANNOTATION } from '../../core/deployment/r
 import { RECORD_CONDITION } from '../../core/deployment/rollout-record.ts';
 import { CANARY_ANNOTATION, REPLICA_SET_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { policyObjects } from './objects.ts';
+import { annotationOf, hasCanary, policyObjects } from './objects.ts';
 
 /** The native controller's user name with and without `--use-service-account-credentials`. */
 export const NATIVE_CONTROLLER_USERS = [
@@ -12,10 +12,8 @@ export const NATIVE_CONTROLLER_USERS = [
   'system:kube-controller-manager',
 ];
 
-const annotationOf = (object: string, key: string): string => `${object}.?metadata.?annotations[?"${key}"]`;
-const hasAnnotation = (object: string): string => `${annotationOf(object, CANARY_ANNOTATION)}.hasValue()`;
 const hasRecreateCanary = (object: string): string =>
-  `(${hasAnnotation(object)} && ${object}.spec.strategy.type == "Recreate")`;
+  `(${hasCanary(object)} && ${object}.spec.strategy.type == "Recreate")`;
 const hadCondition = (...types: string[]): string =>
   `oldObject.status.?conditions.orValue([]).exists(each, each.type in ${JSON.stringify(types)})`;
 
@@ -53,7 +51,7 @@ export const replicaSetPolicyObjects = (users: string[] = NATIVE_CONTROLLER_USER
     ],
     validations: [
       refuse(
-        `request.operation == "CREATE" && ${hasAnnotation('object')} && ${annotationOf('object', REVISION_ANNOTATION)}.orValue("") != "1"`,
+        `request.operation == "CREATE" && ${hasCanary('object')} && ${annotationOf('object', REVISION_ANNOTATION)}.orValue("") != "1"`,
         `This is expected: Holdfast creates the ReplicaSets of a Deployment with the annotation ${CANARY_ANNOTATION}. If none appears, check that Holdfast is running.`,
       ),
       refuse(
@@ -67,13 +65,13 @@ export const replicaSetPolicyObjects = (users: string[] = NATIVE_CONTROLLER_USER
         'This is expected: Holdfast needs the stable ReplicaSet for an abort.',
       ),
       refuse(
-        `variables.isStatus && ${hasAnnotation('oldObject')} && ${hadCondition(RECORD_CONDITION, 'Stalled')}`,
+        `variables.isStatus && ${hasCanary('oldObject')} && ${hadCondition(RECORD_CONDITION, 'Stalled')}`,
         'This is expected: Holdfast writes the status of this Deployment until its rollout has ended.',
       ),
     ],
   });
 
-const REMOVES_ANNOTATION = `oldObject != null && ${hasAnnotation('oldObject')} && !${hasAnnotation('object')}`;
+const REMOVES_ANNOTATION = `oldObject != null && ${hasCanary('oldObject')} && !${hasCanary('object')}`;
 
 /** While Holdfast is down, a template that is held back has no record, and shows only in the counts or the generation. */
 const MAY_BE_HELD_BACK = [
@@ -131,7 +129,7 @@ export const warningPolicyObjects = (): KubernetesObject[] =>
           `This update removes the annotation ${CANARY_ANNOTATION}, so all pods get its template without steps.`,
         ),
         refuse(
-          `oldObject != null && !${hasAnnotation('oldObject')} && ${hasAnnotation('object')} && ${IS_UNDONE_BY_FLUX}`,
+          `oldObject != null && !${hasCanary('oldObject')} && ${hasCanary('object')} && ${IS_UNDONE_BY_FLUX}`,
           `Flux removes the annotation ${CANARY_ANNOTATION} at its next reconciliation, and a new template then reaches all pods without steps. Add the annotation in Git.`,
         ),
       ],

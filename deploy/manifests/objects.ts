@@ -1,4 +1,5 @@
 /** Constructors for the objects of an installation. */
+import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
 const POLICY_API = 'admissionregistration.k8s.io/v1';
@@ -11,6 +12,11 @@ export function object(
 ): KubernetesObject {
   return { apiVersion, kind, metadata, ...fields };
 }
+
+/** CEL for an optional annotation of the object or template at `path`. */
+export const annotationOf = (path: string, key: string = CANARY_ANNOTATION): string =>
+  `${path}.?metadata.?annotations[?"${key}"]`;
+export const hasCanary = (path: string): string => `${annotationOf(path)}.hasValue()`;
 
 /** A ValidatingAdmissionPolicy, and the binding that enforces it in all namespaces. */
 export function policyObjects(

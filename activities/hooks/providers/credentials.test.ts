@@ -1,6 +1,7 @@
 /** OAuth 2.0 tokens and AWS signatures, as the server receives them and as the measurement shows them. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { MetricProvider, OAuth2, Sigv4 } from '../../../crds/provider.ts';
+import type { OAuth2, Sigv4 } from '../../../crds/credentials.ts';
+import type { MetricProvider } from '../../../crds/provider.ts';
 import { verifyAwsSignature } from '../../../test/support/aws-signature.ts';
 import { makeCertificate } from '../../../test/support/certificates.ts';
 import { ProviderFixture } from '../../../test/support/fixtures/provider.ts';

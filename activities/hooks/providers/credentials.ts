@@ -4,7 +4,8 @@
  */
 import { AwsV4Signer } from 'aws4fetch';
 import { SIGV4_HEADERS } from '../../../core/hooks/provider-validation.ts';
-import type { ProviderCredentials, Sigv4 } from '../../../crds/provider.ts';
+import type { Sigv4 } from '../../../crds/credentials.ts';
+import type { ProviderCredentials } from '../../../crds/provider.ts';
 import type { HookHttpRequest } from '../http/exchange.ts';
 import { REFUSALS, type RequestOptions, sendProviderRequest } from './http-provider.ts';
 import { getToken } from './oauth2.ts';

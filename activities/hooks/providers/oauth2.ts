@@ -1,6 +1,6 @@
 /** Gets access tokens with OAuth 2.0's client credentials grant, and reuses them. */
 import * as oauth from 'oauth4webapi';
-import type { OAuth2 } from '../../../crds/provider.ts';
+import type { OAuth2 } from '../../../crds/credentials.ts';
 import { untilAborted } from '../../../kubernetes/deadline.ts';
 import type { HookHttpRequest } from '../http/exchange.ts';
 import { buildRequestError, parseHttpUrl, type RequestOptions, sendProviderRequest } from './http-provider.ts';

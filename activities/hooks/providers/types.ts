@@ -2,9 +2,10 @@
 import type { Conditions } from '../../../core/hooks/condition.ts';
 import type { Value } from '../../../core/hooks/expression/syntax.ts';
 import type { ProviderPolicy } from '../../../core/hooks/provider-policy.ts';
+import type { SecretKey } from '../../../crds/credentials.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
 import type { Dialect } from '../../../crds/metric.ts';
-import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
+import type { JobProvider } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
 import type { QueryPlayers } from '../../players/types.ts';

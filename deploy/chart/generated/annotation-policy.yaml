@@ -31,7 +31,7 @@ objects:
               - UPDATE
       matchConditions:
         - name: annotation-or-template-change
-          expression: (dyn(object).?metadata.?annotations[?"holdfast.dev/canary"].hasValue() || dyn(object).spec.?template.?metadata.?annotations[?"holdfast.dev/canary"].hasValue()) && (oldObject == null || dyn(object).spec.?updateStrategy.?canary.?steps.orValue([]) != dyn(oldObject).spec.?updateStrategy.?canary.?steps.orValue([]) || dyn(object).metadata.?annotations[?"holdfast.dev/canary"].orValue("") != dyn(oldObject).metadata.?annotations[?"holdfast.dev/canary"].orValue("") || dyn(object).spec.template != dyn(oldObject).spec.template)
+          expression: (dyn(object).?metadata.?annotations[?"holdfast.dev/canary"].hasValue() || dyn(object).spec.?template.?metadata.?annotations[?"holdfast.dev/canary"].hasValue()) && (oldObject == null || dyn(object).spec.?updateStrategy.?canary.?steps.orValue([]) != dyn(oldObject).spec.?updateStrategy.?canary.?steps.orValue([]) || dyn(object).?metadata.?annotations[?"holdfast.dev/canary"].orValue("") != dyn(oldObject).?metadata.?annotations[?"holdfast.dev/canary"].orValue("") || dyn(object).spec.template != dyn(oldObject).spec.template)
         - name: not-controlled
           expression: request.kind.kind != "Deployment" || dyn(object).spec.?template.?metadata.?annotations[?"holdfast.dev/canary"].hasValue()
       validations:

@@ -1034,7 +1034,7 @@ confined:
                 - DELETE
               scope: Namespaced
         validations:
-          - expression: object == null || request.resource.group == "apps" && !object.metadata.?annotations[?"holdfast.dev/canary"].hasValue()
+          - expression: object == null || request.resource.group == "apps" && !object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue()
             messageExpression: '"Holdfast does not serve the namespace " + request.namespace + ", so " + (request.resource.group == "apps" ? "this Deployment rolls out without its steps" : "it ignores this object") + ". An administrator can add it to the value `namespaces` of the chart."'
           - expression: object != null || !("holdfast.dev/wait-for-servers" in oldObject.metadata.?finalizers.orValue([]))
             messageExpression: '"Holdfast no longer serves this namespace, so the deletion waits for: holdfast remove-finalizers -n " + request.namespace'
