@@ -30,6 +30,7 @@ import {
   checkPendingHook,
   checkStepProgress,
 } from './post-update.ts';
+import { findFirstRefusals } from './refused-creates.ts';
 import type { SentCommand } from './sent-commands.ts';
 import { readWorkloads, type WorkloadHistory } from './workload-history.ts';
 
@@ -92,8 +93,7 @@ export async function checkAuditLog(path: string, options: AuditOptions = {}): P
 
 /** Checks every controller write to workload pods. The events must start before the pods were created. */
 export function checkAuditEvents(events: readonly AuditEvent[], options: AuditOptions = {}): AuditResult {
-  const checker = new AuditChecker(orderWrites(events), options);
-  return checker.run();
+  return new AuditChecker(events, options).run();
 }
 
 /** @throws Error listing all violations, if there are any. */
@@ -125,16 +125,18 @@ class AuditChecker {
   readonly #writes: CommittedWrite[];
   readonly #options: AuditOptions;
   readonly #workloads: Map<string, WorkloadHistory>;
+  readonly #firstRefusalsMs: Map<string, number>;
   readonly #replay = new PodReplay();
   readonly #nodes = new NodeHistory();
   readonly #hooks = new HookHistory();
   readonly #firstRevisions = new Map<string, string>();
   readonly #result: AuditResult = { violations: [], checked: { ...ZERO_COUNTS } };
 
-  constructor(writes: CommittedWrite[], options: AuditOptions) {
-    this.#writes = writes;
+  constructor(events: readonly AuditEvent[], options: AuditOptions) {
+    this.#writes = orderWrites(events);
+    this.#firstRefusalsMs = findFirstRefusals(events);
     this.#options = options;
-    this.#workloads = readWorkloads(writes);
+    this.#workloads = readWorkloads(this.#writes);
   }
 
   run(): AuditResult {
@@ -245,6 +247,7 @@ class AuditChecker {
         change.before?.object.spec.nodeName ?? '',
         receivedMs - graceMs,
       ),
+      hasRefusedPods: (this.#firstRefusalsMs.get(owner) ?? Number.POSITIVE_INFINITY) <= respondedMs,
       knownPartition: undefined,
     };
   }

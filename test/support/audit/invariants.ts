@@ -10,9 +10,11 @@ import {
   countsTowardMaxPods,
   getLimits,
   getMinReadySeconds,
-  getPartitionAtStep,
+  getPosition,
+  getSplitAtStep,
   resolvePartition,
   type Split,
+  sizesCanary,
 } from './limits.ts';
 import { checkOrdinalPartition } from './ordinals.ts';
 import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
@@ -47,6 +49,8 @@ export interface WriteContext {
   graceMs: number;
   /** Whether the pod's node was unreachable at any time in the last `graceMs`. */
   isNodeUnreachable: boolean;
+  /** Whether the API server has refused to create a pod of the workload before this write. */
+  hasRefusedPods: boolean;
   /** A partition supplied by the test. Overrides the one derived from the status. */
   knownPartition: Split | undefined;
 }
@@ -112,12 +116,15 @@ export function checkSurge({ pods, inForce, receivedMs, graceMs }: WriteContext)
 /**
  * An update must leave at least `partition` old active pods. A create at the new revision is also allowed if the new
  * pods stay within `replicas - partition`. Writes at the stable revision (rollback, abort, pod replacement) are exempt.
+ * Once a create is refused, a step that sizes the canary bounds the updated pods instead.
  */
 export function checkPartition(context: WriteContext, revision: string): string | undefined {
   if (isStable(context, revision)) return undefined;
   const { before, pods, receivedMs, graceMs } = context;
   const replicas = Math.max(...context.inForce.map((workload) => getLimits(workload).replicas));
-  const partition = knownPartition(context) ?? lowestPartition(context, revision);
+  const splits = listSplits(context, revision);
+  if (splits.some((each) => isWithinCanarySize(context, revision, ...each))) return undefined;
+  const partition = Math.min(...splits.map((each) => resolvePartition(...each)));
   const ordinalResult = checkOrdinalPartition(context, partition);
   if (ordinalResult !== undefined) return ordinalResult.violation;
   const since = receivedMs - graceMs;
@@ -138,18 +145,29 @@ export function isStable({ inForce, firstRevision }: WriteContext, revision: str
   return reported.length > 0 ? reported.includes(revision) : revision === firstRevision;
 }
 
-/** Resolves a percentage against the replica counts in effect at the write. */
-function knownPartition({ knownPartition: known, inForce }: WriteContext): number | undefined {
-  return known === undefined ? undefined : Math.min(...inForce.map((workload) => resolvePartition(known, workload)));
-}
-
-/** The lowest partition over all recent specs and all step indexes that the status reported for this revision. */
-function lowestPartition({ inForce, following }: WriteContext, revision: string): number {
+/** The known partition, or those of all step indexes that the status reported for this revision, for each recent spec. */
+function listSplits({ inForce, following, knownPartition }: WriteContext, revision: string): [Split, GameWorkload][] {
+  if (knownPartition !== undefined) return inForce.map((workload) => [knownPartition, workload]);
   const indexes = [...inForce, ...upToNextStep(inForce[0], following)]
     .filter(({ status }) => status?.updateRevision === revision)
     .map(({ status }) => status?.currentStepIndex ?? 0);
   const candidates = indexes.length > 0 ? indexes : [0];
-  return Math.min(...inForce.flatMap((workload) => candidates.map((index) => getPartitionAtStep(workload, index))));
+  return inForce.flatMap((workload) =>
+    candidates.map((index): [Split, GameWorkload] => [getSplitAtStep(workload, index), workload]),
+  );
+}
+
+/** A refused pod takes no place in the canary. One running pod stays old, and a GameStatefulSet updates its highest ordinals. */
+function isWithinCanarySize(context: WriteContext, revision: string, split: Split, workload: GameWorkload): boolean {
+  const { before, after, pods, hasRefusedPods } = context;
+  if (!hasRefusedPods || !before || !sizesCanary(split)) return false;
+  const { replicas } = getLimits(workload);
+  const size = replicas - resolvePartition(split, workload);
+  const others = pods.filter(({ uid, object }) => uid !== before.uid && isActive(object)).map(({ object }) => object);
+  const updated = others.filter((pod) => revisionOf(pod) === revision).length;
+  const positionOf = (pod: Pod): number => getPosition(workload, pod) ?? 0;
+  const higher = others.filter((pod) => positionOf(pod) > positionOf(after) && positionOf(pod) < replicas).length;
+  return updated < size && higher < size && updated < others.length;
 }
 
 /** The status is written concurrently with a wave, so a step's first move may commit before its index does. */

@@ -68,21 +68,22 @@ export const countsTowardMaxPods = (workload: GameWorkload, pod: Pod): boolean =
   !isStatefulSet(workload) || hasDesiredOrdinal(workload, pod, getLimits(workload).maxSurge);
 
 /**
- * The number of pods that must stay old. Without steps, this is the spec's partition. With steps, it is the latest
+ * What decides how many pods stay old. Without steps, this is the spec's partition. With steps, it is the latest
  * partition at or before `stepIndex`: all replicas if there is none, and 0 past the last step.
  */
-export function getPartitionAtStep(workload: GameWorkload, stepIndex: number): number {
-  const { spec } = workload;
-  const steps = spec.updateStrategy?.canary?.steps ?? [];
-  if (steps.length > 0 && stepIndex >= steps.length) return 0;
+export function getSplitAtStep(workload: GameWorkload, stepIndex: number): Split {
+  const steps = workload.spec.updateStrategy?.canary?.steps ?? [];
+  if (steps.length === 0) return partitionOf(workload) ?? 0;
+  if (stepIndex >= steps.length) return 0;
   const step = steps.slice(0, stepIndex + 1).findLast((each) => (each.partition ?? each.canaryReplicas) !== undefined);
-  if (step?.canaryReplicas !== undefined) return resolvePartition({ canaryReplicas: step.canaryReplicas }, workload);
-  const effective = steps.length > 0 ? (step?.partition ?? '100%') : (partitionOf(workload) ?? 0);
-  return resolvePartition(effective, workload);
+  return step?.canaryReplicas === undefined ? (step?.partition ?? '100%') : { canaryReplicas: step.canaryReplicas };
 }
 
 /** A partition, or the pods to update. */
 export type Split = IntOrString | { canaryReplicas: IntOrString };
+
+/** `canaryReplicas` and percentages promise a size of the canary. A number promises that many old pods. */
+export const sizesCanary = (split: Split): boolean => typeof split === 'object' || String(split).endsWith('%');
 
 export function resolvePartition(split: Split, { spec: { replicas = 1 } }: GameWorkload): number {
   if (typeof split === 'object')

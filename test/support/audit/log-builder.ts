@@ -85,6 +85,14 @@ export class AuditLogBuilder {
     return this.#writePod('create', 'pods', name, by, pod);
   }
 
+  /** The API server answers the controller's create with an error. */
+  failCreate(name: string, code: number): this {
+    this.#write('create', 'pods', name, CONTROLLER, { kind: 'Status' });
+    const requestObject = { metadata: { name, ownerReferences: [this.#owner] } };
+    Object.assign(this.events.at(-1)!, { requestObject, responseStatus: { code } });
+    return this;
+  }
+
   /** The kubelet reports the pod's containers as running and the pod as ready or not. */
   report(name: string, ready: boolean, containerID = `${name}-1`): this {
     return this.change(name, KWOK, (pod, nowMs) => {

@@ -171,3 +171,37 @@ describe('partition: recreated pods', () => {
     },
   ]);
 });
+
+describe.each(['GameDeployment', 'GameStatefulSet'] as const)('partition: a %s with three of four pods', (kind) => {
+  const update = (step: object, ordinals: number[], code = 403) => {
+    const budget = { maxUnavailable: 4 };
+    const updateStrategy = { ...budget, rollingUpdate: budget, canary: { steps: [step] } };
+    const log = new AuditLogBuilder(kind)
+      .writeSpec({ replicas: 4, updateStrategy })
+      .writeStatus({ updateRevision: 'r2', currentRevision: 'r1', createdInFull: true })
+      .createReady(['lobby-0', 'lobby-1', 'lobby-2'])
+      .failCreate('lobby-3', code)
+      .advance(60_000);
+    return listViolations(
+      updateInPlace(
+        log,
+        ordinals.map((ordinal) => `lobby-${ordinal}`),
+      ),
+    );
+  };
+
+  test.each([{ canaryReplicas: 1 }, { partition: '75%' }])('allows one canary for %j after a refusal', (step) => {
+    expect(update(step, [2])).toEqual([]);
+    expect(update(step, [2, 1])).toEqual(['partition games/lobby-1']);
+  });
+  test('demands the old pods if no create was refused, or if the partition is a number', () => {
+    expect(update({ canaryReplicas: 1 }, [2], 500)).toEqual(['partition games/lobby-2']);
+    expect(update({ partition: 3 }, [2])).toEqual(['partition games/lobby-2']);
+  });
+  test('keeps one running pod old', () => {
+    expect(update({ canaryReplicas: 3 }, [2, 1, 0])).toEqual(['partition games/lobby-0']);
+  });
+  test('demands the highest ordinal only of a GameStatefulSet', () => {
+    expect(update({ canaryReplicas: 1 }, [1])).toEqual(kind === 'GameDeployment' ? [] : ['partition games/lobby-1']);
+  });
+});
