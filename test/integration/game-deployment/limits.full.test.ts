@@ -1,5 +1,6 @@
 /** Workloads at the limits of a quota, a CRD or the controller. They would disturb other tests on a shared stack. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { deletePods } from '../../support/delete-pods.ts';
 import { eventually } from '../../support/eventually.ts';
 import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
 import { bulkEdit } from './bulk-edit.ts';
@@ -90,7 +91,7 @@ describe.concurrent.each(KINDS)('a $kind', ({ kind, manifest }) => {
     const [deleted] = await ns.untilPods({ 'game:1': 5 });
     await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.status.readyReplicas}=5', '--timeout=10m');
     expect((await ns.untilEvent('ReplicasLimited')).note).toContain('spec.replicas is 2000000000');
-    await ns.kubectl('delete', 'pod', deleted?.metadata.name ?? '');
+    await deletePods(ns, deleted!.metadata.name);
     await ns.untilPods({ 'game:1': 5 });
     await ns.kubectl('scale', `${kind}/lobby`, '--replicas=2');
     await ns.untilPods({ 'game:1': 2 });

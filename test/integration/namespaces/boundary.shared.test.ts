@@ -9,6 +9,7 @@ import { isApiError } from '../../../kubernetes/errors.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { WatchGroup } from '../../../kubernetes/watch-group.ts';
+import { deletePods } from '../../support/delete-pods.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import { copyInto } from '../../support/fixtures/other-team.ts';
@@ -90,12 +91,7 @@ test.concurrent.for(Object.keys(WORKLOADS))(
       return running.length >= 2;
     });
 
-    const uids = async (): Promise<string[]> =>
-      (await cluster.get('pods', `--selector=app=${app}`)).items.map(({ metadata }: Pod) => metadata.uid);
-    const deleted = await uids();
-    // kubectl's own wait can take a replacement with the same name for the pod, and then never ends.
-    await cluster.kubectl('delete', 'pods', `--selector=app=${app}`, '--wait=false');
-    await eventually('the pods are gone', async () => (await uids()).every((uid) => !deleted.includes(uid)));
+    await deletePods(cluster, `--selector=app=${app}`);
     await untilImages('game:1', 'game:1');
     await cluster.holdfast('status', target, '--timeout=10m');
     await apply('game:2');

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { podSelectorOf } from '../../../crds/api.ts';
+import { deletePods } from '../../../test/support/delete-pods.ts';
 import { GAME_PORTS } from '../../devstack/arena/client.ts';
 import { PATIENCE_MS } from '../clients/client.ts';
 import { SYSTEM } from '../installation.ts';
@@ -38,18 +39,18 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
     await fleet.deploy(fleet.version, '--force-conflicts');
   }),
   sabotage('players', 'a shard is deleted without its hook', async ({ developer }) => {
-    await developer.kubectl('delete', `pod/${SHARDS[1]}-0`);
+    await deletePods(developer, `${SHARDS[1]}-0`);
   }),
   sabotage('joins', 'a shard admits nobody for a while', async ({ stack, admin, developer, ledger }) => {
     const since = Date.now();
-    const pod = `pod/${SHARDS[1]}-0`;
-    const url = `http://${(await developer.get(pod)).status.podIP}:${GAME_PORTS.admin}/drain`;
+    const pod = `${SHARDS[1]}-0`;
+    const url = `http://${(await developer.get('pod', pod)).status.podIP}:${GAME_PORTS.admin}/drain`;
     const curl = ['curl', '--silent', '--show-error', '--fail', '--noproxy', '*', '--request', 'POST', url];
     await admin.exec(join(stack.dir, 'bin', 'in-cluster'), curl);
     await delay(PATIENCE_MS);
     // The deletion that repairs the shard also fails joins, so it must not be what the counter shows.
     const isCounted = ledger.harmsBetween(since, Date.now()).some(({ counter }) => counter === 'joins');
-    await developer.kubectl('delete', pod);
+    await deletePods(developer, pod);
     if (!isCounted) throw new Error('no join failed while the shard was running and admitted nobody');
   }),
   sabotage('ddnet', 'a DDNet server is deleted while somebody plays', async ({ developer, ddnetPlayers }) => {
