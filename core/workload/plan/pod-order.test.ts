@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
-import { aPod, aWorkload, planInput } from '../../../test/support/fixtures/pods.ts';
+import { aPod, aWorkload, planInput, revision } from '../../../test/support/fixtures/pods.ts';
 import {
   aStatefulPod,
   formatOrdinalMoves,
@@ -138,5 +138,46 @@ describe('update order', () => {
     const spec = { replicas: 4, ...updating({ maxUnavailable: 2 }) };
     expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...spec, ...PARALLEL }, pods: given }))).toBe('-2 -0');
     expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: given }))).toBe('-3');
+  });
+});
+
+describe('the canary beside an unschedulable pod', () => {
+  const pending = aPod('r1', 'pending')
+    .node(undefined)
+    .phase('Pending')
+    .notReady()
+    .condition({ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' })
+    .build();
+  const running = ['a', 'b', 'c'].map((name) => aPod('r1', name).build());
+  const withCpu = (name: string, number: number, cpu: string) => {
+    const result = revision(name, number);
+    result.template.spec.containers[0]!.resources = { requests: { cpu } };
+    return result;
+  };
+  const moved = (strategy: object, changes: Parameters<typeof plan>[0] = {}) => {
+    const { moves } = plan({
+      spec: { replicas: 4, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2, ...strategy } },
+      allowance: { revision: 'r2', partition: 3, paused: false },
+      pods: [pending, ...running],
+      ...changes,
+    });
+    return moves.map(({ pod }) => pod);
+  };
+
+  it('is a running pod, whose step ends without the other', () => {
+    expect(moved({})).toEqual(['a']);
+    const pods = [pending, ...running.slice(1), aPod('r2').build()];
+    const allowance = { revision: 'r2', partition: 3, paused: false };
+    expect(plan({ spec: { replicas: 4 }, allowance, pods })).toMatchObject({ moves: [], reached: true });
+  });
+  it('is that pod if the update may make it fit', () => {
+    expect(moved({}, { revisions: [withCpu('r1', 1, '64'), withCpu('r2', 2, '1')] })).toEqual(['pending']);
+    expect(moved({ type: 'RollingUpdate' })).toEqual(['pending']);
+  });
+  it('is that pod if it takes the whole budget', () => {
+    expect(moved({ maxUnavailable: 1 })).toEqual(['pending']);
+  });
+  it('does not keep that pod from the last step', () => {
+    expect(moved({}, { allowance: { revision: 'r2', partition: 0, paused: false } })).toEqual(['pending', 'a']);
   });
 });

@@ -1,18 +1,32 @@
+import { resizeOf } from '../../pods/in-place/diff.ts';
+import { conditionOf } from '../../pods/predicates.ts';
 import { getPodCost } from './deletion-cost.ts';
 import { yieldsToEmptyPods } from './occupied-pods.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
-import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, isDown, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import { isInGracePeriodFor } from './updates.ts';
+import { createDiffLookup, isInGracePeriodFor, isRecreated } from './updates.ts';
+
+/** The pods that would be a canary without a node. A resize or a new pod may fit. Empty if they leave no budget for others. */
+function findUnfitCanaries(views: PodView[], snapshot: PlanSnapshot): Set<PodView> {
+  const { limits, stable, target } = snapshot;
+  const waiting = views.filter(({ pod }) => conditionOf(pod, 'PodScheduled')?.status === 'False');
+  if (limits.partition === 0 || target === stable || waiting.length >= limits.maxUnavailable) return new Set();
+  const diffOf = createDiffLookup(snapshot);
+  return new Set(waiting.filter((view) => !isRecreated(snapshot, diffOf(view)) && !resizeOf(diffOf(view))));
+}
 
 /**
  * Returns a GameDeployment's pods in update order. Pods whose update has started or that were already chosen come
  * first, then superseded revisions, then unhealthy pods, then those with the lowest deletion cost. Occupied pods come
- * last. A partition therefore keeps the occupied, healthiest and costliest pods.
+ * last, but for unfit canaries. A partition therefore keeps the occupied, healthiest and costliest pods.
  */
-export function sortForUpdate(views: PodView[], { stable, target, input }: PlanSnapshot): PodView[] {
+export function sortForUpdate(views: PodView[], snapshot: PlanSnapshot): PodView[] {
+  const { stable, target, input } = snapshot;
+  const unfit = findUnfitCanaries(views, snapshot);
   const criteria = [
     (view: PodView) => isInGracePeriodFor(view, target),
+    (view: PodView) => !unfit.has(view),
     (view: PodView) => !yieldsToEmptyPods(view),
     ({ mark }: PodView) => mark?.kind === 'update',
     (view: PodView) => view.isChosenByBcs,
@@ -21,7 +35,7 @@ export function sortForUpdate(views: PodView[], { stable, target, input }: PlanS
     // Such a pod holds a slot of the budget, which the pods behind it may need.
     isAwaitingPostUpdateHook,
     ({ revision }: PodView) => revision !== stable,
-    ({ isBroken, isServing }: PodView) => isBroken && !isServing,
+    isDown,
     ...[isUnscheduled, isPending, isNotReady],
     ({ isAvailable }: PodView) => !isAvailable,
   ];
