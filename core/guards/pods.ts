@@ -57,7 +57,6 @@ export interface GuardState {
   guard: PlayerGuard;
   servers: readonly GuardedPod[];
   nowMs: number;
-  maxDrainMs?: number;
   /** The API server asks the admission server about this namespace. */
   isEnforced: boolean;
 }

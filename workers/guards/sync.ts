@@ -52,7 +52,6 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   /** A ReplicaSet has the labels of its pods, so the selector matches it too. */
   listReplicaSets(guard: PlayerGuard): readonly ReplicaSet[];
   checkPaths(guard: PlayerGuard): Pick<GuardState & GuardSurroundings, 'isEnforced' | 'closedPath'>;
-  maxDrainMs?: number;
 }
 
 /** The guard need not exist any more. */
@@ -94,7 +93,7 @@ async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
 }
 
 async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<Requeue> {
-  const { guardStores, nowMs, maxDrainMs } = ports;
+  const { guardStores, nowMs } = ports;
   const guards = guardStores.guards.in(key.namespace).list();
   const guard = guardStores.guards.get(key);
   const selected = listActive(ports, guard);
@@ -104,7 +103,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   // Those that terminate or have an older guard hold back their replacements too.
   const locked = ports.listSelected(guard)?.filter(hasWorldLock) ?? [];
   const all = await readServers(ports, [...new Set([...own, ...locked])], signal);
-  const state = { guard, servers: all.filter(({ pod }) => own.includes(pod)), nowMs: nowMs(), maxDrainMs, isEnforced };
+  const state = { guard, servers: all.filter(({ pod }) => own.includes(pod)), nowMs: nowMs(), isEnforced };
   const syncPod = async (server: GuardedPod): Promise<void> => {
     if (findWaitCause(server, state.nowMs) === undefined) await withdraw(ports, server.runs, signal);
     await patchPod(ports, server.pod, planPodPatch(state, server), signal);

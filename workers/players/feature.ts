@@ -28,14 +28,14 @@ import { PlayerPoller } from './poller.ts';
 
 export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
-  const { hasWebhooks, hasBudget, namespaces, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
+  const { hasWebhooks, hasBudget, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
   const guardStores = {
     guards: caches.watch(playerGuards, { trim: noteBareSelector }),
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL }),
   };
   const poller = new PlayerPoller({ ...context.ports, guardStores });
   const players = poller.records;
-  const ports = { ...context.ports, guardStores, players, namespaces, ownNamespace, maxDrainMs, isStandby };
+  const ports = { ...context.ports, guardStores, players, ownNamespace, maxDrainMs, isStandby };
   const check = new WebhookCheck(ports);
   const unlisted = new Set<string | undefined>();
   const isEnforced = (workload: WorkloadOrGuard): boolean =>
