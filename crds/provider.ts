@@ -174,6 +174,9 @@ const kubernetesProviderSchema = z.object({
     .describe('Fields to compare or write. At least one is required.'),
 });
 
+const timeoutFor = (what: string): z.ZodOptional<typeof count> =>
+  count.optional().describe(`How long to wait for the ${what}, in seconds, at most 600. Defaults to 30 if 0 or unset.`);
+
 const execProviderSchema = z.object({
   container: z
     .string()
@@ -191,9 +194,7 @@ const execProviderSchema = z.object({
       'The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one ' +
         'argument. If unset, the run ends with phase Error.',
     ),
-  timeoutSeconds: count
-    .optional()
-    .describe('How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.'),
+  timeoutSeconds: timeoutFor('command'),
 });
 
 const rconProviderSchema = z.object({
@@ -213,9 +214,7 @@ const rconProviderSchema = z.object({
       'One line, of at most 900 bytes when it is sent. May contain `{{ args.NAME }}`, whose value must have no ' +
         'semicolon, double quote or backslash.',
     ),
-  timeoutSeconds: count
-    .optional()
-    .describe('How long to wait for the output, in seconds, at most 600. Defaults to 30 if 0 or unset.'),
+  timeoutSeconds: timeoutFor('output'),
 });
 
 const jobProviderSchema = z.object({
