@@ -2,6 +2,7 @@
 import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
+import { isRestartRequested } from '../../core/admission/requests.ts';
 import {
   findWaitCause,
   type GuardedPod,
@@ -14,6 +15,7 @@ import {
 import { guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
 import { deploymentNameOf, hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { buildGuardStatus, GUARD_ACTION, type GuardSurroundings, listGuardEvents } from '../../core/guards/status.ts';
+import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
@@ -77,6 +79,15 @@ async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const left = labeled.filter((pod) => guardNameOf(pod) === key.name && listGuards(guards, pod).length === 0);
   await settleEach(left, async (pod) => {
     await withdraw(ports, listRemovalRuns(ports.stores, pod).filter(guardNameOf), signal);
+    const { uid, resourceVersion } = pod.metadata;
+    const node = ports.stores.nodes.get({ name: pod.spec.nodeName ?? '' });
+    // A stop that was waiting goes ahead, and nobody else would repeat these.
+    if (
+      nativeOwnerOf(pod) &&
+      isActive(pod) &&
+      (isRestartRequested(pod) || findTaintEvictionMs(pod, node) <= ports.nowMs())
+    )
+      return void (await ports.client.delete(pods, pod.metadata, { uid, resourceVersion, signal }));
     await patchPod(ports, pod, nativeOwnerOf(pod) ? planUnguard(pod) : planDisowned(pod, guard !== undefined), signal);
     if (!hasWorldLock(pod) || !nativeOwnerOf(pod)) return;
     // Nothing else would end the backoff of a replacement that the policy has refused.

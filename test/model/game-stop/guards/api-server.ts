@@ -5,16 +5,6 @@ import type { planBudget } from '../../../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../../../core/util/label-selector.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 
-export const isAnnotated = ({ metadata }: Pod): boolean =>
-  metadata.annotations?.['holdfast.dev/allow-removal'] === 'true';
-
-/** The failure policy of the webhook that gets an owner's deletion of this pod, if any does. */
-export function findDeletionPolicy(pod: Pod): string | undefined {
-  const hasStarted =
-    pod.status?.phase !== 'Pending' || pod.status.containerStatuses?.some(({ state }) => state?.running);
-  return hasStarted && !isAnnotated(pod) && pod.metadata.labels?.['holdfast.dev/guard'] ? 'Fail' : undefined;
-}
-
 type Budget = ReturnType<typeof planBudget>;
 
 const isInBudget = ({ metadata }: Pod, { selector }: Budget): boolean =>

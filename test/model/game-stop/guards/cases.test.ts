@@ -279,7 +279,7 @@ test('a missing HookTemplate does not keep a version that fails its probe', asyn
   expect(listVersions(cluster)).toEqual([2]);
 });
 
-test('the budget cannot hold a Pending pod with a player while the admission server is down', async () => {
+test('a drain leaves a Pending pod with a player, also while the admission server is down', async () => {
   const cluster = create({ sidecar: 'last' });
   cluster.setFault('sidecarPull', true);
   await run(cluster, 20);
@@ -291,6 +291,6 @@ test('the budget cannot hold a Pending pod with a player while the admission ser
   await run(cluster, 10);
   expect(listUids()).toContain(uid);
   cluster.setFault('admissionOutage', true);
-  await run(cluster, 5);
-  expect(listUids()).not.toContain(uid);
+  await run(cluster, 10);
+  expect(listUids()).toContain(uid);
 });

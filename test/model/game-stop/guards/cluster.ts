@@ -1,17 +1,21 @@
 /** The game world with a native workload, guards and a drain. Scripts and seeds act through this, and each step checks all promises. */
 import { vi } from 'vitest';
+import { guardNameOf } from '../../../../core/guards/select.ts';
 import { planBudget } from '../../../../core/protection/budget.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../../core/well-known-keys.ts';
+import { RESTART_REQUESTED_ANNOTATION } from '../../../../crds/api.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Node, Pod } from '../../../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../../../crds/player-guard.ts';
 import { playerGuards, pods as podType } from '../../../../kubernetes/resource-types.ts';
 import { type AdmissionResponse, ALLOWED } from '../../../../workers/admission/plugin.ts';
 import { iso } from '../../../support/fixtures/pods.ts';
+import { conditionAt, withCondition } from '../../api-server.ts';
 import type { Random } from '../../random.ts';
 import { HOOK_TEMPLATES, MAX_WAIT_SECONDS, QUERY_PORT } from '../manifests.ts';
+import { isDeletionReviewed, UNANSWERED } from '../webhooks.ts';
 import { World } from '../world.ts';
-import { findDeletionPolicy, isRefusedByBudget } from './api-server.ts';
+import { isRefusedByBudget } from './api-server.ts';
 import { type GuardDraw, type GuardFault, isGameFault, toGameDraw } from './draw.ts';
 import { Holdfast } from './holdfast.ts';
 import { NativeControllers } from './native.ts';
@@ -35,6 +39,12 @@ export class Cluster {
   isCordoned = false;
   /** The UIDs of the pods that the drain keeps evicting. Their replacements start in spite of the cordon, as on another node. */
   readonly evicting = new Set<string | undefined>();
+  /** Those of them for which the cluster has stored the request. */
+  readonly requested = new Set<string | undefined>();
+  /** The leader has put the namespace into the eviction webhook. */
+  #isListed = false;
+  /** The pod that a request of somebody else is deleting. */
+  removing?: string;
   #steps = 0;
   #budget = planBudget([]);
 
@@ -118,10 +128,11 @@ export class Cluster {
   cordon(isCordoned: boolean): void {
     const { api } = this.world;
     this.isCordoned = isCordoned;
-    this.evicting.clear();
+    for (const uid of this.evicting) if (!this.requested.has(uid)) this.evicting.delete(uid);
     this.world.drain = {};
     this.world.log(isCordoned ? 'cordon' : 'uncordon');
     const taints = isCordoned ? [{ key: CORDON_TAINT, effect: 'NoSchedule', timeAdded: iso(api.nowMs) }] : [];
+    if (this.draw.removal === 'taint') taints.push({ key: 'a', effect: 'NoExecute', timeAdded: '' });
     this.world.cordonedAtMs = api.nowMs;
     api.update({
       kind: 'Node',
@@ -135,6 +146,17 @@ export class Cluster {
     if (!this.isCordoned) this.cordon(true);
     this.world.log('drain');
     for (const { metadata, spec } of this.pods) if (spec.nodeName) this.evicting.add(metadata.uid);
+  }
+
+  /** In the way that the draw says. */
+  removeAll(): void {
+    if (this.draw.removal === 'drain' && !this.isCordoned) this.cordon(true);
+    this.world.log(`all pods are wanted gone, by ${this.draw.removal}`);
+    for (const { metadata, spec } of this.pods)
+      if (spec.nodeName || this.draw.removal === 'prune') this.evicting.add(metadata.uid);
+    if (this.draw.removal !== 'prune' || this.native.isPruned) return;
+    this.native.prune();
+    for (const pod of this.pods) this.promises.noteRequest(pod, 'owner');
   }
 
   annotate(pod: Pod): void {
@@ -161,31 +183,62 @@ export class Cluster {
     if (this.#steps % 2 === 0) world.tick(0);
     await this.holdfast.step();
     await vi.advanceTimersByTimeAsync(STEP_MS);
-    if (!world.faults.has('controllerOutage')) this.#budget = planBudget(this.pods);
-    await this.native.step((pod) => this.#remove(pod, 'owner'));
+    if (!world.faults.has('controllerOutage'))
+      [this.#budget, this.#isListed] = [planBudget(this.pods), this.guards.size > 0];
+    await this.native.step(async (pod) => (await this.#remove(pod, 'owner', this.native.user)).allowed);
     if ((this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0)
-      for (const pod of this.pods) if (this.evicting.has(pod.metadata.uid)) await this.#remove(pod, 'drain');
+      for (const pod of this.pods) if (this.evicting.has(pod.metadata.uid)) await this.#request(pod);
     this.promises.checkStep();
   }
 
-  /** The webhook for evictions gets every pod, and its default policy is Ignore. */
-  async #remove({ metadata }: Pod, by: Removal['by']): Promise<boolean> {
+  /** Taint eviction asks once, and the garbage collector so rarely that only the pods without a guard may depend on it. */
+  async #request(pod: Pod): Promise<void> {
+    const { api } = this.world;
+    const { removal } = this.draw;
+    const { uid, annotations = {} } = pod.metadata;
+    const isFirst = !this.requested.has(uid);
+    const store = (next: Pod, patch?: object): Pod => {
+      this.requested.add(uid);
+      this.promises.noteRequest(pod, 'drain', false);
+      return api.update(next, patch);
+    };
+    const restart = () =>
+      store(api.objects.get(pod.metadata.name) as Pod, {
+        metadata: { annotations: { [RESTART_REQUESTED_ANNOTATION]: uid } },
+      });
+    if (removal === 'drain') await this.#remove(pod, 'drain');
+    else if (removal === 'prune') {
+      if (isFirst || guardNameOf(pod) === undefined)
+        await this.#remove(isFirst ? store(pod) : pod, 'drain', 'collector');
+    } else if (removal === 'taint') {
+      const condition = { ...conditionAt('DisruptionTarget', 'True', api.nowMs), reason: 'DeletionByTaintManager' };
+      if (isFirst) await this.#remove(store(withCondition(pod, condition)), 'drain', 'node-controller');
+    } else if (RESTART_REQUESTED_ANNOTATION in annotations) return;
+    else if (removal === 'restart' && guardNameOf(pod) !== undefined) restart();
+    else {
+      const response = await this.#remove(pod, 'drain', removal === 'eviction' ? undefined : 'person');
+      if (!response.allowed && response.message.includes('holdfast restart --pod') && guardNameOf(pod)) restart();
+    }
+  }
+
+  /** With a user, it is a deletion. */
+  async #remove({ metadata }: Pod, by: Removal['by'], user?: string): Promise<AdmissionResponse> {
     const { world } = this;
     const read = (): Pod => world.api.objects.get(metadata.name) as Pod;
     const pod = read();
-    const policy = by === 'owner' ? findDeletionPolicy(pod) : 'Ignore';
+    const isCovered = user ? isDeletionReviewed(pod) : this.#isListed;
     this.promises.noteRequest(pod, by);
     world.serverOf(pod).lastCheck = undefined;
-    const isReviewed = policy !== undefined && !this.isAdmissionDown;
-    let response: AdmissionResponse =
-      policy === 'Fail' ? { allowed: false, message: 'failed calling webhook' } : ALLOWED;
-    if (isReviewed) response = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
-    if (response.allowed && by === 'drain' && isRefusedByBudget(read(), this.pods, this.#budget))
-      response = { allowed: false, message: 'the budget allows no disruption' };
-    world.log(`the ${by} removes ${metadata.name}: ${JSON.stringify(response)}`);
-    this.promises.checkRemoval({ pod, by, response, isReviewed });
+    const isReviewed = isCovered && !this.isAdmissionDown;
+    let response = isReviewed ? await this.holdfast.review(pod, user) : isCovered ? UNANSWERED : ALLOWED;
+    const isHeld = response.allowed && !user && isRefusedByBudget(read(), this.pods, this.#budget);
+    if (isHeld) response = { allowed: false, message: 'the budget allows no disruption' };
+    world.log(`the ${user ?? by} removes ${metadata.name}: ${JSON.stringify(response)}`);
+    this.promises.checkRemoval({ pod, by, response, isReviewed, isEviction: !user });
+    this.removing = metadata.name;
     if (response.allowed) world.api.server.delete(podType, metadata);
-    return response.allowed;
+    this.removing = undefined;
+    return response;
   }
 
   #writeGuard(name: string): void {

@@ -13,6 +13,7 @@ const GAME_FEATURES = {
   probe: ['none', 'shallow', 'deep'],
   injected: INJECTIONS,
   maxDrainSeconds: [undefined, 20],
+  removal: ['drain', 'eviction', 'deletion', 'restart', 'taint', 'prune'],
 } as const;
 
 const FEATURES = {
@@ -56,7 +57,7 @@ export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[nu
 const COMPANIONS: Partial<Record<GuardFault, Partial<GuardDraw>>> = {
   // For `hookMissing`: a game that never answers, and fails its probe.
   hookMissing: { faults: ['hookMissing', 'versionMute'], probe: 'deep', preDelete: 'timed', queryWhen: 'Always' },
-  // For `pendingInOutage`: a Pending pod on which a player is counted.
+  // A Pending pod on which a player is counted.
   sidecarPull: { faults: ['sidecarPull', 'admissionOutage'], sidecar: 'last', queryWhen: 'Always' },
 };
 
@@ -71,6 +72,13 @@ export function drawGuard(seed: number, random: Random): GuardDraw {
 }
 
 export const toGameDraw = (draw: GuardDraw): Draw => ({ ...PLAIN, ...draw, faults: draw.faults.filter(isGameFault) });
+
+const OUTAGES: readonly GuardFault[] = ['controllerOutage', 'admissionOutage', 'totalOutage'];
+
+/** Each kind of removal, with each outage. */
+export const REMOVALS_IN_OUTAGES: Partial<GuardDraw>[] = GAME_FEATURES.removal.flatMap((removal) =>
+  OUTAGES.map((outage) => ({ removal, faults: [outage] })),
+);
 
 export const listValues = ({ faults, ...features }: GuardDraw): string[] => [
   ...Object.entries(features).map((entry) => entry.map(String).join('=')),

@@ -25,6 +25,8 @@ import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts'
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
 import { runGuards } from '../../../../workers/guards/task.ts';
 import { PlayerPoller, type PollerPorts } from '../../../../workers/players/poller.ts';
+import { keepLabels } from '../../../../workers/protection/labels.ts';
+import { finishRemovals, type RemovalPorts } from '../../../../workers/removals/task.ts';
 import type { Request } from '../../../support/fixtures/fake-client.ts';
 import { Connection, Watch } from '../connection.ts';
 import { advanceRun } from '../hooks.ts';
@@ -131,7 +133,13 @@ export class Holdfast {
       isStandby: () => false,
       checkPaths: () => ({ isEnforced: true }),
     };
-    this.#stops = [poller.lead(), runGuards(ports as unknown as Parameters<typeof runGuards>[0])];
+    const review = { clocks: createClocks(ports.nowMs), resultValidMs: 60_000, maxDrainMs: undefined };
+    this.#stops = [
+      finishRemovals({ ...ports, ...review } as unknown as RemovalPorts),
+      keepLabels(ports as never, () => true),
+      poller.lead(),
+      runGuards(ports as unknown as Parameters<typeof runGuards>[0]),
+    ];
   }
 
   /** A poll can overlap a review, and is no part of its last check. A cache may still have a pod that is gone. */

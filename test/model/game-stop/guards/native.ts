@@ -34,6 +34,8 @@ export class NativeControllers {
   /** Of the template. A restart is a version like any other. */
   version = 0;
   replicas: number;
+  /** The workload and its ReplicaSets are deleted. */
+  isPruned = false;
   /** Is called before each pod is stored. */
   onCreate = (_name: string): void => {};
   readonly #world: World;
@@ -66,16 +68,23 @@ export class NativeControllers {
 
   get isDone(): boolean {
     const { pods } = this.#world.api;
-    return pods.length === this.replicas && pods.every((pod) => versionOf(pod) === this.version);
+    return pods.length === (this.isPruned ? 0 : this.replicas) && pods.every((pod) => versionOf(pod) === this.version);
   }
 
   get user(): string {
     return `system:serviceaccount:kube-system:${this.isStatefulSet ? 'statefulset' : 'replicaset'}-controller`;
   }
 
+  prune(): void {
+    this.isPruned = true;
+    for (const name of ['world', ...this.#owners.map(({ metadata }) => metadata.name)])
+      this.#world.api.objects.delete(name);
+  }
+
   /** `remove` sends a DELETE, and tells whether it has succeeded. */
   async step(remove: (pod: Pod) => Promise<boolean>): Promise<void> {
     const { nowMs } = this.#world.api;
+    if (this.isPruned) return;
     const seen = `${this.version} ${this.replicas} ${this.#events}`;
     if (seen !== this.#seen && this.isStatefulSet) this.#write('StatefulSet', 'world', { spec: this.#buildSpec() });
     else if (seen !== this.#seen) this.#syncDeployment();
@@ -107,6 +116,7 @@ export class NativeControllers {
 
   /** Whether its owner has too many pods, or must replace it sooner or later. That lasts until the owner's next sync. */
   isAtRisk(pod: Pod): boolean {
+    if (this.isPruned) return true;
     const owner = this.#world.api.objects.get(controllerOf(pod)!.name) as Owner;
     const { replicas } = owner.spec;
     if (!this.isStatefulSet) return Math.max(this.#podsOf(owner).length, owner.status?.replicas ?? 0) > replicas;

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { useTestClock } from '../../../support/test-clock.ts';
 import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../../support/tier.ts';
 import { Random } from '../../random.ts';
-import { drawGuard, listPossibleValues, listValues } from './draw.ts';
+import { drawGuard, type GuardDraw, listPossibleValues, listValues, REMOVALS_IN_OUTAGES } from './draw.ts';
 import { guardExcuses } from './excuses.ts';
 import { Run } from './run.ts';
 import { startCluster } from './start.ts';
@@ -15,15 +15,21 @@ afterAll(() => void process.stdout.write(`Excuses of guards:\n${guardExcuses.des
 
 test('the manual states each excuse', () => expect(guardExcuses.listUndocumented()).toEqual([]));
 
-test.each(SEEDS)('a guard keeps its promises over a native controller (seed %i)', async (seed) => {
+async function expectPromises(seed: number, fixed: Partial<GuardDraw> = {}): Promise<void> {
   const random = new Random(seed);
-  const cluster = startCluster(drawGuard(seed, random), random);
+  const cluster = startCluster({ ...drawGuard(seed, random), ...fixed }, random);
   await new Run(cluster).play();
   const { promises, draw, world } = cluster;
   if (promises.violations.length > 0)
     expect.fail(
       [`${describeSeed(seed)}: ${promises.violations.join('; ')}`, JSON.stringify(draw), ...world.trace].join('\n'),
     );
+}
+
+test.each(SEEDS)('a guard keeps its promises over a native controller (seed %i)', (seed) => expectPromises(seed));
+
+test.each(REMOVALS_IN_OUTAGES)('and with the removal $removal in $faults', async (fixed) => {
+  for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed, fixed);
 });
 
 test('the seeds draw each feature and each fault', () => {

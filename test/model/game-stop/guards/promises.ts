@@ -6,18 +6,21 @@ import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts'
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { failsOwnProbe, findBrokenPromises } from '../promises.ts';
+import { isAnnotated, UNANSWERED } from '../webhooks.ts';
 import { isUp } from '../world.ts';
-import { hasWorldLabel, isAnnotated } from './api-server.ts';
+import { hasWorldLabel } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
 import { guardExcuses } from './excuses.ts';
 import { hasOneWorld, versionOf } from './native.ts';
 
 export interface Removal {
   pod: Pod;
+  /** `drain` stands for anybody but the owner. */
   by: 'owner' | 'drain';
   response: AdmissionResponse;
   /** The admission server was asked. */
   isReviewed: boolean;
+  isEviction?: boolean;
 }
 
 /** In seconds, while nothing fails. */
@@ -40,10 +43,9 @@ const LIMITS = {
 interface Facts {
   /** The current wait has had an eviction. */
   isDrained?: boolean;
-  /** The leader has had the time to label it, to remove its label, and to put it into the budget. */
+  /** The leader has had the time to label it, and to remove its label. */
   mustBeLabeled?: boolean;
   mayBeLabeled?: boolean;
-  mustBlockEviction?: boolean;
   /** Who wants it gone, and the state of its server. A change restarts the time limit. */
   progress?: string;
 }
@@ -78,6 +80,8 @@ export class Promises {
       if (after && JSON.stringify(after.spec) !== JSON.stringify(before.spec))
         this.#report('Holdfast changed a pod', before);
       world.noteWrite(before, after);
+      const isByLeader = after === undefined && cluster.removing !== before.metadata.name && this.#isRequested(before);
+      if (isByLeader) this.checkRemoval({ pod: before, by: 'drain', response: { allowed: true }, isReviewed: true });
     };
   }
 
@@ -85,20 +89,19 @@ export class Promises {
   noteGuardEdit(): void {
     const { world, pods } = this.#cluster;
     for (const pod of pods) {
-      this.#factsOf(pod).mustBlockEviction = false;
       const server = world.serverOf(pod);
       server.isWaived ||= this.#isOverdue(pod);
       for (const what of ['stop', 'label', 'held']) this.#since.delete(`${what} ${pod.metadata.uid}`);
     }
   }
 
-  noteRequest(pod: Pod, by: Removal['by']): void {
-    const { world } = this.#cluster;
+  noteRequest(pod: Pod, by: Removal['by'], isSent = true): void {
+    const { world, isCordoned } = this.#cluster;
     if (!this.#hasReason(pod, by)) return;
     this.#factsOf(pod).isDrained ||= by === 'drain';
     this.#since.delete(`over ${pod.metadata.uid}`);
     world.serverOf(pod).wantedSinceMs ??= world.api.nowMs;
-    if (by === 'drain') world.drain.askedAtMs ??= world.api.nowMs;
+    if (by === 'drain' && isCordoned && isSent) world.drain.askedAtMs ??= world.api.nowMs;
   }
 
   checkForgedRun(pod: Pod, by: Removal['by']): void {
@@ -144,15 +147,15 @@ export class Promises {
     const isOutdated = (pod: Pod): boolean => versionOf(pod) !== native.version && !native.isAtRisk(pod);
     if (this.#lasts('update', guard !== undefined && pods.some(isOutdated), LIMITS.leader))
       this.#report('an update does not begin');
-    const isDown = pods.length === 0 && native.replicas > 0;
+    const isDown = pods.length === 0 && native.replicas > 0 && !native.isPruned;
     if (this.#lasts('down', isDown && guard !== undefined, LIMITS.leader)) this.#report('a world waits for a backoff');
     // Unlike the limits above, this one also holds during every fault.
     this.#secondsDown = isDown && !native.isBackingOff ? this.#secondsDown + 1 : 0;
     if (this.#secondsDown > LIMITS.leader) this.#report('a world without a pod does not start');
   }
 
-  #findBroken({ pod, by }: Removal): string[] {
-    const { world, faults, isAdmissionDown } = this.#cluster;
+  #findBroken({ pod, by, isReviewed }: Removal): string[] {
+    const { world, faults } = this.#cluster;
     const facts = this.#factsOf(pod);
     // A controller does not say whether its deletion is the fix of a bad version.
     const cause = by === 'owner' ? 'recreate' : 'eviction';
@@ -163,20 +166,17 @@ export class Promises {
     const broken = findBrokenPromises(world, { pod: judged, cause, isOutdated: true });
     if (broken.length === 0 || excuses.apply({ annotated: isAnnotated(pod) })) return [];
     const isExcused = guardExcuses.apply({
-      notLabeled: !isLabeled && !facts.mustBeLabeled,
+      notLabeled: !isLabeled && !isReviewed && !facts.mustBeLabeled,
       hookMissing:
         faults.has('hookMissing') &&
         by === 'owner' &&
         failsOwnProbe(world, pod) &&
         broken.every((each) => each.includes('hook')),
-      evictedInOutage:
-        by === 'drain' && isAdmissionDown && !facts.mustBlockEviction && !listMarks(pod).includes('holdfast.dev/held'),
-      pendingInOutage: by === 'drain' && isAdmissionDown && pod.status?.phase === 'Pending',
     });
     return isExcused ? [] : broken;
   }
 
-  #checkRefusal({ pod, by, response, isReviewed }: Removal): void {
+  #checkRefusal({ pod, by, response, isReviewed, isEviction }: Removal): void {
     const { guard, world } = this.#cluster;
     const facts = this.#factsOf(pod);
     const isError = !response.allowed && response.isError;
@@ -184,6 +184,7 @@ export class Promises {
       const isExcused =
         guardExcuses.apply({
           labelOutlastsGuard: facts.mayBeLabeled && listMarks(pod).length > 0 && (!isReviewed || isError),
+          namespaceInOutage: isEviction && response === UNANSWERED,
         }) || excuses.apply({ capUnknown: by === 'drain' && isError && world.faults.has('lostWrites') });
       if (!isExcused) this.#report('an unguarded pod was refused', pod);
     }
@@ -197,7 +198,8 @@ export class Promises {
     const pod = this.#cluster.pods.find(({ metadata }) => metadata.name === request.name);
     const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
     const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
-    if (isWrite(request) && !isOwn && !isForWorld) this.#report(`Holdfast sent ${verb} ${plural}`);
+    const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.#isRequested(pod));
+    if (isWrite(request) && !isOwn && !isForWorld && !isRequested) this.#report(`Holdfast sent ${verb} ${plural}`);
   }
 
   #checkQuery(pod: Pod): void {
@@ -209,7 +211,7 @@ export class Promises {
   }
 
   #checkLabels(pod: Pod): void {
-    const { world, guard, guardName, isPolled, isCordoned, draw } = this.#cluster;
+    const { world, guard, guardName, isPolled, isCordoned } = this.#cluster;
     const { uid, labels } = pod.metadata;
     const facts = this.#factsOf(pod);
     const isDue = this.#lasts(`label ${uid}`, true, LIMITS.leader);
@@ -220,9 +222,9 @@ export class Promises {
       this.#report('something of a deleted guard stays on a pod', pod);
 
     const isCounted = world.serverOf(pod).players.some((player) => player.isCounted) && this.#mayPoll;
-    const isHoldable = isPolled && !isAnnotated(pod) && !(isCordoned && draw.maxDrainSeconds);
-    const isBlockDue = this.#lasts(`held ${uid}`, isCounted && isHoldable, LIMITS.leader);
-    facts.mustBlockEviction = isCounted && isHoldable && (isBlockDue || facts.mustBlockEviction);
+    const isInUse = isCounted && isPolled && !isAnnotated(pod) && !isCordoned;
+    if (this.#lasts(`held ${uid}`, isInUse && !labels?.['holdfast.dev/held'], LIMITS.leader))
+      this.#report('a server in use is outside the budget', pod);
   }
 
   /** After a rollback or an uncordon. Then the hook and the time of that wait count for no later one. */
@@ -278,7 +280,11 @@ export class Promises {
   }
 
   #hasReason(pod: Pod, by: Removal['by']): boolean {
-    return by === 'owner' ? this.#cluster.native.isAtRisk(pod) : this.#cluster.isCordoned;
+    return this.#isRequested(pod) || (by === 'owner' ? this.#cluster.native.isAtRisk(pod) : this.#cluster.isCordoned);
+  }
+
+  #isRequested({ metadata }: Pod): boolean {
+    return this.#cluster.requested.has(metadata.uid) || this.#cluster.native.isPruned;
   }
 
   #isOverdue(pod: Pod): boolean {

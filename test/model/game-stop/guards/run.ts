@@ -51,7 +51,7 @@ export class Run {
   /** Even without a guard, a StatefulSet waits for a broken pod that is not next in its order, until somebody deletes that. */
   #helpStatefulSet(): void {
     const { native, pods, world } = this.#cluster;
-    if (!native.isStatefulSet || native.listDoomed().length > 0) return;
+    if (!native.isStatefulSet || native.isPruned || native.listDoomed().length > 0) return;
     for (const pod of pods)
       if (versionOf(pod) !== native.version && !isReady(pod) && this.#random.chance(0.1))
         world.api.objects.delete(pod.metadata.name);
@@ -67,7 +67,7 @@ export class Run {
     else if (pod && random.chance(0.03)) cluster.apply({ version: versionOf(pod) });
     if (random.chance(cluster.native.replicas === 0 ? 0.1 : 0.01))
       cluster.apply({ replicas: random.below(hasOneWorld(draw) ? 2 : draw.replicas + 2) });
-    if (random.chance(0.008)) cluster.drain();
+    if (random.chance(0.008)) cluster.removeAll();
     else if (random.chance(cluster.isCordoned ? 0.03 : 0.003)) cluster.cordon(!cluster.isCordoned);
     if (pod && random.chance(0.002)) cluster.annotate(pod);
     if (pod && random.chance(0.03)) await cluster.forgeReview(pod, random.pick(['owner', 'drain'] as const)!);
