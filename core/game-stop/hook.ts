@@ -45,8 +45,11 @@ const CRASHED_HOOK_MS = 30_000;
 /** If the wait takes longer than this to start, or to get an answer, people may have played in between. */
 const MAX_GAP_MS = 60_000;
 
-export const getBypassTimeMs = ({ metadata }: HookRun): number =>
-  parseTimestampMs(metadata.creationTimestamp) + CRASHED_HOOK_MS;
+/** A run that no controller has started has had no chance. */
+export const getBypassTimeMs = ({ metadata, status }: HookRun): number =>
+  status?.phase === undefined
+    ? Number.POSITIVE_INFINITY
+    : parseTimestampMs(status.startedAt ?? metadata.creationTimestamp) + CRASHED_HOOK_MS;
 
 type HookProgress = HookOutcome | 'due' | 'open';
 

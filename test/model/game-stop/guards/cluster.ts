@@ -231,6 +231,8 @@ export class Cluster {
     world.serverOf(pod).lastCheck = undefined;
     const isReviewed = isCovered && !this.isAdmissionDown;
     let response = isReviewed ? await this.holdfast.review(pod, user) : isCovered ? UNANSWERED : ALLOWED;
+    // The leader was first.
+    if (read()?.metadata.uid !== metadata.uid) return ALLOWED;
     const isHeld = response.allowed && !user && isRefusedByBudget(read(), this.pods, this.#budget);
     if (isHeld) response = { allowed: false, message: 'the budget allows no disruption' };
     world.log(`the ${user ?? by} removes ${metadata.name}: ${JSON.stringify(response)}`);
