@@ -2,15 +2,13 @@
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { getCachedController, listCachedWorkloadsIn, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { holdsUpDrains } from '../../core/admission/protection.ts';
-import { type Deletion, hasFinalizer, LINGER_MS, setFinalizer, wantsFinalizer } from '../../core/deletion/finalizer.ts';
+import { hasFinalizer, LINGER_MS, setFinalizer, wantsFinalizer } from '../../core/deletion/finalizer.ts';
 import { buildDeletingStatus } from '../../core/deletion/status.ts';
 import { asWorkload } from '../../core/guards/select.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
-import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import * as types from '../../kubernetes/resource-types.ts';
@@ -18,7 +16,7 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type GuardStores, listServers } from '../players/servers.ts';
 import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
-import { readServers } from './servers.ts';
+import { hookOf, readDeletion } from './read.ts';
 
 /** Joins the status writes for pods that go together. */
 const POD_DELAY_MS = 500;
@@ -27,17 +25,12 @@ const CONCURRENCY = 8;
 type Ports = RecorderPorts & { guardStores: GuardStores; hasWebhooks: boolean; isStandby(): boolean };
 
 const keyOf = ({ kind, metadata: { namespace, name, uid } }: KubernetesObject): Key => ({ kind, namespace, name, uid });
-const hookOf = ({ spec }: WorkloadOrGuard): string | undefined => spec?.preDeleteUpdateStrategy?.hook?.templateName;
 
 /** Returns the function that ends the leader's term. */
 export function keepFinalizers(ports: Ports): () => void {
   const { stores, guardStores, client } = ports;
-  const kinds: StoreReader<KubernetesObject>[] = [
-    stores.gameDeployments,
-    stores.gameStatefulSets,
-    guardStores.guards,
-    stores.hookTemplates,
-  ];
+  const { gameDeployments, gameStatefulSets, hookTemplates } = stores;
+  const kinds: StoreReader<KubernetesObject>[] = [gameDeployments, gameStatefulSets, guardStores.guards, hookTemplates];
   // The leader's own clock, because that of `deletionTimestamp` may differ by more than LINGER_MS.
   const deletedAtMs = new Map<string | undefined, number>();
   const keysOf = (objects: readonly KubernetesObject[]): Key[] =>
@@ -58,7 +51,7 @@ export function keepFinalizers(ports: Ports): () => void {
           const { namespace, uid } = change.object.metadata;
           if (change.kind === 'deleted') deletedAtMs.delete(uid);
           if (hasChanged(change, (each) => `${each.metadata.generation} ${hasFinalizer(each)}`))
-            keysOf([change.object, ...stores.hookTemplates.in(namespace).list()]).forEach(add);
+            keysOf([change.object, ...hookTemplates.in(namespace).list()]).forEach(add);
         }),
       ),
       stores.pods.onChange(({ kind, object }) => {
@@ -72,14 +65,10 @@ export function keepFinalizers(ports: Ports): () => void {
       if (object === undefined || type === undefined || keysOf([object]).length === 0) return undefined;
       if (isTerminating(object) && !deletedAtMs.has(uid)) deletedAtMs.set(uid, ports.monotonicMs());
       const elapsedMs = ports.monotonicMs() - (deletedAtMs.get(uid) ?? 0);
-      const deletion = isTerminating(object)
-        ? { ...(await readDeletion(ports, type, object, signal)), elapsedMs }
-        : undefined;
-      const isWanted = wantsFinalizer(object, isNeeded(ports, object), deletion);
-      if (isWanted !== hasFinalizer(object))
-        await client.patch(type, object.metadata, mergePatch(object.metadata, setFinalizer(object, isWanted)), {
-          signal,
-        });
+      const facts = isTerminating(object) ? await readDeletion(ports, type, object, signal) : undefined;
+      const isWanted = wantsFinalizer(object, isNeeded(ports, object), facts && { ...facts, elapsedMs });
+      const patch = mergePatch(object.metadata, setFinalizer(object, isWanted));
+      if (isWanted !== hasFinalizer(object)) await client.patch(type, object.metadata, patch, { signal });
       else if (type === types.gameDeployments || type === types.gameStatefulSets)
         await reportWait(ports, object as GameWorkload, signal);
       return isWanted && elapsedMs < LINGER_MS ? { afterMs: LINGER_MS - elapsedMs } : undefined;
@@ -93,55 +82,8 @@ function isNeeded({ hasWebhooks, stores, guardStores }: Ports, object: Kubernete
   // The caches may lack a user, so `readDeletion` decides.
   if (isTerminating(object)) return true;
   const { namespace, name } = object.metadata;
-  const users = [
-    ...listCachedWorkloadsIn(stores, namespace),
-    ...guardStores.guards.in(namespace).list().map(asWorkload),
-  ];
-  return users.some((user) => hookOf(user) === name);
-}
-
-async function readDeletion(
-  ports: Ports,
-  type: types.ResourceType,
-  object: KubernetesObject,
-  signal: AbortSignal,
-): Promise<Omit<Deletion, 'elapsedMs'>> {
-  const { client } = ports;
-  const { namespace = '', name } = object.metadata;
-  if (
-    isTerminating(await client.get(types.namespaces, { name: namespace }, { signal })) ||
-    (await isCrdDeleted(ports, type))
-  )
-    return { isForced: true, servers: [] };
-  const list = <T extends KubernetesObject>(each: types.ResourceType<T>): Promise<T[]> =>
-    client.list(each, { namespace, signal }).then(
-      ({ items }) => items,
-      (error: unknown) => (isApiError(error, 'notFound') ? [] : Promise.reject(error)),
-    );
-  const users =
-    type === types.hookTemplates
-      ? [
-          ...(await list(types.gameDeployments)),
-          ...(await list(types.gameStatefulSets)),
-          ...(await list(types.playerGuards)).map(asWorkload),
-        ].filter((user) => hookOf(user) === name)
-      : [type === types.playerGuards ? asWorkload(object as PlayerGuard) : (object as GameWorkload)];
-  return {
-    isForced: false,
-    servers: (await Promise.all(users.map((user) => readServers(ports, user, signal)))).flat(),
-  };
-}
-
-/** A CRD is large, and a prune can delete hundreds of workloads. */
-const CRD_READS = new Map<types.ResourceType, Promise<boolean>>();
-
-function isCrdDeleted({ client }: Ports, type: types.ResourceType): Promise<boolean> {
-  const read =
-    CRD_READS.get(type) ??
-    client.get(types.customResourceDefinitions, { name: `${type.plural}.${type.group}` }).then(isTerminating);
-  if (!CRD_READS.has(type)) setTimeout(() => CRD_READS.delete(type), LINGER_MS).unref();
-  CRD_READS.set(type, read);
-  return read;
+  const guards = guardStores.guards.in(namespace).list().map(asWorkload);
+  return [...listCachedWorkloadsIn(stores, namespace), ...guards].some((user) => hookOf(user) === name);
 }
 
 async function reportWait(ports: Ports, workload: GameWorkload, signal: AbortSignal): Promise<void> {

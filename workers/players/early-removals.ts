@@ -6,6 +6,7 @@ import { toEviction } from '../../core/admission/protection.ts';
 import type { Cause } from '../../core/cause.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
@@ -15,7 +16,7 @@ import { findWorkload, type ServerPorts } from './servers.ts';
 
 type Ports = Pick<RecorderPorts, 'stores' | 'recorder' | 'nowMs'> & ServerPorts & { maxDrainMs?: number };
 
-/** The hook's result or the workload's deletion can reach its cache after the pod's removal. */
+/** The hook's result can reach its cache after the pod's removal. */
 const CACHE_LAG_MS = 1_000;
 /** A HookRun is deleted right after its pod, and the caches can see the two deletions in either order. */
 const KEEP_DELETED_RUN_MS = 3 * CACHE_LAG_MS;
@@ -31,9 +32,16 @@ export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => numbe
   const onPodChange = (change: StoreChange<Pod>): void => {
     if (change.kind === 'added' || (change.kind === 'modified' && !isTerminating(change.object))) return;
     const pod = change.kind === 'modified' ? change.previous : change.object;
-    const players = playersOf(pod);
-    for (const warning of findWarnings(ports, deletedRuns, pod, players))
-      setTimeout(() => report(ports, deletedRuns, pod, warning), CACHE_LAG_MS).unref();
+    // A deleted workload goes right after its last pod.
+    const workload = findWorkload(ports, pod);
+    if (workload === undefined) return;
+    const find = (count?: number): Cause[] =>
+      findWarnings(ports, deletedRuns, pod, findWorkload(ports, pod) ?? workload, count);
+    const report = (warning: Cause): void => {
+      if (find().some(({ reason }) => reason === warning.reason))
+        recordWarning(ports.recorder, workload, 'Delete', warning);
+    };
+    for (const warning of find(playersOf(pod))) setTimeout(report, CACHE_LAG_MS, warning).unref();
   };
   const unwatchPods = ports.stores.pods.onChange(onPodChange);
   // A pod also leaves this store when it loses its label.
@@ -45,11 +53,16 @@ export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => numbe
   };
 }
 
-function findWarnings(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, players?: number): Cause[] {
+function findWarnings(
+  ports: Ports,
+  deletedRuns: ReadonlySet<HookRun>,
+  pod: Pod,
+  workload: WorkloadOrGuard,
+  players?: number,
+): Cause[] {
   const { stores, nowMs, maxDrainMs } = ports;
-  const workload = findWorkload(ports, pod);
   const node = stores.nodes.get({ name: pod.spec.nodeName ?? '' });
-  const stop = workload && toEviction(pod, workload, node, nowMs());
+  const stop = toEviction(pod, workload, node, nowMs());
   if (stop === undefined) return [];
   const deleted = [...deletedRuns].filter((run) => isStopRun(run, pod, stop.workload));
   // The wait that has replaced a hook under the same name knows more than that hook.
@@ -59,10 +72,4 @@ function findWarnings(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod,
     ? describeCappedEviction(stop, runs, players)
     : [];
   return [...capped, ...describeEarlyRemoval(stop, runs, players)];
-}
-
-function report(ports: Ports, deletedRuns: ReadonlySet<HookRun>, pod: Pod, warning: Cause): void {
-  const workload = findWorkload(ports, pod);
-  const stillHolds = findWarnings(ports, deletedRuns, pod).some(({ reason }) => reason === warning.reason);
-  if (workload !== undefined && stillHolds) recordWarning(ports.recorder, workload, 'Delete', warning);
 }

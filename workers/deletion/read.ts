@@ -1,0 +1,96 @@
+/** Reads what decides how long a deleted object stays. */
+import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
+import type { Ports } from '../../activities/ports.ts';
+import { isDeletedWithPods } from '../../core/admission/requests.ts';
+import { type Deletion, LINGER_MS } from '../../core/deletion/finalizer.ts';
+import { asWorkload, isGuarded } from '../../core/guards/select.ts';
+import { isPlayerGuard } from '../../core/kinds.ts';
+import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
+import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
+import { GUARD_LABEL } from '../../crds/api.ts';
+import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
+import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import * as types from '../../kubernetes/resource-types.ts';
+import { listServers, type ServerPorts } from '../players/servers.ts';
+
+type Reader = Pick<Ports, 'client'> & ServerPorts;
+
+export const hookOf = ({ spec }: WorkloadOrGuard): string | undefined =>
+  spec?.preDeleteUpdateStrategy?.hook?.templateName;
+
+/** @throws ApiError */
+export async function readDeletion(
+  ports: Reader,
+  type: types.ResourceType,
+  object: KubernetesObject,
+  signal: AbortSignal,
+): Promise<Omit<Deletion, 'elapsedMs'>> {
+  const namespace = await ports.client.get(types.namespaces, { name: object.metadata.namespace ?? '' }, { signal });
+  if (isTerminating(namespace) || (await isCrdDeleted(ports, type))) return { isForced: true, servers: [] };
+  const self = type === types.playerGuards ? asWorkload(object as PlayerGuard) : (object as GameWorkload);
+  const users = type === types.hookTemplates ? await readUsers(ports, object, signal) : [self];
+  const servers = await Promise.all(users.map((user) => readServers(ports, user, signal)));
+  return { isForced: false, servers: servers.flat() };
+}
+
+/** A CRD is large, and a prune can delete hundreds of workloads. */
+const CRD_READS = new Map<string, Promise<boolean>>();
+
+function isCrdDeleted({ client }: Reader, { plural, group }: types.ResourceType): Promise<boolean> {
+  const name = `${plural}.${group}`;
+  const read = CRD_READS.get(name) ?? client.get(types.customResourceDefinitions, { name }).then(isTerminating);
+  if (!CRD_READS.has(name)) setTimeout(() => CRD_READS.delete(name), LINGER_MS).unref();
+  CRD_READS.set(name, read);
+  return read;
+}
+
+/** The workloads and guards whose pre-delete hook is this HookTemplate. One of their CRDs may have been deleted. */
+async function readUsers(
+  { client }: Reader,
+  { metadata }: KubernetesObject,
+  signal: AbortSignal,
+): Promise<WorkloadOrGuard[]> {
+  const list = <T extends KubernetesObject>(type: types.ResourceType<T>): Promise<T[]> =>
+    client.list(type, { namespace: metadata.namespace, signal }).then(
+      ({ items }) => items,
+      (error: unknown) => (isApiError(error, 'notFound') ? [] : Promise.reject(error)),
+    );
+  const workloads = [...(await list(types.gameDeployments)), ...(await list(types.gameStatefulSets))];
+  const guards = (await list(types.playerGuards)).map(asWorkload);
+  return [...workloads, ...guards].filter((user) => hookOf(user) === metadata.name);
+}
+
+/** The cache is enough to go on waiting, but only the API server can end a wait. */
+async function readServers(
+  ports: Reader,
+  workload: WorkloadOrGuard,
+  signal: AbortSignal,
+): Promise<Deletion['servers']> {
+  const { namespace, name } = workload.metadata;
+  const isGuard = isPlayerGuard(workload);
+  const describe = (all: readonly Pod[]): Promise<Deletion['servers']> => {
+    const active = all.filter(
+      (pod) => isActive(pod) && (isGuard ? isGuarded(pod) : isControlledBy(pod, workload.metadata)),
+    );
+    const byOwner = [...new Map(active.map((pod) => [controllerOf(pod)?.uid, pod])).values()];
+    return Promise.all(
+      byOwner.map(async (pod) => ({
+        hasDeletedOwner: isGuard ? await hasDeletedOwner(ports, pod, signal) : isDeletedWithPods(workload),
+      })),
+    );
+  };
+  const cached = await describe(listServers(ports, workload));
+  if (cached.some((server) => server.hasDeletedOwner)) return cached;
+  const labelSelector = isGuard ? `${GUARD_LABEL}=${name}` : formatLabelSelector(workload.spec.selector);
+  return await describe((await ports.client.list(types.pods, { namespace, labelSelector, signal })).items);
+}
+
+/** The garbage collector may take a while to pass a Deployment's deletion on to its ReplicaSets. */
+async function hasDeletedOwner({ client }: Reader, pod: Pod, signal: AbortSignal): Promise<boolean> {
+  const owner = await readNativeOwner(client, pod, signal);
+  if (owner === undefined || isDeletedWithPods(owner)) return true;
+  return controllerOf(owner)?.kind === 'Deployment' && isDeletedWithPods(await readDeployment(client, owner, signal));
+}
