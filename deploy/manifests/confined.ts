@@ -50,26 +50,27 @@ const warningPolicy = policyObjects(
   'Warn',
 );
 
+const CLEANERS = '["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]';
+
 /** The deletion of a namespace would take the controller's Roles before it has removed its finalizers, and so never end. */
-const rolePolicy = policyObjects('holdfast-keep-roles', {
-  failurePolicy: 'Ignore',
-  matchConstraints: {
-    resourceRules: [matching([RBAC_GROUP], ['roles', 'rolebindings'], ['DELETE'])],
-    objectSelector: { matchLabels: { 'app.kubernetes.io/part-of': 'holdfast' } },
-  },
-  matchConditions: [
-    {
-      name: 'by-the-namespace-controller',
-      expression:
-        'request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]',
+const rolePolicies = FINALIZED_TYPES.flatMap(({ group, version, kind, plural }) => {
+  const spec = {
+    failurePolicy: 'Ignore',
+    paramKind: { apiVersion: `${group}/${version}`, kind },
+    matchConstraints: {
+      resourceRules: [matching([RBAC_GROUP], ['roles', 'rolebindings'], ['DELETE'])],
+      objectSelector: { matchLabels: { 'app.kubernetes.io/part-of': 'holdfast' } },
     },
-  ],
-  validations: [
-    {
-      expression: `!has(namespaceObject.metadata.deletionTimestamp) || namespaceObject.status.?conditions.orValue([]).exists(each, each.type == "NamespaceFinalizersRemaining" && each.status == "False")`,
-      message: "Holdfast's Roles stay until no object of the namespace has a finalizer.",
-    },
-  ],
+    matchConditions: [{ name: 'by-the-namespace-controller', expression: `request.userInfo.username in ${CLEANERS}` }],
+    validations: [
+      {
+        expression: `!("${SERVERS_FINALIZER}" in dyn(params).metadata.?finalizers.orValue([]))`,
+        message: "Holdfast's Roles stay until it has removed its finalizers.",
+      },
+    ],
+  };
+  const paramRef = { selector: {}, parameterNotFoundAction: 'Allow' };
+  return policyObjects(`holdfast-keep-roles-${plural}`, spec, 'Deny', { paramRef });
 });
 
 export const CONFINED = {
@@ -87,6 +88,6 @@ export const CONFINED = {
   rolloutCondition: RECORD_CONDITION,
   finalizer: SERVERS_FINALIZER,
   finalizedKinds: FINALIZED_TYPES.map(({ group, version, kind }) => `${group}/${version}/${kind}`),
-  rolePolicy,
+  rolePolicies,
   warningPolicy,
 };

@@ -956,13 +956,16 @@ confined:
     - tkex.tencent.com/v1alpha1/GameStatefulSet
     - holdfast.dev/v1alpha1/PlayerGuard
     - tkex.tencent.com/v1alpha1/HookTemplate
-  rolePolicy:
+  rolePolicies:
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicy
       metadata:
-        name: holdfast-keep-roles
+        name: holdfast-keep-roles-gamedeployments
       spec:
         failurePolicy: Ignore
+        paramKind:
+          apiVersion: tkex.tencent.com/v1alpha1
+          kind: GameDeployment
         matchConstraints:
           resourceRules:
             - apiGroups:
@@ -982,16 +985,142 @@ confined:
           - name: by-the-namespace-controller
             expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
         validations:
-          - expression: '!has(namespaceObject.metadata.deletionTimestamp) || namespaceObject.status.?conditions.orValue([]).exists(each, each.type == "NamespaceFinalizersRemaining" && each.status == "False")'
-            message: Holdfast's Roles stay until no object of the namespace has a finalizer.
+          - expression: '!("holdfast.dev/wait-for-servers" in dyn(params).metadata.?finalizers.orValue([]))'
+            message: Holdfast's Roles stay until it has removed its finalizers.
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicyBinding
       metadata:
-        name: holdfast-keep-roles
+        name: holdfast-keep-roles-gamedeployments
       spec:
-        policyName: holdfast-keep-roles
+        policyName: holdfast-keep-roles-gamedeployments
         validationActions:
           - Deny
+        paramRef:
+          selector: {}
+          parameterNotFoundAction: Allow
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata:
+        name: holdfast-keep-roles-gamestatefulsets
+      spec:
+        failurePolicy: Ignore
+        paramKind:
+          apiVersion: tkex.tencent.com/v1alpha1
+          kind: GameStatefulSet
+        matchConstraints:
+          resourceRules:
+            - apiGroups:
+                - rbac.authorization.k8s.io
+              apiVersions:
+                - "*"
+              resources:
+                - roles
+                - rolebindings
+              operations:
+                - DELETE
+              scope: Namespaced
+          objectSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: holdfast
+        matchConditions:
+          - name: by-the-namespace-controller
+            expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
+        validations:
+          - expression: '!("holdfast.dev/wait-for-servers" in dyn(params).metadata.?finalizers.orValue([]))'
+            message: Holdfast's Roles stay until it has removed its finalizers.
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicyBinding
+      metadata:
+        name: holdfast-keep-roles-gamestatefulsets
+      spec:
+        policyName: holdfast-keep-roles-gamestatefulsets
+        validationActions:
+          - Deny
+        paramRef:
+          selector: {}
+          parameterNotFoundAction: Allow
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata:
+        name: holdfast-keep-roles-playerguards
+      spec:
+        failurePolicy: Ignore
+        paramKind:
+          apiVersion: holdfast.dev/v1alpha1
+          kind: PlayerGuard
+        matchConstraints:
+          resourceRules:
+            - apiGroups:
+                - rbac.authorization.k8s.io
+              apiVersions:
+                - "*"
+              resources:
+                - roles
+                - rolebindings
+              operations:
+                - DELETE
+              scope: Namespaced
+          objectSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: holdfast
+        matchConditions:
+          - name: by-the-namespace-controller
+            expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
+        validations:
+          - expression: '!("holdfast.dev/wait-for-servers" in dyn(params).metadata.?finalizers.orValue([]))'
+            message: Holdfast's Roles stay until it has removed its finalizers.
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicyBinding
+      metadata:
+        name: holdfast-keep-roles-playerguards
+      spec:
+        policyName: holdfast-keep-roles-playerguards
+        validationActions:
+          - Deny
+        paramRef:
+          selector: {}
+          parameterNotFoundAction: Allow
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata:
+        name: holdfast-keep-roles-hooktemplates
+      spec:
+        failurePolicy: Ignore
+        paramKind:
+          apiVersion: tkex.tencent.com/v1alpha1
+          kind: HookTemplate
+        matchConstraints:
+          resourceRules:
+            - apiGroups:
+                - rbac.authorization.k8s.io
+              apiVersions:
+                - "*"
+              resources:
+                - roles
+                - rolebindings
+              operations:
+                - DELETE
+              scope: Namespaced
+          objectSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: holdfast
+        matchConditions:
+          - name: by-the-namespace-controller
+            expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
+        validations:
+          - expression: '!("holdfast.dev/wait-for-servers" in dyn(params).metadata.?finalizers.orValue([]))'
+            message: Holdfast's Roles stay until it has removed its finalizers.
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicyBinding
+      metadata:
+        name: holdfast-keep-roles-hooktemplates
+      spec:
+        policyName: holdfast-keep-roles-hooktemplates
+        validationActions:
+          - Deny
+        paramRef:
+          selector: {}
+          parameterNotFoundAction: Allow
   warningPolicy:
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicy

@@ -41,7 +41,7 @@
   {{- include "holdfast.boundRole" (dict "root" $ "name" "holdfast-bcs-locks" "account" "holdfast" "rules" $confined.bcsLocks "namespace" $confined.bcsNamespace) }}
 {{- end }}
 
-{{- range $confined.rolePolicy }}{{ include "holdfast.confinedPolicy" (list $ .) }}{{ end }}
+{{- range $confined.rolePolicies }}{{ include "holdfast.confinedPolicy" (list $ .) }}{{ end }}
 
 {{- range $confined.warningPolicy }}
 {{- with .spec.matchConstraints }}

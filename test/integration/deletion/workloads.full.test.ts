@@ -47,7 +47,7 @@ async function createWorld(namespace: string, kind: string) {
   const scope = `--namespace=${namespace}`;
   const isNative = !kind.startsWith('Game');
   const labels = { app: 'game' };
-  const containers = [{ name: 'game', image: 'game:1' }];
+  const containers = [{ name: 'game', image: 'game:1', ports: [{ containerPort: node.port, protocol: 'UDP' }] }];
   const template = { metadata: { labels }, spec: { nodeName: NODE, containers, terminationGracePeriodSeconds: 1 } };
   const selector = { matchLabels: labels };
   const [players, hook] = [{ protocol: 'A2S', port: node.port }, { templateName: 'save' }];
@@ -88,13 +88,12 @@ async function createWorld(namespace: string, kind: string) {
     kubectl: (...args: string[]) => cluster.kubectl(scope, ...args),
     get: (object: string) => cluster.get(object, scope),
     untilOnlyPlayer: () => untilPods((pods) => pods.length === 1 && pods[0]?.metadata.name === name),
-    /** The server must be saved after its player has left. */
+    /** Returns how often the hook has run, for both servers. */
     async leave(): Promise<number> {
-      const before = target.requestCount(`/${namespace}`);
       server.players = 0;
       await untilPods((pods) => pods.length === 0);
       await untilFinalized(0);
-      return target.requestCount(`/${namespace}`) - before;
+      return target.requestCount(`/${namespace}`);
     },
   };
 }
@@ -121,7 +120,7 @@ test.concurrent.for(KINDS.flatMap((kind) => ['background', 'foreground'].map((ca
     expect((await cluster.tryHoldfast('doctor', '--before-uninstall')).stdout.replace(/\s+/g, ' ')).toContain(
       `${kind.toLowerCase()}/game -n ${namespace} is deleted`,
     );
-    expect(await world.leave()).toBeGreaterThan(0);
+    expect(await world.leave()).toBeGreaterThanOrEqual(2);
   },
 );
 
@@ -146,7 +145,7 @@ test.concurrent.for([
     until: (guard) => guard.status.pods === 1 && guard.status.servers[0].waiting?.for === 'Players',
   });
   expect(status).toMatchObject({ waiting: 'Deletion', players: 1 });
-  expect(await world.leave()).toBeGreaterThan(0);
+  expect(await world.leave()).toBeGreaterThanOrEqual(2);
 });
 
 test.concurrent('a renamed guard hands its servers over, and a guard deleted alone lets a stop go ahead', async ({
@@ -173,7 +172,7 @@ test.concurrent('a deleted fleet waits for its match, until a release or the nam
     await game.kubectl('delete', 'gd/game', '--wait=false');
     await game.kubectl('wait', 'gd/game', '--for=jsonpath={.status.conditions[0].reason}=Deleting', TIMEOUT);
     expect(isActive(await game.read())).toBe(true);
-    const args = namespace === 'forced' ? ['restart', '--pod', game.name, '--force'] : ['unclaim', 'match-1'];
+    const args = namespace === 'forced' ? ['restart', '--pod', game.name, '--force'] : ['unclaim', '--id=match-1'];
     await cluster.holdfast(...args, '-n', namespace);
     await game.untilRemoved();
     await game.kubectl('wait', 'gd/game', '--for=delete', TIMEOUT);

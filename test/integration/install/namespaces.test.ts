@@ -70,7 +70,9 @@ test('what holds something back is limited to the list, and what protects is not
     'holdfast-delete-protection-workloads',
     'holdfast-deployment-warnings',
     'holdfast-keep-canary-steps',
-    'holdfast-keep-roles',
+    ...['gamedeployments', 'gamestatefulsets', 'hooktemplates', 'playerguards'].map(
+      (kind) => `holdfast-keep-roles-${kind}`,
+    ),
     'holdfast-one-server-per-world',
     'holdfast-replica-sets',
   ]);
