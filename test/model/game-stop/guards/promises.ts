@@ -1,4 +1,5 @@
 /** A guard's own invariants. Players and hooks are judged by those of the game model. */
+import { guardNameOf } from '../../../../core/guards/select.ts';
 import { readAttention } from '../../../../core/outcome/attention.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
@@ -80,6 +81,11 @@ export class Promises {
       if (after && JSON.stringify(after.spec) !== JSON.stringify(before.spec))
         this.#report('Holdfast changed a pod', before);
       world.noteWrite(before, after);
+      // A count goes with its guard, so to a later guard the server is a new one.
+      if (after && guardNameOf(before) && !guardNameOf(after)) {
+        const server = world.serverOf(before);
+        Object.assign(server, { hadPlayers: false, players: server.players.map(() => ({ isCounted: false })) });
+      }
       const isByLeader = after === undefined && cluster.removing !== before.metadata.name && this.#isRequested(before);
       if (isByLeader) this.checkRemoval({ pod: before, by: 'drain', response: { allowed: true }, isReviewed: true });
     };
