@@ -1,6 +1,7 @@
 /** A guard's own invariants. Players and hooks are judged by those of the game model. */
 import { guardNameOf } from '../../../../core/guards/select.ts';
 import { readAttention } from '../../../../core/outcome/attention.ts';
+import { playerStateOf } from '../../../../core/pods/player-state.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts';
@@ -81,8 +82,8 @@ export class Promises {
       if (after && JSON.stringify(after.spec) !== JSON.stringify(before.spec))
         this.#report('Holdfast changed a pod', before);
       world.noteWrite(before, after);
-      // A count goes with its guard, so to a later guard the server is a new one.
-      if (after && guardNameOf(before) && !guardNameOf(after)) {
+      // Whoever deletes a guard, or sets StopPending, gives up its counts.
+      if (after && playerStateOf(before) && !playerStateOf(after) && !(guardNameOf(after) && cluster.isPolled)) {
         const server = world.serverOf(before);
         Object.assign(server, { hadPlayers: false, players: server.players.map(() => ({ isCounted: false })) });
       }
