@@ -172,7 +172,8 @@ test.concurrent('a deleted fleet waits for its match, until a release or the nam
     await game.kubectl('delete', 'gd/game', '--wait=false');
     await game.kubectl('wait', 'gd/game', '--for=jsonpath={.status.conditions[0].reason}=Deleting', TIMEOUT);
     expect(isActive(await game.read())).toBe(true);
-    const args = namespace === 'forced' ? ['restart', '--pod', game.name, '--force'] : ['unclaim', '--id=match-1'];
+    const args =
+      namespace === 'forced' ? ['restart', '--pod', game.name, '--force'] : ['unclaim', 'gd/game', '--id=match-1'];
     await cluster.holdfast(...args, '-n', namespace);
     await game.untilRemoved();
     await game.kubectl('wait', 'gd/game', '--for=delete', TIMEOUT);
