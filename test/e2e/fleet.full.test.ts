@@ -12,6 +12,7 @@ import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import { ROOT } from '../support/commands.ts';
+import { deleteGames } from '../support/delete-games.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useChart } from './chart.ts';
@@ -39,7 +40,7 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
 
   afterEach(async () => {
     await cluster.kubectl('uncordon', 'real-1', 'real-2');
-    await cluster.kubectl('delete', 'gamedeployments,gamestatefulsets', '--all', '--cascade=foreground');
+    await deleteGames(cluster.kubectl, '--cascade=foreground');
   });
 
   /** Waits until every pod has an address and answers there with this version. */

@@ -7,6 +7,7 @@ import { gameWorkload } from '../../../tools/devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../../tools/devstack/real-nodes/node-config.ts';
 import { USER_IDS } from '../../../tools/devstack/strict/injector.ts';
 import type { NamespaceRules } from '../../../tools/devstack/strict/rules.ts';
+import { deleteGames } from '../../support/delete-games.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ChartFixture } from '../chart.ts';
 
@@ -36,7 +37,7 @@ const sdkFleet = (container: object = {}, podAnnotations = {}, spec = {}, initCo
 async function useNamespace(cluster: ChartFixture, namespace: string, rules: NamespaceRules) {
   await cluster.stack.strict().configure(namespace, rules);
   const kubectl = (...args: string[]) => cluster.kubectl(`--namespace=${namespace}`, ...args);
-  onTestFinished(async () => void (await kubectl('delete', 'gamedeployments', '--all')));
+  onTestFinished(() => deleteGames(kubectl));
   const listPods = async (): Promise<Pod[]> => (await cluster.get('pods', '-n', namespace)).items;
   const waitForPod = async (what: string, until: (pod: Pod) => boolean) =>
     (await eventually(what, listPods, { until: (pods) => pods.some(until) })).find(until)!;

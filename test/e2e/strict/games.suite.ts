@@ -12,6 +12,7 @@ import { gameImage } from '../../../tools/devstack/arena/image.ts';
 import { gameWorkload } from '../../../tools/devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../../tools/devstack/real-nodes/node-config.ts';
 import type { NamespaceRules } from '../../../tools/devstack/strict/rules.ts';
+import { deleteGames } from '../../support/delete-games.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ChartFixture } from '../chart.ts';
 import { PLAYER_PORT } from '../fleet.ts';
@@ -63,7 +64,7 @@ async function useNamespace(cluster: ChartFixture, namespace: string, rules: Nam
   await cluster.stack.strict().configure(namespace, rules);
   const flag = `--namespace=${namespace}`;
   const kubectl = (...args: string[]) => cluster.kubectl(flag, ...args);
-  onTestFinished(async () => void (await kubectl('delete', 'gamedeployments', '--all')));
+  onTestFinished(() => deleteGames(kubectl));
   const listPods = async (): Promise<Pod[]> => (await cluster.get('pods', flag)).items.filter(isActive);
   const readCondition = async (wanted: string) =>
     (await cluster.get(WORKLOAD, flag)).status?.conditions?.find(({ type }: { type: string }) => type === wanted);

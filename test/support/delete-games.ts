@@ -1,0 +1,11 @@
+import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
+import type { Commands } from './commands.ts';
+
+/** Deletes all game workloads of a namespace, without waiting for the matches, hooks and players that a test has left. */
+export async function deleteGames(kubectl: Commands['kubectl'], ...flags: string[]): Promise<void> {
+  const args = ['delete', 'gamedeployments,gamestatefulsets', '--all', ...flags];
+  await kubectl(...args, '--wait=false');
+  // Fails for a pod that is gone by then, and still annotates the others.
+  await kubectl('annotate', 'pods', '--all', '--overwrite', `${ALLOW_REMOVAL_ANNOTATION}=true`).catch(() => {});
+  await kubectl(...args);
+}
