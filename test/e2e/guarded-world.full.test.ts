@@ -28,6 +28,8 @@ const game = {
   env: [{ name: 'VERSION', value: '1' }],
   ports: [{ containerPort: 7000 }, { name: 'query', containerPort: 8080 }],
   volumeMounts: [{ name: 'world', mountPath: '/data' }],
+  // The volume belongs to root.
+  securityContext: { runAsUser: 0 },
 };
 const volumes = [{ name: 'world', persistentVolumeClaim: { claimName: 'world' } }];
 const template = { metadata: { labels: selector.matchLabels }, spec: { containers: [game], volumes } };
