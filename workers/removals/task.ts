@@ -8,7 +8,8 @@ import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { isDeletedWithPods, isRestartRequested } from '../../core/admission/requests.ts';
 import { isGuarded } from '../../core/guards/select.ts';
 import { findTaintEvictionMs, listEvictingTaints } from '../../core/pods/node-taints.ts';
-import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { isActive } from '../../core/pods/predicates.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
@@ -48,9 +49,10 @@ export function finishRemovals(ports: RemovalPorts): () => void {
         }),
       ]),
       ...[stores.gameDeployments, stores.gameStatefulSets].map((store) =>
-        store.onChange(
-          ({ object }) => isTerminating(object) && keysOf(listControlled(stores.pods, object)).forEach(add),
-        ),
+        store.onChange((change) => {
+          if (hasChanged<GameWorkload>(change, isDeletedWithPods))
+            keysOf(listControlled(stores.pods, change.object)).forEach(add);
+        }),
       ),
       stores.nodes.onChange((change) => {
         if (change.kind === 'modified' && hasChanged(change, (node) => listEvictingTaints(node).length))

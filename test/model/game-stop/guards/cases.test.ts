@@ -25,6 +25,7 @@ const PLAIN: GuardDraw = {
   probe: 'none',
   injected: 'none',
   maxDrainSeconds: undefined,
+  removal: 'drain',
   faults: [],
 };
 
