@@ -108,3 +108,24 @@ describe('while a deleted server stops', () => {
     expect(planWith(stopping, { pods: others, startFailures, nowMs: NOW + afterMs }).blockers).toMatchObject(blockers);
   });
 });
+
+describe('the scale-in that ends a surge', () => {
+  const pods = [...['c', 'd', 'e'].map((id) => aWorld('r2', `lobby-${id}`).build()), aWorld('r1', 'lobby-b').build()];
+  const saves = { revision: 'r2', stopping: [], kill: { pod: 'lobby-a', atMs: NOW } };
+  const halted = { startFailures: { streaks: [], nodes: [], ports: [], saves } };
+  const movesOf = (replicas: number, changes: Changes) => {
+    const updateStrategy = { type: 'InplaceUpdate', maxUnavailable: 0, maxSurge: 2 } as const;
+    return plan({ spec: { replicas, updateStrategy }, pods, ...changes }).moves;
+  };
+
+  it('waits after a kill', () => {
+    expect(movesOf(2, {})).toMatchObject([
+      { act: 'delete', pod: 'lobby-b', reason: expect.stringContaining('more pods') },
+    ]);
+    expect(movesOf(2, halted)).toEqual([]);
+  });
+
+  it('is told from a scale-in to zero', () => {
+    expect(movesOf(0, halted).map(({ pod }) => pod)).toContain('lobby-b');
+  });
+});

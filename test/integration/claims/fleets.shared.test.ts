@@ -253,6 +253,20 @@ if (IS_FULL)
       },
     );
 
+    it('replaces the pods of a workload that gets spec.fleet, and offers only the new ones', async () => {
+      const ns = await fixture.namespace('fleet-added');
+      await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+      const before = await ns.untilPods({ 'game:1': 2 });
+      await ns.untilReady('lobby');
+      // Timestamps are whole seconds.
+      const createdMs = Math.max(...before.map(({ metadata }) => Date.parse(metadata.creationTimestamp!)));
+      await expect.poll(() => Date.now()).toBeGreaterThan(createdMs + 1_000);
+      await ns.patch('lobby', { spec: { fleet: { maxPods: 4 } } });
+      await ns.until('two pods are free', 'lobby', ({ status }) => status?.fleet?.free === 2);
+      const after = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+      expect(uidsOf(before).filter((uid) => after.includes(uid))).toEqual([]);
+    });
+
     it('a scale-in keeps the only pod that has a cost', async () => {
       const ns = await fixture.namespace('cost');
       await ns.apply(gameDeployment('lobby', { replicas: 2 }));

@@ -243,7 +243,7 @@ export function checkForceDelete({ before, inForce, receivedMs, isNodeUnreachabl
   return sinceMs < FORCE_MARGIN_MS ? `force-deleted only ${sinceMs} ms after deletionTimestamp` : undefined;
 }
 
-/** The `hookrun-type` that must have passed. preInplace falls back to preDelete. Hot patches need no hook. */
+/** The `hookrun-type` that must have passed. preInplace falls back to preDelete. A hot patch may use the loader, which needs none. */
 function getRequiredHook({ spec }: GameWorkload, disruption: Disruption): string | undefined {
   if (disruption !== 'delete') {
     if (spec.updateStrategy?.type === 'HotPatchUpdate') return undefined;
