@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { isReady, revisionOf } from '../../../core/pods/predicates.ts';
+import { hasStarted, revisionOf } from '../../../core/pods/predicates.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
@@ -75,7 +75,7 @@ export function testBadVersions(games: Games): void {
     const strategy = { spec: { updateStrategy: { type: 'RollingUpdate', canary } } };
     const [old] = await deploy(developer, DEPLOYMENT, echoServer(), strategy);
     await developer.apply(buildWorkload(DEPLOYMENT, [echoServer('online', { path: '/cgi-bin/players' }), strategy]));
-    const isCanary = (pod: Pod) => revisionOf(pod) !== revisionOf(old) && isReady(pod);
+    const isCanary = (pod: Pod) => revisionOf(pod) !== revisionOf(old) && hasStarted(pod);
     const pod = await eventually('the canary runs', async () => (await listPods(developer)).find(isCanary));
     await developer.holdfast('abort', DEPLOYMENT);
     const command = await readCommand(developer);
