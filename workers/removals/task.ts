@@ -7,6 +7,7 @@ import { getCachedController } from '../../activities/workload/kinds.ts';
 import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { isDeletedWithPods, isRestartRequested } from '../../core/admission/requests.ts';
 import { isGuarded } from '../../core/guards/select.ts';
+import { findLongerGrace } from '../../core/pods/grace-period.ts';
 import { findTaintEvictionMs, listEvictingTaints } from '../../core/pods/node-taints.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -88,12 +89,14 @@ export async function finishRemoval(ports: RemovalPorts, key: Key, signal: Abort
   const record = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
     recordEvent(ports.recorder, { ...pod, apiVersion: 'v1', kind: 'Pod' }, 'Stop', { type, reason, message });
   if (!response.allowed) return void record('Normal', 'RemovalWaiting', response.message);
-  // The pod may have been claimed or orphaned since the review. That change brings the next one.
-  const preconditions = { uid, resourceVersion: pod.metadata.resourceVersion };
-  const failure = await ports.client.delete(pods, key, { ...preconditions, signal }).then(
+  const workload = getCachedController(ports.stores, pod);
+  const gracePeriodSeconds = workload && findLongerGrace(workload, pod);
+  const options = { uid, resourceVersion: pod.metadata.resourceVersion, gracePeriodSeconds, signal };
+  const failure = await ports.client.delete(pods, key, options).then(
     () => undefined,
     (error: unknown) => error,
   );
+  // The pod may have been claimed or orphaned since the review. That change brings the next one.
   if (isApiError(failure, 'conflict', 'notFound')) return undefined;
   // After any other failure, the deletion may have been applied.
   if (response.warning !== undefined) record('Warning', 'RemovedWithWarning', response.warning);
