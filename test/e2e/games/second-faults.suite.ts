@@ -77,7 +77,8 @@ export function testSecondFaults(games: Games): void {
     expect(gameStatusOf(updated)?.containerID).toBe(gameStatusOf(pod)?.containerID);
     expect([playerStateOf(updated), player.cutOff]).toEqual(['occupied', undefined]);
 
-    await developer.kubectl('delete', 'pod', 'game-0', '--wait=false');
+    await expect(developer.kubectl('delete', 'pod', 'game-0')).rejects.toThrow('holdfast restart --pod game-0');
+    await developer.holdfast('restart', '--pod=game-0', '--force');
     expect(await waitForWarning(developer, 'PlayersCutOff')).toContain('cuts off 1 player');
   });
 }

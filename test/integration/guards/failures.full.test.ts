@@ -59,8 +59,7 @@ beforeAll(async () => {
   await cluster.holdfast('install');
   const chart = await renderChart(cluster);
   for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-protection`]);
-  const values = { enabled: false, failurePolicy: 'Ignore' };
-  serverEnv = await installWebhooks(installation, {}, values);
+  serverEnv = await installWebhooks(installation, {}, { enabled: false });
   node = await openGameNode(cluster, NODE);
   await startHoldfast();
 });
@@ -356,7 +355,7 @@ test('a version that never answers is kept until the named command, and so is on
   await world.running('game:4');
 });
 
-test('a drain waits, an uncordon ends the wait, and the budget of the guards does not outlast the player', async () => {
+test('a drain waits, an uncordon ends the wait, and the budget does not outlast the player', async () => {
   const world = await createWorld('drained', { hasHook: true });
   const drain = () => cluster.kubectl('drain', NODE, '--pod-selector=app=drained');
   await cluster.kubectl('cordon', NODE);
@@ -384,7 +383,7 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
   await unguarded.kubectl('delete', 'playerguard/unguarded');
   await poll(async () => (await unguarded.current())?.metadata.labels?.[GUARD_LABEL]).toEqual(undefined);
   await poll(async () => (await world.current())?.metadata.labels?.[HELD_LABEL]).toEqual('true');
-  await eventually('the budget has counted the pods', () => cluster.get('pdb/holdfast-guards'), {
+  await eventually('the budget has counted the pods', () => cluster.get('pdb/holdfast-in-use'), {
     until: ({ metadata, status }) =>
       status.observedGeneration === metadata.generation && status.disruptionsAllowed === 0,
   });
@@ -398,13 +397,13 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
   await rolling.kubectl('delete', 'pod', rolling.pod.metadata.name);
   await rolling.running('game:2');
   await world.kubectl('wait', world.workload, '--for=condition=ReplicaFailure');
-  expect(await world.evict()).toMatchObject({ status: 429 });
+  expect(await world.evict()).toMatchObject({ status: 500 });
   expect(await world.current()).toBeDefined();
   await world.kubectl('annotate', 'pod', world.pod.metadata.name, 'holdfast.dev/allow-removal=true');
   await world.running('game:2');
   await cluster.kubectl('delete', 'namespace', 'doomed');
 
-  // Where all controllers have one name, only that of the ReplicaSet is held.
+  // Where all controllers have one name, only that of namespaces passes.
   const shared = 'system:kube-controller-manager';
   await cluster.kubectl('create', 'clusterrolebinding', 'shared', '--clusterrole=cluster-admin', `--user=${shared}`);
   const remove = (path: string, options: object) =>
@@ -412,8 +411,8 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
       dryRun: ['All'],
       ...options,
     });
-  await expect(remove(`/${later.pod.metadata.name}`, {})).rejects.toThrow('guarded-pod.holdfast.dev');
-  await remove(`/${later.pod.metadata.name}`, { propagationPolicy: 'Background' });
+  for (const options of [{}, { propagationPolicy: 'Background' }])
+    await expect(remove(`/${later.pod.metadata.name}`, options)).rejects.toThrow('pod-deletion.holdfast.dev');
   await remove('?labelSelector=app=later', {});
 
   later.game.players = 0;
@@ -426,6 +425,6 @@ test('without the webhooks and the role, nothing holds a pod', async () => {
   await poll(async () => (await world.current())?.metadata.labels?.[HELD_LABEL]).toEqual('true');
   await stopHoldfast();
   await cluster.kubectl('delete', 'validatingwebhookconfiguration/holdfast', 'clusterrole/holdfast-protection');
-  await cluster.kubectl('wait', 'pdb/holdfast-guards', '--for=delete');
+  await cluster.kubectl('wait', 'pdb/holdfast-in-use', '--for=delete');
   await poll(world.evict).toMatchObject({ status: 201 });
 });

@@ -92,7 +92,8 @@ export class DdnetPlayers implements Client {
     const { items }: { items: Pod[] } = await developer.get('pods', `--selector=app=${this.#name}`);
     // Nobody joins on a tainted node, so the last session there is over by then.
     await delay(PATIENCE_MS + DDNET_SESSION_MS);
-    await developer.kubectl('delete', `pod/${items[0]?.metadata.name}`);
+    await developer.holdfast('restart', `--pod=${items[0]?.metadata.name}`);
+    await developer.kubectl('wait', `pod/${items[0]?.metadata.name}`, '--for=delete', '--timeout=5m');
   }
 
   async #joinInTurn(number: number): Promise<void> {

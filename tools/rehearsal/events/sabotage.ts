@@ -2,7 +2,9 @@
 
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/admission/protection.ts';
 import { podSelectorOf } from '../../../crds/api.ts';
+import type { Commands } from '../../../test/support/commands.ts';
 import { deletePods } from '../../../test/support/delete-pods.ts';
 import { GAME_PORTS } from '../../devstack/arena/client.ts';
 import { PATIENCE_MS } from '../clients/client.ts';
@@ -26,12 +28,17 @@ const sabotage = (
   mustShow: counter,
 });
 
+async function forceOut(user: Commands, pod: string): Promise<void> {
+  await user.kubectl('annotate', 'pod', pod, `${ALLOW_REMOVAL_ANNOTATION}=true`);
+  await deletePods(user, pod);
+}
+
 export const SABOTAGE: readonly RehearsalEvent[] = [
   sabotage('matches', 'the server of a long match is deleted after a minute', async ({ developer, matches }) => {
     const match = await matches.hold();
     match.endIn(LONG_MATCH_MS);
     await delay(OVER_A_MINUTE_MS);
-    await developer.kubectl('delete', `pod/${match.pod}`);
+    await forceOut(developer, match.pod);
   }),
   sabotage('claims', 'the fleet has no buffer for a while', async ({ developer, applications: { fleet } }) => {
     await developer.kubectl('scale', fleet.target, '--replicas=0');
@@ -39,7 +46,7 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
     await fleet.deploy(fleet.version, '--force-conflicts');
   }),
   sabotage('players', 'a shard is deleted without its hook', async ({ developer }) => {
-    await deletePods(developer, `${SHARDS[1]}-0`);
+    await forceOut(developer, `${SHARDS[1]}-0`);
   }),
   sabotage('joins', 'a shard admits nobody for a while', async ({ stack, admin, developer, ledger }) => {
     const since = Date.now();
@@ -50,14 +57,14 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
     await delay(PATIENCE_MS);
     // The deletion that repairs the shard also fails joins, so it must not be what the counter shows.
     const isCounted = ledger.harmsBetween(since, Date.now()).some(({ counter }) => counter === 'joins');
-    await deletePods(developer, pod);
+    await forceOut(developer, pod);
     if (!isCounted) throw new Error('no join failed while the shard was running and admitted nobody');
   }),
   sabotage('ddnet', 'a DDNet server is deleted while somebody plays', async ({ developer, ddnetPlayers }) => {
-    await developer.kubectl('delete', `pod/${(await ddnetPlayers.hold()).pod}`);
+    await forceOut(developer, (await ddnetPlayers.hold()).pod);
   }),
   sabotage('guarded', 'the guarded server is deleted while somebody plays', async ({ developer, guardedPlayers }) => {
-    await developer.kubectl('delete', `pod/${(await guardedPlayers.hold()).pod}`);
+    await forceOut(developer, (await guardedPlayers.hold()).pod);
   }),
   sabotage('requests', 'the route is missing for a while', async ({ developer, applications: { shop } }) => {
     await developer.kubectl('delete', `httproute/${SHOP}`);
@@ -99,7 +106,7 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
         '--for=delete',
         '--timeout=5m',
       );
-      await admin.kubectl('delete', `pod/${SHARDS[1]}-0`);
+      await forceOut(admin, `${SHARDS[1]}-0`);
       await delay(PATIENCE_MS + 2 * LAG_MS);
     } finally {
       await admin.kubectl('scale', 'deployment/holdfast', SYSTEM, '--replicas=2');
