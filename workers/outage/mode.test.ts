@@ -23,6 +23,12 @@ const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000);
 const workload = () => fixture.cluster.all<GameDeployment>('gamedeployments')[0]!;
 const edit = (changes: Partial<GameDeployment>) =>
   fixture.cluster.put('gamedeployments', { ...workload(), ...changes });
+/** As if it had always been a fleet, so that its pods are not spent. */
+const setFleet = (maxPods: number) =>
+  edit({
+    spec: { ...workload().spec, fleet: { maxPods } },
+    status: { fleet: { free: 0, claimed: 0 }, ...workload().status },
+  });
 const revisions = () => fixture.cluster.all<Pod>('pods').map(revisionOf);
 const creates = () => fixture.cluster.requests.filter((request) => request.startsWith('create pods'));
 
@@ -149,7 +155,7 @@ test.each([
 test.each(['the same', 'a new'])(
   '%s leader goes on refilling a fleet for a minute after Temporal is back',
   async (leader) => {
-    edit({ spec: { ...workload().spec, fleet: { maxPods: 20 } } });
+    setFleet(20);
     await pass(40);
     downSinceMs = undefined;
     if (leader === 'a new') {
@@ -167,7 +173,6 @@ test.each(['the same', 'a new'])(
 );
 
 describe('a fleet that lacks a pod while Temporal is healthy', () => {
-  const setFleet = (maxPods: number) => edit({ spec: { ...workload().spec, fleet: { maxPods } } });
   const setStatus = (status: GameDeployment['status']) => edit({ status: { ...workload().status, ...status } });
   beforeEach(() => {
     downSinceMs = undefined;

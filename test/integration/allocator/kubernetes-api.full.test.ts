@@ -144,7 +144,10 @@ test('after an upgrade whose old replicas lack the port, the first new replica i
 });
 
 test('turning the value off, and uninstalling, delete the APIService without a controller', async () => {
-  for (const end of [() => upgrade(false), () => cluster.helm(['uninstall', '--no-hooks', 'holdfast', `--namespace=${SYSTEM}`])]) {
+  for (const end of [
+    () => upgrade(false),
+    () => cluster.helm(['uninstall', '--no-hooks', 'holdfast', `--namespace=${SYSTEM}`]),
+  ]) {
     await api[Symbol.asyncDispose]();
     await api.report(0);
     await untilAvailable(stack, 'False');
