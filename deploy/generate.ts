@@ -15,6 +15,7 @@ import { claimObjects } from './manifests/claim-policy.ts';
 import { commandPolicyObjects } from './manifests/command-policy.ts';
 import { CONFINED } from './manifests/confined.ts';
 import { deleteProtectionObjects } from './manifests/delete-protection.ts';
+import { deletedPolicyObjects } from './manifests/deleted-policy.ts';
 import {
   keepStepsPolicyObjects,
   replicaSetPolicyObjects,
@@ -140,8 +141,8 @@ const FILES: Record<string, string> = {
   ]),
   'chart/generated/notifier-policy.yaml': yamlFile('deploy/manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/players-policy.yaml': yamlFile('deploy/manifests/players-policy.ts', playersPolicyObjects()),
-  'chart/generated/world-policy.yaml': yamlFile('deploy/manifests/world-policy.ts', [
-    { objects: worldPolicyObjects() },
+  'chart/generated/protection-policies.yaml': yamlFile('deploy/manifests/world-policy.ts and deleted-policy.ts', [
+    { objects: [...worldPolicyObjects(), ...deletedPolicyObjects()] },
   ]),
   'chart/generated/host-port-policy.yaml': yamlFile('deploy/manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/baseline-policy.yaml': yamlFile('deploy/manifests/baseline-policy.ts', chartBaselinePolicies),

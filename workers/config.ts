@@ -10,7 +10,13 @@ import type { SdkProgram } from '../core/pods/agones-sdk.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import { DEFAULT_LIST_NAME } from '../crds/api.ts';
 import { isDnsLabel } from '../crds/primitives.ts';
-import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig, readMaxDrainMs } from './admission/config.ts';
+import {
+  ADMISSION_SETTINGS,
+  type AdmissionConfig,
+  readAdmissionConfig,
+  readMaxDrainMs,
+  readResultValidMs,
+} from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
 import { GUARD_SETTINGS, HOOK_SETTINGS, type HookConfig, readHookConfig } from './hooks/config.ts';
@@ -39,6 +45,7 @@ export interface ControllerConfig {
   outageAfterMs: number;
   /** How long Holdfast may delay a drain. Absent for no limit. */
   maxDrainMs?: number;
+  resultValidMs: number;
   logLevel: LogLevel;
   /** Client-side rate limit for writes to the API server. */
   writes: { qps: number; burst: number };
@@ -263,6 +270,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
     outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,
     maxDrainMs: readMaxDrainMs(read),
+    resultValidMs: readResultValidMs(read),
     logLevel: read<LogLevel>(LOG_LEVEL),
     writes: { qps: read<number>(WRITE_QPS), burst: read<number>(WRITE_BURST) },
     slots: { observe: read<number>(OBSERVE_SLOTS), move: read<number>(MOVE_SLOTS), hooks: read<number>(HOOK_SLOTS) },

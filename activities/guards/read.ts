@@ -1,6 +1,7 @@
 /** Reads a pod's guard and owners from the API server, for processes that have no caches of them. */
+import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { NativeOwner } from '../../core/guards/owner.ts';
-import { listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
+import { findGuard, nativeOwnerOf } from '../../core/guards/select.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -27,7 +28,7 @@ export async function readGuard(
   if (nativeOwnerOf(pod) === undefined) return undefined;
   try {
     const { items } = await client.list(playerGuards, { namespace: pod.metadata.namespace, signal });
-    return listGuards(items, pod)[0];
+    return findGuard(items, pod);
   } catch (error) {
     // The CRD has been deleted.
     if (isApiError(error, 'notFound')) return undefined;
@@ -50,6 +51,13 @@ export const readDeployment = (
   owner: NativeOwner,
   signal: AbortSignal,
 ): Promise<Deployment | undefined> => readController(client, deployments, owner, signal);
+
+/** The garbage collector may take a while to pass a Deployment's deletion on to its ReplicaSets. */
+export async function hasDeletedOwner(client: Reader, pod: Pod, signal: AbortSignal): Promise<boolean> {
+  const owner = await readNativeOwner(client, pod, signal);
+  if (owner === undefined || isDeletedWithPods(owner)) return true;
+  return controllerOf(owner)?.kind === 'Deployment' && isDeletedWithPods(await readDeployment(client, owner, signal));
+}
 
 async function readController<T extends KubernetesObject>(
   client: Reader,

@@ -14,7 +14,7 @@ import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
 import { hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
-import { requestCommand } from '../pods/stop-commands.ts';
+import { forceCommand, requestCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -154,25 +154,27 @@ function describeFailure(input: RemovalInput, run: HookRun): string {
 export const overrideCommand = ({ metadata: { name, namespace } }: Pick<Pod, 'metadata'>): string =>
   `kubectl annotate pod ${name} -n ${namespace} ${ALLOW_REMOVAL_ANNOTATION}=true`;
 
+/** An annotation is enough for a request that is repeated, and a drain's administrator may lack the CLI. */
+export const describeForce = (pod: Pod, requester: Requester | undefined): string =>
+  requester === undefined ? forceCommand(pod.metadata.namespace, [pod.metadata.name]) : overrideCommand(pod);
+
 export const describeRequest = ({ metadata: { name, namespace } }: Pod): string =>
   `To stop it as soon as it may: \`${requestCommand(namespace, name)}\`.`;
 
-/** `occupied` stands for a count that the requester is not to learn. */
-export function describeRefusal(pod: Pod, reason: string, count: Count | 'occupied' = 0): string {
+/** A request that anybody could have sent learns no count. */
+export function describeRefusal(pod: Pod, requester: Requester | undefined, reason: string, count: Count = 0): string {
   const { name } = pod.metadata;
-  if (count === 0)
-    return `Pod ${name} must pass its pre-delete hook first. ${reason} To skip the hook: ${overrideCommand(pod)}`;
-  const finding =
-    count === 'silent'
-      ? 'does not answer the admission server, and may have players'
-      : `has ${count === 'occupied' ? 'players' : describePlayers(count)}`;
-  return `Pod ${name} ${finding}. ${reason} To cut them off: ${overrideCommand(pod)}`;
+  const force = describeForce(pod, requester);
+  if (count === 0) return `Pod ${name} must pass its pre-delete hook first. ${reason} To skip the hook: ${force}`;
+  const players = requester === undefined ? 'players' : describePlayers(count);
+  const finding = count === 'silent' ? 'does not answer the admission server, and may have players' : `has ${players}`;
+  return `Pod ${name} ${finding}. ${reason} To cut them off: ${force}`;
 }
 
 export const describeClaimRefusal = (pod: Pod, requester: Requester | undefined): string =>
   `Pod ${pod.metadata.name} is claimed, and stays until its match has ended. ` +
   (isOpen(pod) ? 'It takes new matches unless you cordon its node. ' : '') +
-  `${requester === undefined ? `${describeRequest(pod)} ` : ''}To end the match: ${overrideCommand(pod)}`;
+  `${requester === undefined ? `${describeRequest(pod)} ` : ''}To end the match: ${describeForce(pod, requester)}`;
 
 const refuse = (reason: string): RemovalDecision => ({ action: 'refuse', reason });
 

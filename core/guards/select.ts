@@ -33,6 +33,11 @@ export function listGuards(guards: readonly PlayerGuard[], pod: Pod): PlayerGuar
     .sort((a, b) => yields(a) - yields(b) || ageOrder(a, b));
 }
 
+/** A pod stays with the guard of its label until the leader lets it go, because a rename changes the selector before it deletes the old workload. */
+export const findGuard = (guards: readonly PlayerGuard[], pod: Pod): PlayerGuard | undefined =>
+  listGuards(guards, pod)[0] ??
+  (isGuarded(pod) ? guards.find(({ metadata }) => metadata.name === guardNameOf(pod)) : undefined);
+
 /** To the stop decision, the queries and the hooks, a guard is a game workload that has only these fields. */
 export function asWorkload({ apiVersion, kind, metadata, spec }: PlayerGuard): GuardAsWorkload {
   const { selector, players, preDeleteHook: hook } = spec;

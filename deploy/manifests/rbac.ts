@@ -174,8 +174,11 @@ export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] =
   { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },
 ];
 
-/** To scale the old ReplicaSet of a guarded world to zero, and to wake the new one. */
-export const GUARD_RULES: PolicyRule[] = [rule('apps', ['replicasets'], [...WATCH, 'patch'])];
+/** To scale the old ReplicaSet of a guarded world to zero, and to wake the new one or a StatefulSet. */
+export const GUARD_RULES: PolicyRule[] = [
+  rule('apps', ['replicasets'], [...WATCH, 'patch']),
+  rule('apps', ['statefulsets'], ['patch']),
+];
 
 const onFinalizedKinds = (verbs: string[]): PolicyRule[] =>
   FINALIZED_TYPES.map(({ group, plural }) => rule(group, [plural], verbs));

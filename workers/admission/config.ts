@@ -8,7 +8,6 @@ export type PluginName = (typeof PLUGIN_NAMES)[number];
 
 /** `kubectl drain` retries every 5 s, and must not miss a result. */
 export const MIN_RESULT_SECONDS = 10;
-export const DEFAULT_RESULT_SECONDS = 60;
 
 export interface AdmissionConfig {
   plugins: PluginName[];
@@ -37,7 +36,7 @@ const CERT_DIR = setting(
 const RESULT_SECONDS = setting(
   '--admission-result-seconds',
   'n',
-  String(DEFAULT_RESULT_SECONDS),
+  '60',
   integerBetween(MIN_RESULT_SECONDS, REMOVAL_RUN_TTL_SECONDS),
   "how long a pre-delete hook's result decides evictions and deletions; a later request runs the hook again",
 );
@@ -57,6 +56,8 @@ const MAX_DRAIN = setting(
   'how long players, claims, hooks and VMs may delay the drain of a node; 0 means no limit; give the controller and the admission server the same value',
 );
 
+export const readResultValidMs = (read: <T>(definition: Setting) => T): number => read<number>(RESULT_SECONDS) * 1000;
+
 export const readMaxDrainMs = (read: <T>(definition: Setting) => T): number | undefined =>
   read<number>(MAX_DRAIN) * 1000 || undefined;
 
@@ -75,7 +76,7 @@ export function readAdmissionConfig(read: <T>(definition: Setting) => T): Admiss
     plugins: read(PLUGINS),
     listen: read(LISTEN),
     certDir: read(CERT_DIR),
-    resultValidMs: read<number>(RESULT_SECONDS) * 1000,
+    resultValidMs: readResultValidMs(read),
     trustsRequests: read(TRUST_REQUESTS),
     maxDrainMs: readMaxDrainMs(read),
   };

@@ -4,6 +4,7 @@ import type { Ports } from '../../activities/ports.ts';
 import {
   decideRemoval,
   describeClaimRefusal,
+  describeForce,
   describeRefusal,
   describeRequest,
   overrideCommand,
@@ -76,7 +77,7 @@ export async function judgeStop(
 
 const refuseUnrequested = (pod: Pod, finding: string): AdmissionResponse => ({
   allowed: false,
-  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To remove it anyway: ${overrideCommand(pod)}`,
+  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To stop it now: ${describeForce(pod, undefined)}`,
 });
 
 /** Returns undefined if the pod cannot be claimed between the review and its removal. */
@@ -111,7 +112,8 @@ const FAILURES = {
   },
   hook: {
     log: 'failed to check a pre-delete hook',
-    describe: (pod: Pod, problem: string): string => describeRefusal(pod, `The hook could not be checked: ${problem}.`),
+    describe: (pod: Pod, problem: string): string =>
+      describeRefusal(pod, 'User', `The hook could not be checked: ${problem}.`),
   },
 };
 
@@ -181,13 +183,9 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   else if (isOutdated) await replaceRun(ports, runs.removalRun, undefined, signal);
-  if (requester === undefined) {
-    const isOccupied = typeof count === 'number' && count > 0;
-    return { allowed: false, message: describeRefusal(pod, decision.reason, isOccupied ? 'occupied' : count) };
-  }
-  const refusal = buildRefusalPatch(pod, workload, serverNowMs) as PatchBody | undefined;
+  const refusal = requester && (buildRefusalPatch(pod, workload, serverNowMs) as PatchBody | undefined);
   if (refusal !== undefined) await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal });
-  return { allowed: false, message: describeRefusal(pod, decision.reason, count) };
+  return { allowed: false, message: describeRefusal(pod, requester, decision.reason, count) };
 }
 
 type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun'>;

@@ -160,7 +160,10 @@ describe('a request that anybody could have sent', () => {
     const remove = () => review({ operation: 'DELETE', subResource: undefined, oldObject: pod });
     return { pod, node, workload, ...writes, evict: review, remove };
   }
-  const namesCommands = { allowed: false, message: expect.stringMatching(/restart --pod a -n .*allow-removal/) };
+  const namesCommands = {
+    allowed: false,
+    message: expect.stringMatching(/restart --pod a -n .*restart --pod a -n \S+ --force$/),
+  };
 
   test.each([
     ['a hook', HOOK, {}, 0],

@@ -1,9 +1,10 @@
 /** Reads what decides how long a deleted object stays. */
-import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
+import { hasDeletedOwner } from '../../activities/guards/read.ts';
 import type { Ports } from '../../activities/ports.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import { type Deletion, LINGER_MS } from '../../core/deletion/finalizer.ts';
 import { asWorkload, isGuarded } from '../../core/guards/select.ts';
+import { hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
@@ -73,12 +74,16 @@ async function readServers(
   const isGuard = isPlayerGuard(workload);
   const describe = (all: readonly Pod[]): Promise<Deletion['servers']> => {
     const active = all.filter(
-      (pod) => isActive(pod) && (isGuard ? isGuarded(pod) : isControlledBy(pod, workload.metadata)),
+      // A world keeps its guard during its last save, or its replacement could load too early.
+      (pod) =>
+        isGuard
+          ? isGuarded(pod) && (isActive(pod) || hasWorldLock(pod))
+          : isActive(pod) && isControlledBy(pod, workload.metadata),
     );
     const byOwner = [...new Map(active.map((pod) => [controllerOf(pod)?.uid, pod])).values()];
     return Promise.all(
       byOwner.map(async (pod) => ({
-        hasDeletedOwner: isGuard ? await hasDeletedOwner(ports, pod, signal) : isDeletedWithPods(workload),
+        hasDeletedOwner: isGuard ? await hasDeletedOwner(ports.client, pod, signal) : isDeletedWithPods(workload),
       })),
     );
   };
@@ -86,11 +91,4 @@ async function readServers(
   if (cached.some((server) => server.hasDeletedOwner)) return cached;
   const labelSelector = isGuard ? `${GUARD_LABEL}=${name}` : formatLabelSelector(workload.spec.selector);
   return await describe((await ports.client.list(types.pods, { namespace, labelSelector, signal })).items);
-}
-
-/** The garbage collector may take a while to pass a Deployment's deletion on to its ReplicaSets. */
-async function hasDeletedOwner({ client }: Reader, pod: Pod, signal: AbortSignal): Promise<boolean> {
-  const owner = await readNativeOwner(client, pod, signal);
-  if (owner === undefined || isDeletedWithPods(owner)) return true;
-  return controllerOf(owner)?.kind === 'Deployment' && isDeletedWithPods(await readDeployment(client, owner, signal));
 }

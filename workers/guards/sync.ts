@@ -1,8 +1,10 @@
 /** One reconcile of a PlayerGuard: its pods' labels, the waits that are over, and its status. */
-import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
+
+import { hasDeletedOwner, readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isRestartRequested } from '../../core/admission/requests.ts';
+import { LINGER_MS } from '../../core/deletion/finalizer.ts';
 import {
   findWaitCause,
   type GuardedPod,
@@ -12,7 +14,7 @@ import {
   planUnguard,
   WAKE_INTERVAL_MS,
 } from '../../core/guards/pods.ts';
-import { guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
+import { findGuard, guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
 import { deploymentNameOf, hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { buildGuardStatus, GUARD_ACTION, type GuardSurroundings, listGuardEvents } from '../../core/guards/status.ts';
 import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
@@ -53,6 +55,8 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   listSelected(guard: PlayerGuard): readonly Pod[] | undefined;
   /** A ReplicaSet has the labels of its pods, so the selector matches it too. */
   listReplicaSets(guard: PlayerGuard): readonly ReplicaSet[];
+  /** Since when this leader has watched the guard's current selector. */
+  selectsSinceMs(guard: PlayerGuard): number;
   checkPaths(guard: PlayerGuard): Pick<GuardState & GuardSurroundings, 'isEnforced' | 'closedPath'>;
 }
 
@@ -70,6 +74,9 @@ export async function syncGuard(ports: GuardPorts, key: Key, signal: AbortSignal
 const listActive = (ports: GuardPorts, guard: PlayerGuard | undefined): Pod[] | undefined =>
   guard && ports.listSelected(guard)?.filter(isActive);
 
+const lingersMs = (ports: GuardPorts, guard: PlayerGuard): number =>
+  ports.selectsSinceMs(guard) + LINGER_MS - ports.nowMs();
+
 async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<void> {
   const { guardStores } = ports;
   const guards = guardStores.guards.in(key.namespace).list();
@@ -78,6 +85,8 @@ async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const selected = listActive(ports, guard);
   const left = labeled.filter((pod) => guardNameOf(pod) === key.name && listGuards(guards, pod).length === 0);
   await settleEach(left, async (pod) => {
+    const mayBeRenamed = guard !== undefined && nativeOwnerOf(pod) !== undefined;
+    if (mayBeRenamed && (lingersMs(ports, guard) > 0 || (await hasDeletedOwner(ports.client, pod, signal)))) return;
     await withdraw(ports, listRemovalRuns(ports.stores, pod).filter(guardNameOf), signal);
     const { uid, resourceVersion } = pod.metadata;
     const node = ports.stores.nodes.get({ name: pod.spec.nodeName ?? '' });
@@ -109,7 +118,14 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const guard = guardStores.guards.get(key);
   const selected = listActive(ports, guard);
   if (guard === undefined || selected === undefined) return undefined;
-  const own = selected.filter((pod) => listGuards(guards, pod)[0] === guard);
+  const labeled = guardStores.pods.in(key.namespace).list();
+  const unselected = labeled.filter(
+    (pod) =>
+      isActive(pod) &&
+      listGuards(guards, pod).length === 0 &&
+      !selected.some(({ metadata }) => metadata.uid === pod.metadata.uid),
+  );
+  const own = [...selected, ...unselected].filter((pod) => findGuard(guards, pod) === guard);
   const { isEnforced } = ports.checkPaths(guard);
   // Those that terminate or have an older guard hold back their replacements too.
   const locked = ports.listSelected(guard)?.filter(hasWorldLock) ?? [];
@@ -127,6 +143,8 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
     ...new Map([...ports.listReplicaSets(guard), ...owners].map((set) => [set.metadata.uid, set])).values(),
   ];
   if (isEnforced || locked.length > 0) await syncWorlds(ports, all, sets, signal);
+  if (own.some((pod) => unselected.includes(pod)))
+    return { afterMs: lingersMs(ports, guard) > 0 ? lingersMs(ports, guard) : WAITING_INTERVAL_MS };
   if (selected.length === 0 && sets.every(({ spec }) => spec.replicas === 0)) return { afterMs: IDLE_INTERVAL_MS };
   const isWaiting = state.servers.some((server) => server.runs.length > 0);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };

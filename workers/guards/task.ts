@@ -1,5 +1,6 @@
 /** The leader watches the pods and ReplicaSets that each PlayerGuard selects, and reconciles the guards. It needs no Temporal. */
 import type { Logger } from '../../activities/ports.ts';
+import { isRestartRequested } from '../../core/admission/requests.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { guardNameOf, nativeOwnerOf } from '../../core/guards/select.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
@@ -14,6 +15,7 @@ import type { ServerRecords } from '../players/server-records.ts';
 import { type Key, type Queue, startLoop } from '../reconcile-loop.ts';
 import { trimToIdentity } from '../trim.ts';
 import { type GuardPorts, syncGuard } from './sync.ts';
+import { wakeSuccessor } from './worlds.ts';
 
 /** Several changes of a guard's pods cause one reconcile. */
 const POD_DELAY_MS = 500;
@@ -22,7 +24,7 @@ const CONCURRENT_GUARDS = 8;
 /** Starts the reconciles once the guards have been listed, and after a standby has become active. */
 const RESYNC_MS = 1_000;
 
-type TaskPorts = Omit<GuardPorts, 'listSelected' | 'listReplicaSets'> & {
+type TaskPorts = Omit<GuardPorts, 'listSelected' | 'listReplicaSets' | 'selectsSinceMs'> & {
   players: Pick<ServerRecords, 'onCount'>;
   log: Pick<Logger, 'warn'>;
   isStandby(): boolean;
@@ -65,6 +67,12 @@ export function runGuards(ports: TaskPorts): () => void {
         if (change.kind === 'modified' && hasChanged(change, (pod) => controllerOf(pod)?.uid))
           for (const key of namedBy(change.object)) queue.addAfter(key, POD_DELAY_MS);
       }),
+      guardStores.pods.onChange(({ kind, object }) => {
+        if (kind === 'deleted' && isRestartRequested(object))
+          wakeSuccessor(ports.client, object).catch((error: unknown) =>
+            log.warn({ problem: formatErrorLine(error) }, 'failed to wake a StatefulSet'),
+          );
+      }),
       ports.players.onCount((pod) => namedBy(pod).forEach(queue.add)),
     ],
     async reconcile(key, signal) {
@@ -76,7 +84,13 @@ export function runGuards(ports: TaskPorts): () => void {
   });
 }
 
-type Selection = { labelSelector: string; store: ObjectStore<Pod>; sets: ObjectStore<ReplicaSet>; watches: Watch[] };
+type Selection = {
+  labelSelector: string;
+  store: ObjectStore<Pod>;
+  sets: ObjectStore<ReplicaSet>;
+  watches: Watch[];
+  sinceMs: number;
+};
 
 /** Watches for each guard, because selectors cannot be joined, and most pods of a cluster are no game servers. */
 class Selections {
@@ -116,15 +130,16 @@ class Selections {
     sets.onChange(() => this.#queue?.addAfter(key, POD_DELAY_MS));
     const options = { namespace, labelSelector, onWatchError };
     const watches = [this.#group.add(pods, store, options), this.#group.add(replicaSets, sets, options)];
-    this.#entries.set(id, { labelSelector, store, sets, watches });
+    this.#entries.set(id, { labelSelector, store, sets, watches, sinceMs: this.#ports.nowMs() });
     return false;
   }
 
-  readonly readers: Pick<GuardPorts, 'listSelected' | 'listReplicaSets'> = {
+  readonly readers: Pick<GuardPorts, 'listSelected' | 'listReplicaSets' | 'selectsSinceMs'> = {
     listSelected: ({ metadata: { namespace, name } }) => {
       const store = this.#entries.get(`${namespace}/${name}`)?.store;
       return store?.isSynced ? store.list().filter(nativeOwnerOf) : undefined;
     },
+    selectsSinceMs: ({ metadata: { namespace, name } }) => this.#entries.get(`${namespace}/${name}`)?.sinceMs ?? 0,
     listReplicaSets: ({ metadata: { namespace, name } }) =>
       this.#entries.get(`${namespace}/${name}`)?.sets.list() ?? [],
   };

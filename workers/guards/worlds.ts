@@ -4,10 +4,13 @@ import type { Ports } from '../../activities/ports.ts';
 import { type GuardedPod, WAKE_INTERVAL_MS } from '../../core/guards/pods.ts';
 import { isEarlyReplacement, needsWorldLock, planReplicaSet } from '../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { SHARED_VOLUME_LABEL } from '../../crds/api.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
+import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
 import type { ReplicaSet } from '../../crds/deployment.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { pods, replicaSets } from '../../kubernetes/resource-types.ts';
+import { pods, replicaSets, statefulSets } from '../../kubernetes/resource-types.ts';
 import { settleEach } from '../settle.ts';
 
 const UNLOCK = { metadata: { labels: { [SHARED_VOLUME_LABEL]: null } } };
@@ -32,4 +35,14 @@ export async function syncWorlds(
     if (body !== undefined)
       await client.patch(replicaSets, set.metadata, mergePatch(set.metadata, { ...body }), { signal });
   });
+}
+
+/** A StatefulSet that was created again has waited for this pod's name. It is not told that the pod of another owner is gone. */
+export async function wakeSuccessor(client: Ports['client'], pod: Pod): Promise<void> {
+  const { kind, name = '', uid } = controllerOf(pod) ?? {};
+  const ref = { namespace: pod.metadata.namespace, name };
+  const set = kind === 'StatefulSet' ? await findObject(client, statefulSets, ref) : undefined;
+  if (set === undefined || set.metadata.uid === uid) return;
+  const labels = { [WAKE_ANNOTATION]: pod.metadata.uid };
+  await client.patch(statefulSets, ref, mergePatch({ uid: set.metadata.uid }, { metadata: { labels } }));
 }

@@ -9,7 +9,6 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
 import { createClocks } from '../admission/clocks.ts';
-import { DEFAULT_RESULT_SECONDS } from '../admission/config.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepFinalizers } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
@@ -49,7 +48,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
   });
   const review = {
     clocks: createClocks(ports.nowMs),
-    resultValidMs: DEFAULT_RESULT_SECONDS * 1000,
+    resultValidMs: config.resultValidMs,
     trustsRequests: false,
   };
   // The Warnings come first, because the poller forgets a pod that is gone.

@@ -3,7 +3,7 @@ import { findController, listControlled, type Stores } from '../../activities/po
 import { getCachedController, listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isQueried } from '../../core/guards/pods.ts';
-import { asWorkload, guardNameOf, isGuarded, listGuards } from '../../core/guards/select.ts';
+import { asWorkload, findGuard, guardNameOf, isGuarded } from '../../core/guards/select.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive } from '../../core/pods/predicates.ts';
@@ -31,7 +31,7 @@ export const listRemovalRuns = ({ hookRuns }: Pick<Stores, 'hookRuns'>, pod: Pod
   listControlled(hookRuns, pod).filter(isRemovalRun);
 
 const findCachedGuard = ({ guardStores }: ServerPorts, pod: Pod): PlayerGuard | undefined =>
-  isGuarded(pod) ? listGuards(guardStores?.guards.in(pod.metadata.namespace).list() ?? [], pod)[0] : undefined;
+  isGuarded(pod) ? findGuard(guardStores?.guards.in(pod.metadata.namespace).list() ?? [], pod) : undefined;
 
 export function findWorkload(ports: ServerPorts, pod: Pod): WorkloadOrGuard | undefined {
   const guard = findCachedGuard(ports, pod);

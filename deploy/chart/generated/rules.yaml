@@ -412,6 +412,12 @@ guards:
       - list
       - watch
       - patch
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+    verbs:
+      - patch
 protection:
   - apiGroups:
       - ""

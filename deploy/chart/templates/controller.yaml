@@ -144,6 +144,8 @@ spec:
             {{- if include "holdfast.protectsPods" . }}
             - name: HOLDFAST_WEBHOOKS
               value: "true"
+            - name: HOLDFAST_ADMISSION_RESULT_SECONDS
+              value: {{ dig "podRemoval" "resultSeconds" 60 (.Values.admission | default dict) | int | quote }}
             - name: HOLDFAST_DISRUPTION_BUDGET
               value: {{ dig "podRemoval" "disruptionBudget" true (.Values.admission | default dict) | quote }}
             {{- end }}

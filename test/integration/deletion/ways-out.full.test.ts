@@ -70,8 +70,25 @@ test('the upgrade and each deletion name the command for a namespace that leaves
   expect([await countFinalizers('leaving'), await countFinalizers('staying')]).toEqual([0, 2]);
 });
 
+test('Helm cannot adopt a workload whose deletion still waits, but a person can edit it', async () => {
+  const staying = commandsFor(installation.stack.env, 'staying');
+  await staying.kubectl('delete', 'gd/lobby', '--wait=false');
+  const { apiVersion, kind } = await staying.get('gd/lobby');
+  const applyAs = (manager: string) =>
+    staying.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '-n=staying', '-f-'], {
+      apiVersion,
+      kind,
+      metadata: { name: 'lobby' },
+    });
+  await expect(applyAs('helm')).rejects.toThrow('still being deleted');
+  expect(await applyAs('person')).toContain('applied');
+});
+
 test("the hook does nothing until the uninstall, and then removes the finalizers beside a controller that hasn't stopped", async () => {
   await cluster.holdfast('remove-finalizers', '--if-uninstalled', '-A').then((text) => expect(text).toContain('stay'));
+  await cluster.kubectl('create', 'namespace', 'gone');
+  await upgrade(['staying', 'gone']);
+  await cluster.kubectl('delete', 'namespace', 'gone');
   const uninstalled = cluster.helm(['uninstall', 'holdfast', SYSTEM]);
   const job = await eventually('the Job exists', async () => (await cluster.get('jobs', SYSTEM)).items[0]);
   await runSetupPod(installation.stack, 'holdfast-system', job.spec.template.spec);

@@ -298,8 +298,32 @@ test.concurrent('a deletion that the owner does not want is refused, and starts 
   const as = '--as=system:serviceaccount:kube-system:replicaset-controller';
   await expect(world.kubectl('delete', 'pod', world.pod.metadata.name, as)).rejects.toThrow('does not show');
   expect(await world.runs()).toEqual([]);
+});
+
+test.concurrent("a rename waits, also if the guard's selector is edited first", async () => {
+  const world = await createWorld('renamed', { hasHook: true });
+  await world.apply({ ...world.guard, spec: { ...world.guard.spec, selector: { matchLabels: { app: 'new-name' } } } });
   await world.kubectl('delete', world.workload);
+  await world.untilWaiting('Deletion');
+  // Longer than a guard keeps an unselected pod of a live owner.
+  await poll(async () => (await world.runs())[0]?.status?.metricResults?.[0]?.failed > 2).toEqual(true);
+  expect(await world.current()).toBeDefined();
+  world.game.players = 0;
   await world.untilStopped();
+});
+
+test.concurrent('a StatefulSet that is created again is woken when its old pod has gone', async () => {
+  const world = await createWorld('again', { kind: 'StatefulSet' });
+  const { apiVersion, kind, spec } = await cluster.get(world.workload);
+  await world.kubectl('delete', world.workload);
+  await world.untilWaiting('Deletion');
+  await world.apply({ apiVersion, kind, metadata: { name: 'again' }, spec });
+  world.game.players = 0;
+  await world.untilStopped();
+  await poll(async () => (await cluster.get(world.workload)).metadata.labels).toMatchObject({
+    'holdfast.dev/wake': world.pod.metadata.uid,
+  });
+  await world.running();
 });
 
 test('with StopPending, a server is asked only while a stop waits', async () => {

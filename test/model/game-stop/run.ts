@@ -218,7 +218,7 @@ export class Run {
       const response = await holdfast.evict(pod, draw.removal === 'deletion' ? 'person' : undefined);
       if (response.allowed || isStored || response.isError || this.world.isAdmissionDown) return;
       if (countRuns() > runs) this.#judge.report('a request that anybody could have sent started a hook', pod);
-      if (!response.message.includes('allow-removal')) this.#judge.report('a refusal names no way to force it', pod);
+      if (!response.message.includes('--force')) this.#judge.report('a refusal names no way to force it', pod);
       if (response.message.includes('holdfast restart --pod') && sdkRandom.chance(isOpen ? 0.2 : 1)) restart();
     }
   }

@@ -9,6 +9,7 @@ export const guardExcuses = new Excuses({
   hookMissing: guards('If the HookTemplate is missing, such a pod goes without its hook.'),
   // Refusals
   labelOutlastsGuard: guards('If you delete a guard during an outage, its pods are held until Holdfast is back.'),
+  selectorLingers: guards('A pod that a new selector leaves out keeps its guard for five seconds'),
   namespaceInOutage: {
     page: 'reference/admission.md',
     sentence: 'An Eviction has no labels, so the webhook can only select namespaces.',

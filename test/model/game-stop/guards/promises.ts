@@ -191,6 +191,7 @@ export class Promises {
       const isExcused =
         guardExcuses.apply({
           labelOutlastsGuard: facts.mayBeLabeled && listMarks(pod).length > 0 && (!isReviewed || isError),
+          selectorLingers: facts.mayBeLabeled && this.#cluster.guards.has(guardNameOf(pod) ?? ''),
           namespaceInOutage: isEviction && response === UNANSWERED,
         }) || excuses.apply({ capUnknown: by === 'drain' && isError && world.faults.has('lostWrites') });
       if (!isExcused) this.#report('an unguarded pod was refused', pod);
@@ -221,7 +222,13 @@ export class Promises {
     const { world, guard, guardName, isPolled, isCordoned } = this.#cluster;
     const { uid, labels } = pod.metadata;
     const facts = this.#factsOf(pod);
-    const isDue = this.#lasts(`label ${uid}`, true, LIMITS.leader);
+    // A guard keeps a pod that it no longer selects for five seconds, and for good if the owner is deleted.
+    const isKept = guard === undefined && this.#cluster.guards.has(labels?.['holdfast.dev/guard'] ?? '');
+    const isDue = this.#lasts(
+      `label ${uid}`,
+      !(isKept && this.#cluster.native.isPruned),
+      LIMITS.leader + (isKept ? 5 : 0),
+    );
     facts.mustBeLabeled = guard !== undefined && (isDue || facts.mustBeLabeled);
     facts.mayBeLabeled = guard !== undefined || (!isDue && (facts.mayBeLabeled ?? true));
     if (isDue && labels?.['holdfast.dev/guard'] !== guardName) this.#report('a pod lacks the label of its guard', pod);

@@ -1,5 +1,5 @@
 {{- if include "holdfast.protectsPods" . }}
-{{- range (.Files.Get "generated/world-policy.yaml" | fromYaml).objects }}
+{{- range (.Files.Get "generated/protection-policies.yaml" | fromYaml).objects }}
 {{- include "holdfast.confinedPolicy" (list $ .) }}
 {{- end }}
 {{- end }}
