@@ -65,8 +65,6 @@ export function getProtection(stop: Stop): Protection {
   };
 }
 
-export { holdsUpDrains };
-
 /** The annotation that Holdfast gives such pods stops a consolidation, but not the deletion of a node for other reasons. */
 export const isExposedToKarpenter = (workload: WorkloadOrGuard): boolean =>
   holdsUpDrains(workload) && isSkippedByKarpenter(workload.spec.template?.spec);

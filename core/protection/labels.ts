@@ -3,11 +3,12 @@ import { HELD_LABEL, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isDraining } from '../admission/drains.ts';
-import { holdsUpDrains, isRemovalAllowed } from '../admission/protection.ts';
+import { isRemovalAllowed } from '../admission/protection.ts';
 import { isClaimed } from '../claims/claim.ts';
 import { isPlayerGuard } from '../kinds.ts';
 import { mayHavePlayers } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
+import { holdsUpDrains } from '../pods/protected.ts';
 import { hasController } from '../util/ownership.ts';
 
 interface Surroundings {

@@ -1,11 +1,11 @@
 /** The leader adds and removes the finalizer of core/deletion/finalizer.ts, and says why a workload's deletion waits. It needs no Temporal. */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { getCachedController, listCachedWorkloadsIn, workloadTypeOf } from '../../activities/workload/kinds.ts';
-import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { hasFinalizer, LINGER_MS, setFinalizer, wantsFinalizer } from '../../core/deletion/finalizer.ts';
 import { buildDeletingStatus } from '../../core/deletion/status.ts';
 import { asWorkload } from '../../core/guards/select.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { holdsUpDrains } from '../../core/pods/protected.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';

@@ -4,9 +4,9 @@
  */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
-import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
+import { holdsUpDrains } from '../../core/pods/protected.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { tryEviction } from '../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../kubernetes/errors.ts';

@@ -1,7 +1,7 @@
 /** The leader keeps the labels of core/protection/labels.ts on the pods of game workloads and guards. */
 import { listControlled, type Ports } from '../../activities/ports.ts';
-import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
+import { holdsUpDrains } from '../../core/pods/protected.ts';
 import { planLabels } from '../../core/protection/labels.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

@@ -1,7 +1,7 @@
 /** The leader keeps the list of namespaces in the eviction webhook, because an Eviction has no labels to select by. */
 import type { Ports } from '../../activities/ports.ts';
-import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { isClaimed } from '../../core/claims/claim.ts';
+import { holdsUpDrains } from '../../core/pods/protected.ts';
 import { findList, formatList, LIST_CONDITION, parseList } from '../../core/protection/namespace-list.ts';
 import { EVICTION_WEBHOOK } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';

@@ -4,12 +4,12 @@
  */
 import { findController, listControlled, type RecorderPorts } from '../../activities/ports.ts';
 import { getCachedController } from '../../activities/workload/kinds.ts';
-import { holdsUpDrains } from '../../core/admission/protection.ts';
 import { isDeletedWithPods, isRestartRequested } from '../../core/admission/requests.ts';
 import { isGuarded } from '../../core/guards/select.ts';
 import { findLongerGrace } from '../../core/pods/grace-period.ts';
 import { findTaintEvictionMs, listEvictingTaints } from '../../core/pods/node-taints.ts';
 import { isActive } from '../../core/pods/predicates.ts';
+import { holdsUpDrains } from '../../core/pods/protected.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

@@ -1,8 +1,10 @@
 /** Checks that a drain waits for matches and pre-delete hooks. */
-import { holdsUpDrains, isExposedToKarpenter, KARPENTER_FIX } from '../../../core/admission/protection.ts';
+
+import { isExposedToKarpenter, KARPENTER_FIX } from '../../../core/admission/protection.ts';
 import { asWorkload } from '../../../core/guards/select.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
 import { isSkippedByKarpenter } from '../../../core/pods/autoscaler-annotations.ts';
+import { holdsUpDrains } from '../../../core/pods/protected.ts';
 import { findList, parseList } from '../../../core/protection/namespace-list.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import type { WorkloadOrGuard } from '../../../crds/game-workload.ts';

@@ -3,7 +3,6 @@
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
-import { holdsUpDrains } from '../../../core/admission/protection.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
@@ -11,6 +10,7 @@ import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { holdsUpDrains } from '../../../core/pods/protected.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
