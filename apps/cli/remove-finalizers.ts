@@ -17,16 +17,16 @@ export function addRemoveFinalizersCommand(program: Command): void {
   const command = program
     .command('remove-finalizers')
     .description(
-      "Removes Holdfast's finalizer from game workloads, PlayerGuards and HookTemplates, for when no controller does. Those that are deleted then go without waiting for players.",
+      "Removes Holdfast's finalizer from game workloads, PlayerGuards and HookTemplates, for when no controller does. Those that are deleted then go without waiting for players. --namespace takes several, separated by commas.",
     )
     .option('-A, --all-namespaces', 'in all namespaces')
     .addOption(new Option('--if-uninstalled', "do nothing while the chart's webhooks exist").hideHelp());
   addNamespaceOption(addClusterOptions(command)).action((flags: Flags) =>
-    withCluster(flags, async (client, namespace) => {
+    withCluster(flags, async (client, namespaces) => {
       const configurations = builtIn('admissionregistration.k8s.io', 'ValidatingWebhookConfiguration');
       const webhooks = flags.ifUninstalled && (await findObject(client, configurations, { name: 'holdfast' }));
       if (webhooks && !isTerminating(webhooks)) process.stdout.write('Holdfast is installed: its finalizers stay.\n');
-      else await removeIn(client, flags.allNamespaces ? undefined : namespace);
+      else for (const each of flags.allNamespaces ? [undefined] : namespaces.split(',')) await removeIn(client, each);
     }),
   );
 }

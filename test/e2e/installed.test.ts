@@ -240,7 +240,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
     });
 
-  test('when calls to the webhook fail, the workload says so, and a budget keeps a claimed server', async () => {
+  test('when calls to the webhook fail, the workload says so, and no server is evicted', async () => {
     await cluster.apply(arenaFleet('last'));
     const { pod, player } = await claimAndJoin(cluster, 'last');
     // Calls to this port fail at once. Those to a Service without endpoints may wait for their timeout.
@@ -250,8 +250,8 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     await cluster.waitFor('gamedeployment/last', 'PathClosed');
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } };
     expect(await cluster.stack.api('POST', `/api/v1/namespaces/default/pods/${pod}/eviction`, eviction)).toMatchObject({
-      status: 429,
-      body: { details: { causes: [{ reason: 'DisruptionBudget' }] } },
+      status: 500,
+      body: { message: expect.stringContaining('game-pod-eviction.holdfast.dev') },
     });
     expect(await player.send('version')).toBe('1');
   });

@@ -72,7 +72,10 @@ async function measure(heading: keyof typeof STAND_INS, requests: GameRequest[],
   onTestFinished(() => fixture.close());
   Object.assign(fixture.secrets, secrets);
   const { ports, signal } = fixture.context();
-  const client = { ...ports.client, list: (async () => ({ items })) as unknown as typeof ports.client.list };
+  const set = { metadata: { namespace: 'default', uid: 'r' }, spec: { selector: {}, template: { spec: {} } } };
+  const get = (async (type, ref, options) =>
+    type.kind === 'ReplicaSet' ? set : ports.client.get(type, ref, options)) as typeof ports.client.get;
+  const client = { ...ports.client, get, list: (async () => ({ items })) as unknown as typeof ports.client.list };
   const input = { run: measuredRun(hookRun), args: argumentMap(hookRun.spec.args), number: 1, begunAt: undefined };
   const all = { ...ports, client, nowMs: () => NOW, secrets: new SecretReader(client, Date.now) };
   return await makeMeasurement(hookRun.spec.metrics[0]!, input, all, signal);

@@ -74,8 +74,8 @@ test('what holds something back is limited to the list, and what protects is not
       (kind) => `holdfast-keep-roles-${kind}`,
     ),
     'holdfast-one-server-per-world',
-    'holdfast-still-being-deleted',
     'holdfast-replica-sets',
+    'holdfast-still-being-deleted',
   ]);
 });
 

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
@@ -60,8 +60,11 @@ test('an abort keeps a canary that passes its probe and refuses the query, and s
   });
   await cluster.setImage(target, 'game:2');
   await expect.poll(() => node.imagesOf('mesh')).toEqual(['game:2']);
+  const readState = async () => playerStateOf(await node.read(pod!));
+  // Otherwise the label of its first answer could come after the abort has begun.
+  await expect.poll(readState).toBe('empty');
   await node.serverOf(pod!).close();
-  await expect.poll(async () => isUnanswered(playerStateOf(await node.read(pod!)))).toBe(true);
+  await expect.poll(readState).toBe('silent');
   const unseen = `the players of pod ${pod!.metadata.name} cannot be seen. To stop it anyway, run \`holdfast restart --pod ${pod!.metadata.name} -n ${pod!.metadata.namespace} --force\``;
   const { stderr } = await cluster.tryHoldfast('abort', target);
   expect(stderr).toContain(unseen);

@@ -180,6 +180,7 @@ status:
     claimed: 1
     reserved: 1
     halted: true
+    since: "2026-01-01T00:00:00Z"
     revisions:
       - { name: match-abc, free: 2, claimed: 1 }
 ---
