@@ -71,11 +71,10 @@ test('the upgrade and each deletion name the command for a namespace that leaves
 });
 
 test('Helm cannot adopt a workload whose deletion still waits, but a person can edit it', async () => {
-  const staying = commandsFor(installation.stack.env, 'staying');
-  await staying.kubectl('delete', 'gd/lobby', '--wait=false');
-  const { apiVersion, kind } = await staying.get('gd/lobby');
+  await cluster.kubectl('delete', 'gd/lobby', '-n=staying', '--wait=false');
+  const { apiVersion, kind } = await cluster.get('gd/lobby', '-n=staying');
   const applyAs = (manager: string) =>
-    staying.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '-n=staying', '-f-'], {
+    cluster.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '-n=staying', '-f-'], {
       apiVersion,
       kind,
       metadata: { name: 'lobby' },
