@@ -196,7 +196,7 @@ describe.concurrent('pods of a fleet', () => {
     const annotations = { [CLAIMED_AT_ANNOTATION]: new Date(Date.now() - 3_600_000) };
     await game.patchMetadata({ annotations, finalizers: ['example.com/keep'] });
     game.setPlayers(0);
-    await expect.poll(() => game.evict()).toMatchObject(EVICTED);
+    await eventually('the pod is evicted', game.evict, { until: ({ status }) => status === EVICTED.status });
     expect(stateOf(await game.read())).toBe('retired');
     await game.patchMetadata({ finalizers: null });
   });
@@ -209,7 +209,9 @@ describe.concurrent('pods of a fleet', () => {
     await game.kubectl('annotate', 'pod', game.name, OVERRIDE);
     expect(await game.evict()).toMatchObject(EVICTED);
     const warnings = () => game.kubectl('get', 'events', '--field-selector=reason=RemovedWhileClaimed');
-    await expect.poll(warnings).toContain(`${game.name} was removed while it was claimed`);
+    expect(await eventually('the workload has a Warning', warnings, { until: (text) => text !== '' })).toContain(
+      `${game.name} was removed while it was claimed`,
+    );
   });
 });
 

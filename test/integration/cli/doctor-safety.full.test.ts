@@ -91,7 +91,7 @@ describe('a chart whose drains do not wait', () => {
   });
 
   test('one value makes drains wait', async () => {
-    expect(await applyFix('drains')).toMatch(/^ok: .* cordoned/);
+    expect(await applyFix('drains')).toMatch(/^ok: Evictions and deletions wait/);
     expect(await doctor()).toMatchObject(
       matching({ 'temporal-auth': /^ok/, certificate: /^ok/, webhook: /^problem: .* no ready endpoint/ }),
     );

@@ -71,10 +71,10 @@ test('the upgrade and each deletion name the command for a namespace that leaves
 });
 
 test('Helm cannot adopt a workload whose deletion still waits, but a person can edit it', async () => {
-  await cluster.kubectl('delete', 'gd/lobby', '-n=staying', '--wait=false');
-  const { apiVersion, kind } = await cluster.get('gd/lobby', '-n=staying');
+  await cluster.kubectl('delete', 'gd/lobby', '--namespace=staying', '--wait=false');
+  const { apiVersion, kind } = await cluster.get('gd/lobby', '--namespace=staying');
   const applyAs = (manager: string) =>
-    cluster.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '-n=staying', '-f-'], {
+    cluster.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '--namespace=staying', '-f-'], {
       apiVersion,
       kind,
       metadata: { name: 'lobby' },
