@@ -6,6 +6,7 @@ import { describeWith } from '../support/prerequisites.ts';
 import { useGames } from './games/fixture.ts';
 import {
   type Prepare,
+  testDefaultStrategy,
   testDrain,
   testProgressDeadline,
   testSleepingServer,
@@ -23,6 +24,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a guard, with the default values', () => 
   const games = useGames(IMAGES, 1, DEFAULTS);
   describe('an upgrade, a restart and a scale to zero', () => testUpdates(games));
   describe('a drain', () => testDrain(games));
+  describe('an upgrade of a chart with a volume and no strategy', () => testDefaultStrategy(games));
   describe('a wait outlasts the progress deadline', () => testProgressDeadline(games));
   describe('a server with queryWhen: StopPending', () => testSleepingServer(games));
   describe('under Flux', () => testFlux(games));

@@ -64,6 +64,15 @@ export function testUpdates(games: Games, prepare?: Prepare): void {
   });
 }
 
+export function testDefaultStrategy(games: Games): void {
+  test('waits for the player, with no patch of the Deployment', async (context) => {
+    const world = await install(games, context, 'Deployment', { values: { strategy: { type: null } } });
+    expect((await world.user.get('deployment/world')).spec.strategy.type).toBe('RollingUpdate');
+    await playThrough(world, helmUpgrade(world));
+    await expectVersion(world, '2');
+  });
+}
+
 /** It cordons the only node, so no other test may run meanwhile. */
 export function testDrain(games: Games, prepare?: Prepare): void {
   test('waits for the players of both kinds', async (context) => {

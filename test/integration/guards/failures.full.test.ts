@@ -381,12 +381,13 @@ test('a version that never answers is kept until the named command, and so is on
 
 test('a drain waits, an uncordon ends the wait, and the budget does not outlast the player', async () => {
   const world = await createWorld('drained', { hasHook: true });
-  const drain = () => cluster.kubectl('drain', NODE, '--pod-selector=app=drained');
+  const drain = (...flags: string[]) => cluster.kubectl('drain', NODE, '--pod-selector=app=drained', ...flags);
   await cluster.kubectl('cordon', NODE);
   expect(await world.evict()).toMatchObject({ status: 429 });
   await poll(world.runs).toMatchObject([{}]);
   await cluster.kubectl('uncordon', NODE);
   await poll(world.runs).toEqual([]);
+  await expect(drain('--disable-eviction')).rejects.toThrow('has 1 player');
   const draining = drain();
   await world.untilWaiting('Drain');
   world.game.players = 0;
