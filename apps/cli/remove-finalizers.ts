@@ -7,7 +7,8 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
-import { argsOf, builtIn, listAll } from '../client/doctor/resources.ts';
+import { argsOf, listAll } from '../client/doctor/resources.ts';
+import { readConfiguration } from '../client/doctor/webhook.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption } from './options.ts';
 
@@ -23,8 +24,7 @@ export function addRemoveFinalizersCommand(program: Command): void {
     .addOption(new Option('--if-uninstalled', "do nothing while the chart's webhooks exist").hideHelp());
   addNamespaceOption(addClusterOptions(command)).action((flags: Flags) =>
     withCluster(flags, async (client, namespaces) => {
-      const configurations = builtIn('admissionregistration.k8s.io', 'ValidatingWebhookConfiguration');
-      const webhooks = flags.ifUninstalled && (await findObject(client, configurations, { name: 'holdfast' }));
+      const webhooks = flags.ifUninstalled && (await readConfiguration({ client }));
       if (webhooks && !isTerminating(webhooks)) process.stdout.write('Holdfast is installed: its finalizers stay.\n');
       else for (const each of flags.allNamespaces ? [undefined] : namespaces.split(',')) await removeIn(client, each);
     }),

@@ -12,4 +12,4 @@ export const GAME_PROBE = {
 } as const;
 
 /** How long the API server waits for the eviction webhook, which also gets these dry runs. */
-export const PROBE_WEBHOOK = { timeoutMs: 25_000 } as const;
+export const EVICTION_WEBHOOK_TIMEOUT_MS = 25_000;

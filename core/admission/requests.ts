@@ -29,8 +29,8 @@ export function findStoredRequest(
   return findTaintEvictionMs(pod, node) <= nowMs ? 'taint' : undefined;
 }
 
-/** Follows "by" in the cause of a HookRun. */
-export const REQUESTERS: Record<StoredRequest, string> = {
+/** How a HookRun names the request that started it. */
+export const REQUEST_CAUSES: Record<StoredRequest, string> = {
   restart: 'a request to restart the pod',
   deletedOwner: "the deletion of the pod's owner",
   taint: 'a NoExecute taint of its node',

@@ -27,7 +27,7 @@ import { imagePatchOf, inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { ownContainersOf, planMissingRecord } from '../pods/own-containers.ts';
-import { isOccupiedOrSilent, playerStateOf } from '../pods/player-state.ts';
+import { mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
 import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { findBrokenRange } from '../pods/replaced-ports.ts';
 import { awaitsPing } from '../pods/silent-game.ts';
@@ -118,8 +118,7 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node) || awaitsPing(pod)) return false;
   const { minReadySeconds = 0 } = workload.spec;
-  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || isOccupiedOrSilent(playerStateOf(pod)))
-    return false;
+  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || mayHavePlayers(pod)) return false;
   const whySpent = findWhySpent(pod, {
     workload,
     abortedRevision: findAbortedRevision(workload),
@@ -130,7 +129,7 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
 
 /** An idle server that hangs is not claimed, or an abort could not take it back. */
 const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
-  isFleet(workload) && (isClaimed(pod) ? isOccupiedOrSilent(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
+  isFleet(workload) && (isClaimed(pod) ? mayHavePlayers(pod) : playerStateOf(pod) === 'occupied');
 
 /** The planner would leave a claimed pod in the middle of its update, so until that ends its hook protects it. */
 function planClaimForPlayers(input: OfferInput): Changes | undefined {

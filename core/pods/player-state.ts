@@ -24,7 +24,7 @@ export const isOccupiedOrSilent = (state: PlayerState | undefined): boolean =>
 export const wasEmpty = (pod: Pod): boolean =>
   playerStateOf(pod) === 'silent' && pod.metadata.annotations?.[WAS_EMPTY_ANNOTATION] === 'true';
 
-/** Judges by the label alone, for budgets, the order of moves and messages. Only `decideStop` lets a server go. */
+/** Judges by the label alone, for budgets, offers, the order of moves and messages. Only `decideStop` lets a server go. */
 export const mayHavePlayers = (pod: Pod): boolean => isOccupiedOrSilent(playerStateOf(pod));
 
 type Body = { metadata?: { labels?: object } };

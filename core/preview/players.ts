@@ -45,7 +45,7 @@ export function warnAboutPlayers({ spec }: GameWorkload, stored: Pod[]): string[
       `Holdfast has not yet asked ${unasked} of the servers for their players, so it may take them in another order, and wait. One that does not answer becomes unavailable.`,
     ];
   }
-  const exposed = pods.filter((pod) => isOccupiedOrSilent(playerStateOf(pod))).map(({ metadata }) => metadata.name);
+  const exposed = pods.filter(mayHavePlayers).map(({ metadata }) => metadata.name);
   if (exposed.length === 0) return [];
   return [
     `Without spec.players, only a hook of your own waits for the players on ${truncateList(exposed, MAX_NAMED_PODS)}.`,

@@ -15,7 +15,7 @@ import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/res
 import { getMoveMark } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
 import { splitImage } from '../pods/pinned-images.ts';
-import { isOccupiedOrSilent, type PlayerState, playerStateOf, withPlayerLabel } from '../pods/player-state.ts';
+import { mayHavePlayers, type PlayerState, playerStateOf, withPlayerLabel } from '../pods/player-state.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { canonicalQuantity } from '../util/quantity.ts';
@@ -56,8 +56,7 @@ export function withPlayerState(pod: Pod, state: PlayerState | undefined): Pod {
 export const withoutPlayers = (pod: Pod): Pod => withPlayerState(pod, playerStateOf(pod) && 'empty');
 
 /** Silence never means empty. */
-const withAnswer = (pod: Pod): Pod =>
-  isOccupiedOrSilent(playerStateOf(pod)) ? withPlayerState(pod, 'occupied') : withoutPlayers(pod);
+const withAnswer = (pod: Pod): Pod => (mayHavePlayers(pod) ? withPlayerState(pod, 'occupied') : withoutPlayers(pod));
 
 /** A restart in place needs the image's digest. A container that has not started yet is taken to report one. */
 const runningStatus = (pod: Pod, { name, image = '' }: Container, resources: unknown): ContainerStatus => ({

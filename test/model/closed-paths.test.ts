@@ -1,7 +1,7 @@
 /** The leader's real checks, poller, labels and budgets, over a network whose paths close and open. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlayerQuery } from '../../activities/players/types.ts';
-import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
+import { DOCTOR_PROBE, EVICTION_WEBHOOK_TIMEOUT_MS, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
 import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
 import { PROTECTION_ROLE } from '../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
@@ -82,7 +82,7 @@ class World {
   async #probe({ namespace = '', annotations }: { namespace?: string; annotations?: object }): Promise<never> {
     if (namespace === UNCOVERED) throw errorFromStatus(undefined, 404);
     const { webhook } = this;
-    if (webhook === 'dropped') await pause(PROBE_WEBHOOK.timeoutMs, undefined);
+    if (webhook === 'dropped') await pause(EVICTION_WEBHOOK_TIMEOUT_MS, undefined);
     if (webhook === 'oneOfTwoRefused' ? this.#calls++ % 3 === 0 : webhook !== 'open')
       throw errorFromStatus(undefined, 500);
     const isSilent = annotations !== undefined && (this.keptOut.get(namespace) ?? 'nobody') !== 'nobody';

@@ -4,7 +4,6 @@ import type { Ports } from '../../activities/ports.ts';
 import {
   decideRemoval,
   describeClaimRefusal,
-  describeForce,
   describeRefusal,
   describeRequest,
   overrideCommand,
@@ -21,6 +20,7 @@ import { hasFoundEmpty } from '../../core/players/wait.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import { forceCommand } from '../../core/pods/stop-commands.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -77,7 +77,7 @@ export async function judgeStop(
 
 const refuseUnrequested = (pod: Pod, finding: string): AdmissionResponse => ({
   allowed: false,
-  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To stop it now: ${describeForce(pod, undefined)}`,
+  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To stop it now: ${forceCommand(pod.metadata.namespace, [pod.metadata.name])}`,
 });
 
 /** Returns undefined if the pod cannot be claimed between the review and its removal. */

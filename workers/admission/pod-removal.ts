@@ -6,7 +6,7 @@ import { readGuard, readNativeOwner } from '../../activities/guards/read.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { isDraining } from '../../core/admission/drains.ts';
 import { toEviction } from '../../core/admission/protection.ts';
-import { findStoredRequest, REQUESTERS } from '../../core/admission/requests.ts';
+import { findStoredRequest, REQUEST_CAUSES } from '../../core/admission/requests.ts';
 import { findOwnerWish } from '../../core/guards/owner.ts';
 import { isQueried } from '../../core/guards/pods.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
@@ -108,7 +108,7 @@ export async function reviewRemoval(
   }
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
-  const cause = stored === undefined || isByOwner ? removal.cause : REQUESTERS[stored];
+  const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
   const mayQuery = requester !== undefined || guard === undefined || isQueried(guard, []);
   const review = { isDryRun, isEviction: kind === 'eviction', cause, requester, mayQuery, signal } as const;
   const response = await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS);

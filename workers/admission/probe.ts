@@ -3,7 +3,7 @@ import { readGuard } from '../../activities/guards/read.ts';
 import { countPlayers } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
-import { GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
+import { EVICTION_WEBHOOK_TIMEOUT_MS, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
 import { isQueried } from '../../core/guards/pods.ts';
 import { asWorkload } from '../../core/guards/select.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
@@ -33,5 +33,5 @@ export async function isProbedGameSilent(
     return (await countPlayers(ports, pod, workload)) === 'silent';
   };
   // An answer that comes too late would look like a webhook that cannot be reached.
-  return await runWithTimeout(ask, PROBE_WEBHOOK.timeoutMs / 2).catch(() => false);
+  return await runWithTimeout(ask, EVICTION_WEBHOOK_TIMEOUT_MS / 2).catch(() => false);
 }

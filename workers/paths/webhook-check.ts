@@ -3,7 +3,7 @@
  * turns among the workloads, because the webhook may not cover each namespace, and a NetworkPolicy selects pods.
  */
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { DOCTOR_PROBE, GAME_PROBE, PROBE_WEBHOOK } from '../../core/admission/doctor-probe.ts';
+import { DOCTOR_PROBE, EVICTION_WEBHOOK_TIMEOUT_MS, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
 import { holdsUpDrains } from '../../core/pods/protected.ts';
@@ -128,7 +128,7 @@ export class WebhookCheck {
     const pod = players.findAnswering(workload)?.metadata.name;
     const annotations = pod === undefined ? undefined : { [GAME_PROBE.annotation]: pod };
     const metadata = { namespace, name: DOCTOR_PROBE.podName, annotations };
-    const answer = await tryEviction(client, metadata, { timeoutMs: 2 * PROBE_WEBHOOK.timeoutMs, signal });
+    const answer = await tryEviction(client, metadata, { timeoutMs: 2 * EVICTION_WEBHOOK_TIMEOUT_MS, signal });
     // Nobody has objected before the API server looked for the pod, or the namespace is being deleted.
     if (answer?.reason === 'notFound' || answer?.reason === 'forbidden') this.#uncovered.add(namespace);
     else this.#uncovered.delete(namespace);
@@ -140,7 +140,7 @@ export class WebhookCheck {
   async #explain(failure: ApiError, elapsedMs: number, signal: AbortSignal): Promise<void> {
     const { client, log, ownNamespace: namespace } = this.#ports;
     const listed = await client.list(pods, { namespace, labelSelector: ADMISSION_PODS, signal }).catch(() => undefined);
-    const hasTimedOut = elapsedMs >= PROBE_WEBHOOK.timeoutMs;
+    const hasTimedOut = elapsedMs >= EVICTION_WEBHOOK_TIMEOUT_MS;
     const explanation = explainWebhookFailure({ pods: listed?.items, hasTimedOut });
     if (this.#failures === 1 || explanation !== this.#explanation)
       log.warn({ problem: formatErrorLine(failure), explanation }, 'the API server cannot reach the admission server');

@@ -1,5 +1,5 @@
 /** Has the API server call the eviction webhook, with a dry run. Only that shows a firewall between the two. */
-import { DOCTOR_PROBE, PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
+import { DOCTOR_PROBE, EVICTION_WEBHOOK_TIMEOUT_MS } from '../../../core/admission/doctor-probe.ts';
 import { formatErrorLine } from '../../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../../core/paths/findings.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
@@ -27,7 +27,7 @@ export async function checkWebhookCall(
   if (namespace === undefined) return [skipped('The eviction webhook selects no namespace in which to call it')];
   const startMs = performance.now();
   const refusal = await evictProbe(context, namespace);
-  const hasTimedOut = performance.now() - startMs >= PROBE_WEBHOOK.timeoutMs;
+  const hasTimedOut = performance.now() - startMs >= EVICTION_WEBHOOK_TIMEOUT_MS;
   if (refusal?.status === DOCTOR_PROBE.code) return [REACHED];
   const cause = refusal === undefined ? 'no refusal' : formatErrorLine(refusal);
   // The webhook fails closed, so another answer is that of another webhook, or comes before this one is loaded.

@@ -44,7 +44,7 @@ const configurations = builtIn<Configuration>('admissionregistration.k8s.io', 'V
 const endpointSlices = builtIn<EndpointSlice>('discovery.k8s.io', 'EndpointSlice', true);
 const services = builtIn('', 'Service', true);
 
-export const readConfiguration = ({ client }: DoctorContext): Promise<Configuration | undefined> =>
+export const readConfiguration = ({ client }: Pick<DoctorContext, 'client'>): Promise<Configuration | undefined> =>
   findObject(client, configurations, { name: CONFIGURATION });
 
 export const evictionWebhookOf = (configuration: Configuration | undefined): Webhook | undefined =>

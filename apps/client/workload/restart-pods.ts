@@ -2,6 +2,7 @@
 import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/admission/protection.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isGuarded } from '../../../core/guards/select.ts';
+import { deploymentNameOf } from '../../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { API_GROUP, RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
@@ -23,9 +24,8 @@ export const readServers = (
     [...new Set(names)].map(async (name) => {
       const pod = await findObject(client, pods, { namespace, name });
       if (pod === undefined) throw new UserFacingError(`Pod ${name} does not exist in namespace ${namespace}`);
-      // A Deployment's pod belongs to the ReplicaSet `<Deployment>-<hash>`.
       const { kind, name: owner } = controllerOf(pod) ?? {};
-      if (workload !== undefined && workload !== (kind === 'ReplicaSet' ? owner?.replace(/-[^-]*$/, '') : owner))
+      if (workload !== undefined && workload !== (kind === 'ReplicaSet' ? deploymentNameOf(pod) : owner))
         throw new UserFacingError(`Pod ${name} does not belong to ${workload}`);
       if (isGuarded(pod) || controllerOf(pod)?.apiVersion.startsWith(`${API_GROUP}/`)) return pod;
       throw new UserFacingError(

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { findCertificateFault } from '../../../apps/client/doctor/certificate.ts';
 import type { Webhook } from '../../../apps/client/doctor/webhook.ts';
-import { PROBE_WEBHOOK } from '../../../core/admission/doctor-probe.ts';
+import { EVICTION_WEBHOOK_TIMEOUT_MS } from '../../../core/admission/doctor-probe.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL } from '../../../core/well-known-keys.ts';
 import { EVICTION_WEBHOOK, GUARD_LABEL } from '../../../crds/api.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
@@ -108,7 +108,7 @@ test.each([true, false])(
     const rules = [{ resources: ['pods/eviction'] }];
     expect(objects[WEBHOOKS].webhooks).toMatchObject([
       { name: 'pod-deletion.holdfast.dev', failurePolicy: 'Fail', rules: [{ resources: ['pods'] }] },
-      { name: EVICTION_WEBHOOK, failurePolicy: 'Fail', rules, timeoutSeconds: PROBE_WEBHOOK.timeoutMs / 1000 },
+      { name: EVICTION_WEBHOOK, failurePolicy: 'Fail', rules, timeoutSeconds: EVICTION_WEBHOOK_TIMEOUT_MS / 1000 },
       { name: 'leave-budget.holdfast.dev', failurePolicy: 'Ignore', rules },
       { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
     ]);
