@@ -42,10 +42,13 @@ function purposeOf(pod: Pod): Extract<HookRunPurpose, { type: 'gate' }> {
  * Every replica derives the same name, so concurrent requests start one run. The wait that follows a hook keeps that name,
  * so a removal has one run at a time.
  */
-export function removalRunName(pod: Pod, workload: WorkloadOrGuard): string {
-  const { templateName } = getLifecycleHook(workload, 'predelete') ?? WAIT_HOOK;
-  return lifecycleRunName({ ...purposeOf(pod), templateName });
-}
+export const removalRunName = (pod: Pod, workload: WorkloadOrGuard): string =>
+  nameRun(pod, getLifecycleHook(workload, 'predelete') ?? WAIT_HOOK);
+
+/** That of a removal without a hook. A guard's dependency waits with such a run, beside any of the server's own. */
+export const waitRunName = (pod: Pod): string => nameRun(pod, WAIT_HOOK);
+
+const nameRun = (pod: Pod, { templateName }: HookStep): string => lifecycleRunName({ ...purposeOf(pod), templateName });
 
 /** The run's arguments do not tell, because a template may give them other values. */
 const OCCASION_ANNOTATION = 'holdfast.dev/stop';

@@ -41,7 +41,7 @@ import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
 import { asWorkload, DEPENDENCY } from './select.ts';
 import { hasWorldLock, needsWorldLock } from './shared-volume.ts';
-import { forDependency } from './stop.ts';
+import { forPlayersOnly } from './stop.ts';
 
 /** Results expire, and a hook is bypassed after a time. Only a new deletion finds that out. */
 export const WAKE_INTERVAL_MS = 30_000;
@@ -89,7 +89,7 @@ export function findWaiter(
   run: HookRun,
 ): Pick<GuardWait, 'cause' | 'dependency'> | undefined {
   const isOf = (each: PlayerGuard): boolean => run.metadata.name === removalRunName(server.pod, asWorkload(each));
-  const isShared = isOf(forDependency(guard));
+  const isShared = isOf(forPlayersOnly(guard));
   const candidates = [...(isOf(guard) || !isShared ? [server] : []), ...(isShared ? dependencies : [])];
   return candidates.flatMap((each) => {
     const cause = findWaitCause({ ...each, runs: [run] }, nowMs);

@@ -1,7 +1,7 @@
 /** Finds the PlayerGuard of a pod. See docs/adr/0067-player-guards.md. */
 import { GUARD_LABEL } from '../../crds/api.ts';
 import type { GuardAsWorkload } from '../../crds/game-workload.ts';
-import type { KubernetesObject, LabelSelector, OwnerReference, Pod } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, OwnerReference, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
@@ -32,7 +32,7 @@ export function listGuards(guards: readonly PlayerGuard[], pod: Pod): PlayerGuar
   const yields = (guard: PlayerGuard): number =>
     Number(isTerminating(guard) && guardNameOf(pod) !== guard.metadata.name);
   return guards
-    .filter((guard) => matchesLabelSelector(guard.spec.selector, pod.metadata.labels))
+    .filter((guard) => selects(guard, pod.metadata.labels))
     .sort((a, b) => yields(a) - yields(b) || ageOrder(a, b));
 }
 
@@ -41,12 +41,18 @@ export const findGuard = (guards: readonly PlayerGuard[], pod: Pod): PlayerGuard
   listGuards(guards, pod)[0] ??
   (isGuarded(pod) ? guards.find(({ metadata }) => metadata.name === guardNameOf(pod)) : undefined);
 
-/** The guards whose players need this pod, which is none of their own servers. */
-export function listDependents(guards: readonly PlayerGuard[], pod: Pod): PlayerGuard[] {
-  const selects = ({ selector }: { selector: LabelSelector }): boolean =>
-    matchesLabelSelector(selector, pod.metadata.labels);
-  return nativeOwnerOf(pod) ? guards.filter(({ spec }) => spec.dependencies?.some(selects) && !selects(spec)) : [];
-}
+type Labels = Record<string, string> | undefined;
+
+export const selects = ({ spec }: PlayerGuard, labels: Labels): boolean => matchesLabelSelector(spec.selector, labels);
+
+/** A guard's own servers are none of its dependencies. */
+export const dependsOn = (guard: PlayerGuard, labels: Labels): boolean =>
+  (guard.spec.dependencies ?? []).some(({ selector }) => matchesLabelSelector(selector, labels)) &&
+  !selects(guard, labels);
+
+/** The guards whose players need this pod. */
+export const listDependents = (guards: readonly PlayerGuard[], pod: Pod): PlayerGuard[] =>
+  nativeOwnerOf(pod) ? guards.filter((guard) => dependsOn(guard, pod.metadata.labels)) : [];
 
 /** To the stop decision, the queries and the hooks, a guard is a game workload that has only these fields. */
 export function asWorkload({ apiVersion, kind, metadata, spec }: PlayerGuard): GuardAsWorkload {

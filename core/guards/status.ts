@@ -27,7 +27,7 @@ import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
 import { asWorkload } from './select.ts';
 import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts';
-import { toGuardedStop } from './stop.ts';
+import { forPlayersOnly, toGuardedStop } from './stop.ts';
 
 export const PROTECTED = 'Protected';
 /** A drain or a user that has not come back for a result by then has given up. */
@@ -104,12 +104,11 @@ function findUnprotected({ guard, servers, dependencies = [], nowMs }: GuardStat
     reason,
     message: `A stop of pod ${pod.metadata.name} would not wait for players, because ${cause}.`,
   });
-  // A hook only delays such a stop.
-  const hookless = { ...guard, spec: { ...guard.spec, preDeleteHook: undefined } };
   const allowed = [...servers, ...dependencies].find(({ pod }) => isRemovalAllowed(pod));
   if (allowed) return describe(allowed, 'RemovalAllowed', 'its removal has been allowed');
   const unready = servers.find(({ pod, node }) => {
-    const stop = toGuardedStop(pod, hookless, { node, nowMs });
+    // A hook only delays such a stop.
+    const stop = toGuardedStop(pod, forPlayersOnly(guard), { node, nowMs });
     const decision = stop && decideStop(stop);
     return decision?.next === 'stop' && decision.permit !== 'empty' && needsQuery(decision.permit);
   });
@@ -170,7 +169,10 @@ function listStalls(state: GuardState, around: GuardSurroundings, listed: Guarde
   const { guard, servers } = state;
   const findings: Finding[] = around.closedPath ? [around.closedPath] : [];
   if (!around.hasHookTemplate) {
-    const message = `spec.preDeleteHook.templateName: HookTemplate "${guard.spec.preDeleteHook?.templateName}" does not exist, so a working server can be stopped only at spec.players.maxWaitSeconds.`;
+    const outcome = guard.spec.players?.maxWaitSeconds
+      ? 'a stop waits until spec.players.maxWaitSeconds'
+      : 'no working server can be stopped';
+    const message = `spec.preDeleteHook.templateName: HookTemplate "${guard.spec.preDeleteHook?.templateName}" does not exist, so ${outcome}.`;
     findings.push({ reason: 'HookTemplateMissing', message });
   }
   // The hook runs again every minute, and each run must not be a new failure.

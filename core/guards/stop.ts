@@ -16,8 +16,8 @@ export function toGuardedStop(
 }
 
 /**
- * The guard as the stop of a dependency sees it. The servers go on running, and a hook may close or save them, so it runs
- * only where it is the one way to know of players.
+ * The guard that only waits for players: it keeps its hook only where that is the one way to know of them. A dependency's
+ * stop waits so, because the servers go on running and a hook may close them.
  */
-export const forDependency = (guard: PlayerGuard): PlayerGuard =>
+export const forPlayersOnly = (guard: PlayerGuard): PlayerGuard =>
   guard.spec.players ? { ...guard, spec: { ...guard.spec, preDeleteHook: undefined } } : guard;

@@ -5,7 +5,7 @@ import { decideStop } from '../game-stop/decide.ts';
 import { describePlayers } from '../game-stop/last-check.ts';
 import { DEPENDENCY, guardNameOf, isGuarded, listDependents, listGuards } from '../guards/select.ts';
 import { PROTECTED } from '../guards/status.ts';
-import { forDependency, toGuardedStop } from '../guards/stop.ts';
+import { forPlayersOnly, toGuardedStop } from '../guards/stop.ts';
 import { formatQuery } from '../players/recorded-query.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateList } from '../util/truncate.ts';
@@ -51,7 +51,7 @@ export function previewGuards(guards: Guards, { pods, isChoice }: Stops): GuardP
     if (needed.length === 0) return [];
     const servers = guards.pods.filter((pod) => findGuardOf(guards, pod) === guard);
     const verdict = needed.every(isGuarded)
-      ? judgeGuard(forDependency(guard), guards, { pods: servers, isChoice: false })
+      ? judgeGuard(forPlayersOnly(guard), guards, { pods: servers, isChoice: false })
       : unknown(NOT_YET);
     return { name: guard.metadata.name, ...verdict };
   });
@@ -87,10 +87,9 @@ function judgeGuard(guard: PlayerGuard | string, { stored, nowMs }: Guards, stop
 function judgePlayers(guard: PlayerGuard, { pods, isChoice }: Stops, nowMs: number): Verdict {
   const { spec, status } = guard;
   if (spec.players === undefined) return { waits: 'unknown', message: 'counts no players' };
-  // The hook would come first, and hide the wait that follows it.
-  const hookless = { ...guard, spec: { ...spec, preDeleteHook: undefined } };
   const held = pods.flatMap((pod) => {
-    const stop = toGuardedStop(pod, hookless, { node: undefined, nowMs, isByOwner: true });
+    // The hook would come first, and hide the wait that follows it.
+    const stop = toGuardedStop(pod, forPlayersOnly(guard), { node: undefined, nowMs, isByOwner: true });
     return stop && decideStop(stop).next === 'players' ? pod.metadata.name : [];
   });
   if (held.length === 0) return { waits: 'no', message: 'waits for no player, unless one joins first' };

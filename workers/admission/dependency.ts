@@ -6,7 +6,7 @@ import pLimit from 'p-limit';
 import { describeForce, describeRequest } from '../../core/admission/pod-removal.ts';
 import { isQueried } from '../../core/guards/pods.ts';
 import { findGuard } from '../../core/guards/select.ts';
-import { forDependency, toGuardedStop } from '../../core/guards/stop.ts';
+import { forPlayersOnly, toGuardedStop } from '../../core/guards/stop.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -39,7 +39,7 @@ export async function judgeDependency(
     const { nodeName } = server.spec;
     if (guard === undefined || !dependents.includes(guard) || !nodeName) return { server, response: ALLOWED };
     const node = await knownNodes.getOrInsertComputed(nodeName, readNode);
-    const stop = toGuardedStop(server, forDependency(guard), { node, nowMs: clocks.earliestMs() });
+    const stop = toGuardedStop(server, forPlayersOnly(guard), { node, nowMs: clocks.earliestMs() });
     const mayQuery = requester !== undefined || isQueried(guard, []);
     // Only a fleet's pod is patched in a way that can find it changed.
     const response = stop && ((await judgeStop(ports, stop, { ...review, mayQuery }, false)) as AdmissionResponse);

@@ -89,9 +89,9 @@ export async function reviewRemoval(
   const key = ownerKeyOf(pod);
   const guards = await readGuards(client, pod, signal);
   const own = findGuard(guards, pod);
-  // A router in which nothing runs carries nobody.
-  const dependents = hasRunningContainer(pod) ? listDependents(guards, pod) : [];
-  const guard = own ?? listDependents(guards, pod)[0];
+  const dependents = listDependents(guards, pod);
+  // Who asks for a router's stop, and whether that is overridden, is read as for a server.
+  const guard = own ?? dependents[0];
   if (key === undefined && guard === undefined) return free;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
@@ -118,7 +118,8 @@ export async function reviewRemoval(
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
   const mayQuery = requester !== undefined || guard === undefined || isQueried(guard, []);
   const review = { isDryRun, isEviction: kind === 'eviction', cause, requester, mayQuery, signal } as const;
-  const isNeeded = dependents.length > 0 && !stop.isOverridden;
+  // A router in which nothing runs carries nobody.
+  const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isOverridden;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const isServer = guard === own;
   const response =

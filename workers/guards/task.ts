@@ -2,11 +2,11 @@
 import type { Logger } from '../../activities/ports.ts';
 import { isRestartRequested } from '../../core/admission/requests.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { DEPENDENCY, guardNameOf, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
+import { DEPENDENCY, dependsOn, guardNameOf, listGuards, nativeOwnerOf, selects } from '../../core/guards/select.ts';
 import { isActive } from '../../core/pods/predicates.ts';
-import { formatLabelSelector, matchesLabelSelector } from '../../core/util/label-selector.ts';
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
-import type { KubernetesObject, LabelSelector, Pod } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
@@ -86,9 +86,8 @@ export function runGuards(ports: TaskPorts): () => void {
 
 function watchNamespaces(ports: TaskPorts, queue: Queue): NamespaceWatches {
   const addSelecting = ({ metadata }: KubernetesObject, labels?: Record<string, string>): void => {
-    const selects = ({ selector }: { selector: LabelSelector }): boolean => matchesLabelSelector(selector, labels);
     for (const guard of ports.guardStores.guards.in(metadata.namespace).list())
-      if (selects(guard.spec) || guard.spec.dependencies?.some(selects))
+      if (selects(guard, labels) || dependsOn(guard, labels))
         for (const key of keysOf(guard)) queue.addAfter(key, POD_DELAY_MS);
   };
   const describe = (pod: Pod): string => JSON.stringify([pod.metadata.labels, controllerOf(pod)?.uid, isActive(pod)]);

@@ -9,17 +9,15 @@ import {
   type WaitingServer,
 } from '../../core/admission/countdown.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { isPlayerGuard } from '../../core/kinds.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { COUNTDOWN_ANNOTATION } from '../../crds/api.ts';
-import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { recordEvent, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
-import { isStopRun, listStopRuns } from '../hooks/stop-runs.ts';
+import { listWaitingRuns } from '../hooks/stop-runs.ts';
 import { forObjects, type Requeue, startLoop } from '../reconcile-loop.ts';
 import { findWorkload, getServer, type ServerPorts } from './servers.ts';
 
@@ -54,12 +52,9 @@ function findServer(ports: Ports, run: HookRun): WaitingServer | undefined {
   const pod = getServer(ports, run.metadata.namespace, run.metadata.labels?.[POD_UID_LABEL]);
   const workload = pod && findWorkload(ports, pod);
   if (pod === undefined || !workload?.spec?.players?.countdown) return undefined;
-  // The stop of a guard's dependency waits without the hook, and so under another name.
-  const hookless = { ...workload, spec: { ...workload.spec, preDeleteUpdateStrategy: undefined } } as WorkloadOrGuard;
-  const views = isPlayerGuard(workload) ? [workload, hookless] : [workload];
-  if (!views.some((view) => isStopRun(run, pod, view))) return undefined;
+  const runs = listWaitingRuns(ports.stores, pod, workload);
   const node = ports.stores.nodes.get({ name: pod.spec.nodeName ?? '' });
-  return { pod, workload, node, runs: views.flatMap((view) => listStopRuns(ports.stores, pod, view)) };
+  return runs.includes(run) ? { pod, workload, node, runs } : undefined;
 }
 
 /** The run's name makes its creation safe to repeat, and the patch's preconditions allow only one event. */
