@@ -23,6 +23,8 @@ interface GameContainers {
   ending: string[];
   /** A port of `spec.hostPorts` or `spec.players` backs the guess. */
   isIdentified: boolean;
+  /** No container declares the port of a guard's query, so its silence may be that of a wrong number. */
+  isUnlocated?: boolean;
 }
 
 /** Undefined if players depend on all containers. That includes a pod from before one of them was renamed. */
@@ -53,12 +55,12 @@ export function classifyContainers(pod: Pod, workload: WorkloadOrGuard | undefin
     return { all, possible, likely: identified, ending, isIdentified: true };
   }
   const main = defaultContainerOf(pod);
-  const isAnnotated = chosenContainerOf(pod) === main;
-  const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
   // A mesh annotates the first container, whatever that is. Only a guard can have a query without a known container.
-  const isTrusted = isAnnotated && !named && (queried !== undefined || !workload || !isPlayerGuard(workload));
-  const possible = isTrusted ? among([...likely, queried]) : all;
-  return { all, possible, likely, ending: all, isIdentified: false };
+  const isUnlocated = workload !== undefined && isPlayerGuard(workload) && queried === undefined;
+  const isAnnotated = chosenContainerOf(pod) === main && !isUnlocated;
+  const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
+  const possible = isAnnotated && !named ? among([...likely, queried]) : all;
+  return { all, possible, likely, ending: all, isIdentified: false, isUnlocated };
 }
 
 /** The IDs of those of the containers that run. */

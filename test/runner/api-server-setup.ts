@@ -7,7 +7,8 @@ import { locate } from '../support/shared-stack.ts';
 /** Returns the teardown. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
-  await installCrds(stack);
+  // Vitest calls no teardown after a failed set-up, and would wait for the servers.
+  await installCrds(stack).catch((error: unknown) => stack.stop().then(() => Promise.reject(error)));
   project.provide('sharedStack', locate(stack));
   return stack.stop;
 }

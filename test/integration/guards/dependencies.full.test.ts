@@ -20,7 +20,9 @@ async function createRouter(name: string, worlds: World[]) {
     terminationGracePeriodSeconds: 1,
   };
   const template = { metadata: { labels: selector.matchLabels }, spec: podSpec };
-  await cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec: { selector, template } });
+  // After the rollback of a rolling update, the new pod would have to wait in turn.
+  const spec = { selector, template, strategy: { type: 'Recreate' } };
+  await cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec });
   for (const world of worlds) await setSpec(world, { dependencies: [{ selector }] });
   const list = async (): Promise<Pod[]> => (await cluster.get('pods', `--selector=app=${name}`)).items;
   const { metadata } = await eventually('the router has its label', async () =>
@@ -62,7 +64,8 @@ test.concurrent("a router's update waits for the players of both worlds, and run
 test.concurrent('a router is neither evicted nor deleted with a player, until the deadline', async () => {
   const world = await createWorld('behind');
   const router = await createRouter('front', [world]);
-  await expect(router.evict()).rejects.toThrow(`carries the players of pod ${world.pod.metadata.name}`);
+  const message = expect.stringContaining(`carries the players of pod ${world.pod.metadata.name}`);
+  expect(await router.evict()).toMatchObject({ status: 429, body: { message } });
   await expect(cluster.kubectl('delete', 'pod', router.name)).rejects.toThrow(`holdfast restart --pod ${router.name}`);
   await cluster.kubectl('delete', 'deployment', 'front');
   await world.untilStatus({ servers: [{ waiting: { cause: 'Deletion', dependency: router.name } }] });
