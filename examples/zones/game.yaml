@@ -13,7 +13,7 @@ data:
     #!/bin/sh
     if [ "$QUERY_STRING" -gt 0 ]; then
       url="http://zone-$((ZONE % QUERY_STRING)).zone:8080/cgi-bin/take"
-      wget -q -T 5 -O /dev/null "$url?$(xargs < /dev/shm/areas | tr ' ' ,)" && : > /dev/shm/areas
+      timeout 5 wget -q -O /dev/null "$url?$(xargs < /dev/shm/areas | tr ' ' ,)" && : > /dev/shm/areas
     else
       : > /dev/shm/areas
     fi
