@@ -144,11 +144,14 @@ export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
   return hasGuard ? undefined : planUnguard(pod);
 }
 
-/** Removes all that Holdfast has written on a pod. No cache has the pod afterwards. That change also wakes its controller. */
-export function planUnguard(pod: Pod): object | undefined {
+/**
+ * Removes all that Holdfast has written on a pod. No cache has the pod afterwards. That change also wakes its controller.
+ * A pod that other guards depend on must not lack the label even for a moment, and keeps a request to restart it.
+ */
+export function planUnguard(pod: Pod, isDependency = false): object | undefined {
   return toPatch(
     pod,
-    remove(GUARD_LABEL, HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL),
+    { ...remove(HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
     remove(
       WAKE_ANNOTATION,
       WAS_EMPTY_ANNOTATION,
@@ -156,7 +159,7 @@ export function planUnguard(pod: Pod): object | undefined {
       EVICTION_REFUSED_ANNOTATION,
       DRAINS_ANNOTATION,
       COUNTDOWN_ANNOTATION,
-      RESTART_REQUESTED_ANNOTATION,
+      ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION]),
     ),
   );
 }

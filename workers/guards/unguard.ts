@@ -34,14 +34,17 @@ export async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSign
     await withdraw(ports, listRemovalRuns(ports.stores, pod).filter(guardNameOf), signal);
     const { uid, resourceVersion } = pod.metadata;
     const node = ports.stores.nodes.get({ name: pod.spec.nodeName ?? '' });
+    const isNeeded = listDependents(guards, pod).length > 0;
     // A stop that was waiting goes ahead, and nobody else would repeat these.
     if (
+      !isNeeded &&
       nativeOwnerOf(pod) &&
       isActive(pod) &&
       (isRestartRequested(pod) || findTaintEvictionMs(pod, node) <= ports.nowMs())
     )
       return void (await ports.client.delete(pods, pod.metadata, { uid, resourceVersion, signal }));
-    await patchPod(ports, pod, nativeOwnerOf(pod) ? planUnguard(pod) : planDisowned(pod, guard !== undefined), signal);
+    const patch = nativeOwnerOf(pod) ? planUnguard(pod, isNeeded) : planDisowned(pod, guard !== undefined);
+    await patchPod(ports, pod, patch, signal);
     if (!hasWorldLock(pod) || !nativeOwnerOf(pod)) return;
     // Nothing else would end the backoff of a replacement that the policy has refused.
     const { items } = await ports.client.list(replicaSets, { namespace: key.namespace, signal });

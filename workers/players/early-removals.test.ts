@@ -1,10 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { removalRunName } from '../../core/admission/removal-run.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
-import { PLAYERS_LABEL } from '../../crds/api.ts';
+import { GUARD_LABEL, PLAYERS_LABEL } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
+import { ObjectStore } from '../../kubernetes/store.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
-import { aPod } from '../../test/support/fixtures/pods.ts';
+import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
+import { GUARDED_POD_INDEXES } from './servers.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -61,3 +65,31 @@ test.each([
     expect(events.filter(({ reason }) => reason === 'DrainCapReached').map(({ note }) => note)).toEqual(expected);
   },
 );
+
+test.each(['Dependency', 'lobby'])('the stop of a dependency with the label %s cuts players off', (label) => {
+  const { ports } = new PodActivityFixture({});
+  const guardStores = {
+    guards: new ObjectStore<PlayerGuard>(),
+    pods: new ObjectStore<Pod>({ indexes: GUARDED_POD_INDEXES }),
+  };
+  const aNativePod = (app: string, labels: Record<string, string>): Pod => {
+    const pod = aPod('r1', app).build();
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: app, uid: app, controller: true }];
+    return { ...pod, metadata: { ...pod.metadata, ownerReferences, labels: { app, ...labels } } };
+  };
+  const lobby = aNativePod('lobby', { [GUARD_LABEL]: label });
+  const spec = {
+    selector: { matchLabels: { app: 'world' } },
+    dependencies: [{ selector: { matchLabels: { app: 'lobby' } } }],
+  };
+  guardStores.guards.replace(
+    [{ kind: 'PlayerGuard', metadata: { namespace: 'default', name: 'world' }, spec } as never],
+    '1',
+  );
+  guardStores.pods.replace([lobby, aNativePod('world', { [GUARD_LABEL]: 'world', [PLAYERS_LABEL]: 'occupied' })], '1');
+  const record = vi.fn();
+  reportEarlyRemovals({ ...ports, guardStores, recorder: { record } }, () => 3);
+  const metadata = { ...lobby.metadata, resourceVersion: '999', deletionTimestamp: iso(NOW) };
+  guardStores.pods.apply('MODIFIED', { ...lobby, metadata });
+  expect(record.mock.calls.map(([{ reason }]) => reason)).toEqual(['PlayersCutOff']);
+});

@@ -5,7 +5,7 @@ import { describeCappedEviction, describeEarlyRemoval } from '../../core/admissi
 import { toEviction } from '../../core/admission/protection.ts';
 import type { Cause } from '../../core/cause.ts';
 import { describeCutOff } from '../../core/game-stop/last-check.ts';
-import { asWorkload, DEPENDENCY, guardNameOf, listDependents } from '../../core/guards/select.ts';
+import { asWorkload, isGuarded, listDependents } from '../../core/guards/select.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { hasRunningContainer, isTerminating } from '../../core/pods/predicates.ts';
@@ -35,7 +35,7 @@ export function reportEarlyRemovals(ports: Ports, playersOf: (pod: Pod) => numbe
   const onPodChange = (change: StoreChange<Pod>): void => {
     if (change.kind === 'added' || (change.kind === 'modified' && !isTerminating(change.object))) return;
     const pod = change.kind === 'modified' ? change.previous : change.object;
-    if (guardNameOf(pod) === DEPENDENCY && !isTerminating(pod)) reportDependency(ports, pod, playersOf);
+    if (isGuarded(pod) && !isTerminating(pod)) reportDependency(ports, pod, playersOf);
     // A deleted workload goes right after its last pod.
     const workload = findWorkload(ports, pod);
     if (workload === undefined) return;

@@ -1,7 +1,9 @@
 /** The main paths, and the cases that the seeds have found. Each step also checks all promises. */
 import { expect, onTestFinished, test } from 'vitest';
+import { DEPENDENCY, guardNameOf } from '../../../../core/guards/select.ts';
 import { readAttention } from '../../../../core/outcome/attention.ts';
 import { playerStateOf } from '../../../../core/pods/player-state.ts';
+import { RESTART_REQUESTED_ANNOTATION } from '../../../../crds/api.ts';
 import { useTestClock } from '../../../support/test-clock.ts';
 import { Random } from '../../random.ts';
 import type { Cluster } from './cluster.ts';
@@ -424,6 +426,26 @@ test("a router's update has the countdown and the deadline of the server, which 
   ]);
   await run(cluster, 15);
   expect([cluster.router!.isOutdated, cluster.pods[0]?.metadata.uid]).toEqual([false, server?.metadata.uid]);
+});
+
+test.each(['update', 'restart'])("a router's %s goes on waiting when it loses a guard of its own", async (stop) => {
+  const cluster = await start({ hasRouter: true });
+  const { api } = cluster.world;
+  const router = cluster.router!;
+  const { uid } = router.pod.metadata;
+  const spec = { selector: { matchLabels: { app: 'router' } }, preDeleteHook: { templateName: 'timed' } };
+  api.update({ kind: 'PlayerGuard', metadata: { name: 'own', namespace: 'default' }, spec });
+  await run(cluster, 5);
+  expect(guardNameOf(router.pod)).toBe('own');
+  router.apply();
+  if (stop === 'restart')
+    api.update(router.pod, { metadata: { annotations: { [RESTART_REQUESTED_ANNOTATION]: uid } } });
+  await run(cluster, 5);
+  const labels = new Set<string | undefined>();
+  api.server.listeners.push(() => labels.add(router.pod && guardNameOf(router.pod)));
+  api.objects.delete('own');
+  await run(cluster, 5);
+  expect([router.pod.metadata.uid, ...labels]).toEqual([uid, 'own', DEPENDENCY]);
 });
 
 test('a guard with only a hook runs it for a game whose sidecar cannot start', async () => {
