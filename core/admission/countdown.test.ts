@@ -6,9 +6,10 @@ import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { buildClaimPatch } from '../claims/claim.ts';
 import { formatQuery } from '../players/recorded-query.ts';
+import { WAIT_HOOK, WAIT_TEMPLATE } from '../players/wait.ts';
 import { CORDON_TAINT, HOOK_RUN_TYPE_LABEL, MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { buildCountdownRun, formatTimeLeft, planCountdown, type WaitingServer } from './countdown.ts';
-import { isRemovalRun, ownedByPod } from './removal-run.ts';
+import { buildRemovalRun, forDependency, isRemovalRun, ownedByPod } from './removal-run.ts';
 
 const query = { protocol: 'A2S', port: 1 } as const;
 const players = { ...query, maxWaitSeconds: 900, countdown: { secondsBefore: [10, 600, 60] } };
@@ -92,6 +93,21 @@ test.each([
   const server = aServer({ node });
   server.pod.metadata.annotations = { [EVICTION_REFUSED_ANNOTATION]: iso(NOW + refusedAt * 1000) };
   expect(announce({ ...server, runs: [ownedByPod(run, server.pod)] }, 300)).toEqual(expected);
+});
+
+test.each([
+  ['has reached its deadline', 900, 1_000, 1_300, [600]],
+  ['has found the server empty', 60, undefined, 300, []],
+])('the wait of a router that is still held, and that %s, counts no more', (_, endsAt, ownStart, second, expected) => {
+  const at = (seconds: number): string => iso(NOW + seconds * 1000);
+  const server = aServer({ node: cordoned });
+  server.pod.metadata.annotations = { [EVICTION_REFUSED_ANNOTATION]: at(second) };
+  const built = buildRemovalRun(server.pod, WAIT_HOOK, WAIT_TEMPLATE);
+  assert('hookRun' in built);
+  const wait: HookRun = { ...forDependency(built.hookRun), status: { phase: 'Successful', finishedAt: at(endsAt) } };
+  wait.metadata.creationTimestamp = at(0);
+  const own = ownStart ? [{ ...run, metadata: { ...run.metadata, creationTimestamp: at(ownStart) } }] : [];
+  expect(announce({ ...server, runs: [wait, ...own] }, second)).toEqual(expected);
 });
 
 test.each([

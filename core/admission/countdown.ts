@@ -22,13 +22,15 @@ import { isSuspended } from '../suspension.ts';
 import { shortHash } from '../util/hash.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { isDraining } from './drains.ts';
-import { isRemovalRun, ownedByPod, REMOVAL_RUN_TTL_SECONDS, requesterOf } from './removal-run.ts';
+import { isForDependency, isRemovalRun, ownedByPod, REMOVAL_RUN_TTL_SECONDS, requesterOf } from './removal-run.ts';
 import { findStoredRequest } from './requests.ts';
 
 export const COUNTDOWN_REASON = 'StopCountdown';
 
 /** An announcement that is this late still names its own time. */
 const TOLERANCE_MS = 3_000;
+/** A stop that has not followed its wait by then is held by something else. */
+const SPENT_AFTER_MS = 60_000;
 
 export interface WaitingServer {
   pod: Pod;
@@ -61,9 +63,15 @@ function isPlanned({ pod, workload }: WaitingServer): boolean {
   return getMoveMark(pod)?.kind !== 'update' || workload.spec.updateStrategy?.paused !== true;
 }
 
+/** A router's wait for this server stays after its end, for as long as another server holds that router. */
+const isSpent = (run: HookRun, nowMs: number): boolean =>
+  isForDependency(run) && parseTimestampMs(run.status?.finishedAt) + SPENT_AFTER_MS < nowMs;
+
 function findOpenDeadlineMs(server: WaitingServer, nowMs: number): number {
   const isOpen = (run: HookRun): boolean =>
-    !run.spec.terminate && (isRequested(server, nowMs) || (!isRemovalRun(run) && isPlanned(server)));
+    !run.spec.terminate &&
+    !isSpent(run, nowMs) &&
+    (isRequested(server, nowMs) || (!isRemovalRun(run) && isPlanned(server)));
   return findDeadlineMs(server.pod, server.workload, Math.min(...server.runs.filter(isOpen).map(waitingSinceMsOf)));
 }
 

@@ -26,7 +26,9 @@ import { ALLOW_REMOVAL_ANNOTATION } from './protection.ts';
 import {
   buildRemovalRun,
   findRemovalHook,
+  forDependency,
   hookOutcomeBefore,
+  isForDependency,
   isStandIn,
   occasionOfRun,
   type Requester,
@@ -48,6 +50,8 @@ export interface RemovalInput {
   cause?: string;
   /** Absent if nothing stored shows that the pod must go. Such a review may be forged, and starts no run. */
   requester?: Requester;
+  /** The request is for a dependency of the pod's guard, and the pod itself stays. */
+  isDependency?: boolean;
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
   /** The API server's time, if it differs from `stop.nowMs`. */
@@ -112,8 +116,12 @@ function isForThisStop({ stop, template, removalRun }: RemovalInput, run: HookRu
 }
 
 /** The time that an earlier drain has waited must not count against the players of today. */
-export function hasAbandonedRun({ stop, removalRun, serverNowMs = stop.nowMs }: RemovalInput): boolean {
+export function hasAbandonedRun(input: RemovalInput): boolean {
+  const { stop, removalRun, isDependency, serverNowMs = stop.nowMs } = input;
   if (removalRun === undefined || stop.workload.spec.players?.maxWaitSeconds === undefined) return false;
+  // Nor must that of a router, which another server can hold for hours after this one's deadline.
+  if (!isDependency && isForDependency(removalRun) && hasGivenUp(removalRun) && remainingMs(input, removalRun) <= 0)
+    return true;
   const endedMs = parseTimestampMs(removalRun.status?.finishedAt) || serverNowMs;
   return hasDrainEnded(stop.pod, endedMs, serverNowMs);
 }
@@ -226,7 +234,7 @@ function startRun(
   if ('unresolved' in built) return refuseBlocked(input, requester, `${fix}.args: ${built.message}`);
   const since = workload.spec.players && findWaitStart(input);
   const run = withWaitingSince(withHookOutcome(built.hookRun, wait?.afterHook), since);
-  const hookRun = withRequester(run, workload, requester);
+  const hookRun = withRequester(input.isDependency ? forDependency(run) : run, workload, requester);
   hookRun.metadata.name = removalRunName(pod, workload);
   const again = removalRun && hasFailed(removalRun) ? ` again, after it ended as ${removalRun.status?.phase}` : '';
   const reason = `HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;

@@ -131,3 +131,14 @@ export function withRequester(run: HookRun, workload: WorkloadOrGuard, requester
   const annotations = { ...run.metadata.annotations, [REQUESTER_ANNOTATION]: requester };
   return { ...run, metadata: { ...run.metadata, labels, annotations } };
 }
+
+/** Without a hook, the stops of a server and of its dependencies share a run. This tells which has started it. */
+const FOR_DEPENDENCY_ANNOTATION = 'holdfast.dev/for-dependency';
+
+export const isForDependency = ({ metadata }: HookRun): boolean =>
+  metadata.annotations?.[FOR_DEPENDENCY_ANNOTATION] === 'true';
+
+export function forDependency(run: HookRun): HookRun {
+  const annotations = { ...run.metadata.annotations, [FOR_DEPENDENCY_ANNOTATION]: 'true' };
+  return { ...run, metadata: { ...run.metadata, annotations } };
+}

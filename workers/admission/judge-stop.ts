@@ -49,7 +49,7 @@ export interface PodRemovalPorts
   onDrain?(): void;
 }
 
-export interface Review extends Pick<RemovalInput, 'cause' | 'requester'> {
+export interface Review extends Pick<RemovalInput, 'cause' | 'requester' | 'isDependency'> {
   isDryRun: boolean;
   isEviction: boolean;
   /** False if a query would wake a game that nobody is known to want gone. */
@@ -152,7 +152,7 @@ async function judgeClaim(
 }
 
 async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Promise<AdmissionResponse> {
-  const { isDryRun, cause, requester, signal } = review;
+  const { isDryRun, cause, requester, isDependency, signal } = review;
   const { clocks, resultValidMs, temporalNamespace } = ports;
   const { pod, workload } = stop;
   const { namespace = '', name } = pod.metadata;
@@ -166,7 +166,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
     nowMs: clocks.earliestMs(),
   };
   const serverNowMs = clocks.serverMs();
-  const input = { stop: asked, ...runs, cause, requester, resultValidMs, serverNowMs, temporalNamespace };
+  const input = { stop: asked, ...runs, cause, requester, isDependency, resultValidMs, serverNowMs, temporalNamespace };
   const decision = decideRemoval(input);
   if (decision.action === 'allow') {
     // A label that lags would cause the Warning that players were cut off.
@@ -257,6 +257,6 @@ async function replaceRun(
 }
 
 /** A concurrent request for the same pod makes the same writes. */
-function ignoreLostRace(error: unknown): void {
+export function ignoreLostRace(error: unknown): void {
   if (!isApiError(error, 'notFound', 'conflict', 'alreadyExists')) throw error;
 }
