@@ -1,12 +1,14 @@
 /** Says whether the stops of a plain workload would wait. It goes by the guards' statuses and the pods' labels, which every viewer may read. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
+import { isRemovalAllowed } from '../admission/protection.ts';
 import { decideStop } from '../game-stop/decide.ts';
 import { describePlayers } from '../game-stop/last-check.ts';
 import { DEPENDENCY, guardNameOf, isGuarded, listDependents, listGuards } from '../guards/select.ts';
 import { PROTECTED } from '../guards/status.ts';
 import { forPlayersOnly, toGuardedStop } from '../guards/stop.ts';
 import { formatQuery } from '../players/recorded-query.ts';
+import { hasRunningContainer } from '../pods/predicates.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateList } from '../util/truncate.ts';
 import type { GuardPreview } from './types.ts';
@@ -38,7 +40,8 @@ function findGuardOf({ stored, applied }: Guards, pod: Pod): PlayerGuard | strin
 }
 
 export const concernsGuard = (guards: Guards, pod: Pod): boolean =>
-  findGuardOf(guards, pod) !== undefined || listDependents(guards.applied, pod).length > 0;
+  findGuardOf(guards, pod) !== undefined ||
+  listDependents([...guards.applied, ...(guards.stored ?? [])], pod).length > 0;
 
 export function previewGuards(guards: Guards, { pods, isChoice }: Stops): GuardPreview[] {
   const direct = [...Map.groupBy(pods, (pod) => findGuardOf(guards, pod))].flatMap(([guard, own]) => {
@@ -49,13 +52,18 @@ export function previewGuards(guards: Guards, { pods, isChoice }: Stops): GuardP
   const dependents = guards.applied.flatMap((guard) => {
     const needed = pods.filter((pod) => listDependents([guard], pod).length > 0);
     if (needed.length === 0) return [];
-    const servers = guards.pods.filter((pod) => findGuardOf(guards, pod) === guard);
+    const isAwaited = needed.some((pod) => hasRunningContainer(pod) && !isRemovalAllowed(pod));
+    const servers = guards.pods.filter((pod) => isAwaited && findGuardOf(guards, pod) === guard);
     const verdict = needed.every(isGuarded)
       ? judgeGuard(forPlayersOnly(guard), guards, { pods: servers, isChoice: false })
       : unknown(NOT_YET);
     return { name: guard.metadata.name, ...verdict };
   });
-  return [...direct, ...dependents];
+  const dropped = [...new Set(pods.flatMap((pod) => listDependents(guards.stored ?? [], pod)))]
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => ![...direct, ...dependents].some((each) => each.name === name))
+    .map((name) => ({ name, ...notEnforced('the apply deletes it, or takes these pods out of its dependencies') }));
+  return [...direct, ...dependents, ...dropped];
 }
 
 const NOT_YET = 'it does not protect these pods yet. Apply it first, and wait until it is Protected';

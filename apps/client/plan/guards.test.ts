@@ -36,6 +36,8 @@ interface Case {
   image?: string;
   /** The workload is a router, and these are the players of a server behind it. */
   behind?: number;
+  /** No container of the router runs. */
+  isDown?: boolean;
 }
 
 async function plan(kind: string, { servers = [2, 0], guard = aGuard(), reason = 'Guarding', ...rest }: Case = {}) {
@@ -60,6 +62,7 @@ async function plan(kind: string, { servers = [2, 0], guard = aGuard(), reason =
     const own = { name: 'game-0', labels, ownerReferences: ownedBy('StatefulSet', 'game') };
     for (const pod of pods) Object.assign(pod.metadata.labels, { [GUARD_LABEL]: 'Dependency' });
     pods.push({ ...pods[0]!, metadata: { ...pods[0]!.metadata, ...own } as never });
+    if (rest.isDown) for (const pod of pods.slice(0, -1)) pod.status = { phase: 'Running', containerStatuses: [] };
   }
   const status = {
     observedGeneration: 1,
@@ -103,6 +106,17 @@ const CASES: [string, Case, string, string][] = [
   ['both', { servers: ['silent', 1] }, 'yes', '1 player on world-1, and an unknown number of players on world-0'],
   ['players behind it', { guard: DEPENDENT, behind: 4 }, 'yes', 'waits for 4 players on game-0'],
   ['nobody behind it', { guard: DEPENDENT, behind: 0 }, 'no', 'waits for no player'],
+  ['no container that runs', { guard: DEPENDENT, behind: 4, isDown: true }, 'no', 'waits for no player'],
+  [
+    'a guard that stops naming it',
+    {
+      guard: DEPENDENT,
+      behind: 4,
+      input: [aGuard({ selector: DEPENDENT.spec.selector, dependencies: [{ selector: DEPENDENT.spec.selector }] })],
+    },
+    'notEnforced',
+    'dependencies',
+  ],
   ['a new limit', { input: [aGuard({ players: { ...A2S, maxWaitSeconds: 60 } })] }, 'yes', 'at most 60 s'],
   ['a new query', { input: [aGuard({ players: { ...A2S, port: 1 } })] }, 'unknown', 'its new spec'],
   ['a new guard', { guard: null, input: [aGuard()] }, 'unknown', 'Apply it first'],
