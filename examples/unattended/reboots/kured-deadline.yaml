@@ -20,9 +20,11 @@ spec:
                 - sh
                 - -ec
                 - |
+                  # Also if this pod is evicted, or the servers of other nodes would never block a reboot again.
+                  trap 'kubectl label pods --selector reboot-deadline reboot-deadline-' EXIT
+                  trap exit TERM
                   kubectl label pods --selector holdfast.dev/guard --overwrite reboot-deadline=passed
-                  sleep 300
-                  kubectl label pods --selector reboot-deadline reboot-deadline-
+                  sleep 300 & wait
               securityContext:
                 runAsNonRoot: true
                 runAsUser: 65532

@@ -91,12 +91,17 @@ test("kured's selector matches the servers that are not known to be empty, excep
   const { serviceAccountName, containers } = (await cluster.get('cronjob/reboot-deadline')).spec.jobTemplate.spec
     .template.spec;
   const user = `system:serviceaccount:${NAMESPACE}:${serviceAccountName}`;
-  const job = startShell(containers[0].command.slice(1), { user, sleep: 'read -r _' });
-  await expect.poll(job.calls).toContain('sleep 300');
-  expect(await listPods('kured', selector)).toEqual([]);
-  job.child.stdin.write('\n');
-  expect(await job.result).toMatchObject({ code: 0, stderr: '' });
-  expect(await listPods('kured', selector)).toEqual(Object.keys(IN_USE));
+  const [, flags, script] = containers[0].command;
+  for (const isEvicted of [false, true]) {
+    // A command in the background gets no standard input.
+    const job = startShell([flags, `exec 3<&0\n${script}`], { user, sleep: 'read -r _ <&3' });
+    await expect.poll(job.calls).toContain('sleep 300');
+    expect(await listPods('kured', selector)).toEqual([]);
+    if (isEvicted) job.child.kill();
+    else job.child.stdin.write('\n');
+    expect(await job.result).toMatchObject({ stderr: '', ...(!isEvicted && { code: 0 }) });
+    expect(await listPods('kured', selector)).toEqual(Object.keys(IN_USE));
+  }
 });
 
 test("the Plan's first step touches nothing, and ends when the node's servers are empty", async () => {
