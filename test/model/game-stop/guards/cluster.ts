@@ -226,14 +226,14 @@ export class Cluster {
     const isCovered = user ? isDeletionReviewed(router.pod) : this.#isListed;
     const isReviewed = isCovered && !this.isAdmissionDown;
     const runs = new Set(world.api.list<HookRun>('HookRun').map(({ metadata }) => metadata.uid));
-    this.promises.noteRouterRequest(user ? 'owner' : 'drain');
+    this.promises.router.noteRequest(user ? 'owner' : 'drain');
     for (const pod of pods) world.serverOf(pod).lastCheck = undefined;
     const response = isReviewed ? await this.holdfast.review(router.pod, user) : isCovered ? UNANSWERED : ALLOWED;
     world.log(`the ${user ?? 'drain'} removes the router: ${JSON.stringify(response)}`);
     const started = world.api
       .list<HookRun>('HookRun')
       .filter((run) => isRemovalRun(run) && !runs.has(run.metadata.uid));
-    this.promises.checkRouterRemoval({ pod: router.pod, by: 'drain', response, isReviewed }, started);
+    this.promises.router.checkRemoval({ pod: router.pod, by: 'drain', response, isReviewed }, started);
     if (!response.allowed) return;
     for (const pod of pods) world.serverOf(pod).players = [];
     router.replacePod();

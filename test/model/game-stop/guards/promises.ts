@@ -1,11 +1,8 @@
 /** A guard's own invariants. Players and hooks are judged by those of the game model. */
 
 import { guardNameOf } from '../../../../core/guards/select.ts';
-import { isWaitRun } from '../../../../core/hooks/names.ts';
 import { readAttention } from '../../../../core/outcome/attention.ts';
 import { playerStateOf } from '../../../../core/pods/player-state.ts';
-import { isControlledBy } from '../../../../core/util/ownership.ts';
-import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts';
@@ -16,10 +13,12 @@ import { isAnnotated, UNANSWERED } from '../webhooks.ts';
 import { isUp } from '../world.ts';
 import { hasWorldLabel } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
+import { CountdownPromises } from './countdown-promises.ts';
 import { isHookFault } from './draw.ts';
 import { guardExcuses } from './excuses.ts';
+import { Ledger, LIMITS, listMarks } from './ledger.ts';
 import { hasOneWorld, versionOf } from './native.ts';
-import type { Router } from './router.ts';
+import { RouterPromises } from './router-promises.ts';
 
 export interface Removal {
   pod: Pod;
@@ -31,179 +30,102 @@ export interface Removal {
   isEviction?: boolean;
 }
 
-/** In seconds, while nothing fails. */
-const LIMITS = {
-  /** From the last player's leaving to the deletion. */
-  stop: 15,
-  /** A drain repeats its request only every 5 seconds. */
-  eviction: 25,
-  /** For a version that crashes or has never answered. Its hook gets 30 seconds. */
-  brokenVersion: 75,
-  /** Until the status asks for a person, who then lets a silent server go. */
-  silentServer: 90,
-  /** For the leader to label or release a pod, to end a wait, or to wake a controller. */
-  leader: 6,
-  /** After a fault, each limit may take this long instead: a failed hook is repeated after a minute, at the next wake. */
-  recovery: 100,
-  /** From the deadline to the deletion, also if the hook fails: the rest of one drain, a pause, and the next drain. */
-  deadline: 60,
-};
-
 /** Drains with a shorter pause are one wait. */
 const DRAIN_GAP_MS = 600_000;
 
-/** What is true of a pod, besides the world's record of its server. */
-interface Facts {
-  /** The current wait has had an eviction. */
-  isDrained?: boolean;
-  /** The first and the last eviction of the drains that have followed each other closely. */
-  drains?: { firstMs: number; lastMs: number };
-  /** When the last announcement has said that it stops, and how many seconds that was before. */
-  announced?: { stopMs: number; seconds: number };
-  /** The leader has had the time to label it, and to remove its label. */
-  mustBeLabeled?: boolean;
-  mayBeLabeled?: boolean;
-  /** Who wants it gone, and the state of its server. A change restarts the time limit. */
-  progress?: string;
-}
-
-const listMarks = ({ metadata }: Pod): string[] =>
-  Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
-    (key) => key.startsWith('holdfast.dev/') && key !== 'holdfast.dev/allow-removal',
-  );
-
 export class Promises {
-  readonly violations: string[] = [];
-  /** The seconds that each announcement has named. */
-  readonly announcements: number[] = [];
+  readonly router: RouterPromises;
   readonly #cluster: Cluster;
-  readonly #facts = new Map<string | undefined, Facts>();
-  /** Since when each condition of `#lasts` has held. */
-  readonly #since = new Map<string, number>();
-  #lastFaultMs = Number.NEGATIVE_INFINITY;
-  /** Without those of hooks. */
+  readonly #ledger: Ledger;
+  readonly #countdown: CountdownPromises;
+  /** The last fault, without those of hooks. */
   #lastOtherFaultMs = Number.NEGATIVE_INFINITY;
   /** The names of the pods that were created beside one that the leader could not have labeled. */
   readonly #earlyPods = new Set<string>();
   #secondsDown = 0;
   #mayPoll = false;
-  #edits = 0;
 
   constructor(cluster: Cluster) {
     const { holdfast, world } = cluster;
     this.#cluster = cluster;
+    this.#ledger = new Ledger(cluster);
+    this.#countdown = new CountdownPromises(cluster, this.#ledger);
+    this.router = new RouterPromises(cluster, this.#ledger);
     holdfast.onRequest = (request) => this.#checkRequest(request);
     cluster.native.onCreate = (name) => this.#noteCreation(name);
-    holdfast.onEvent = ({ reason, note }) => reason === 'StopCountdown' && this.#checkAnnouncement(note);
+    holdfast.onEvent = ({ reason, note }) => reason === 'StopCountdown' && this.#countdown.checkAnnouncement(note);
     holdfast.onQuery = (pod) => this.#checkQuery(pod);
     holdfast.onFailure = (message) => {
-      if (!world.struck.has('lostWrites') && !world.struck.has('laggingCache')) this.#report(message);
+      if (!world.struck.has('lostWrites') && !world.struck.has('laggingCache')) this.#ledger.report(message);
     };
     world.api.onPodWrite = (before, after) => {
       if (after && JSON.stringify(after.spec) !== JSON.stringify(before.spec))
-        this.#report('Holdfast changed a pod', before);
+        this.#ledger.report('Holdfast changed a pod', before);
       world.noteWrite(before, after);
       // Whoever deletes a guard, or sets StopPending, gives up its counts.
       if (after && playerStateOf(before) && !playerStateOf(after) && !(guardNameOf(after) && cluster.isPolled)) {
         const server = world.serverOf(before);
         Object.assign(server, { hadPlayers: false, players: server.players.map(() => ({ isCounted: false })) });
       }
-      const isByLeader = after === undefined && cluster.removing !== before.metadata.name && this.#isRequested(before);
+      const isByLeader = after === undefined && cluster.removing !== before.metadata.name && this.isRequested(before);
       if (isByLeader) world.serverOf(before).lastCheck = holdfast.lastChecks.leader.get(before.metadata.uid);
       if (isByLeader) this.checkRemoval({ pod: before, by: 'drain', response: { allowed: true }, isReviewed: true });
     };
   }
 
+  get violations(): string[] {
+    return this.#ledger.violations;
+  }
+
+  get announcements(): number[] {
+    return this.#countdown.announcements;
+  }
+
   /** Call before the edit. A wait that has given up stays so. */
   noteGuardEdit(): void {
-    this.#edits += 1;
+    this.router.noteGuardEdit();
     const { world, pods } = this.#cluster;
     for (const pod of pods) {
       const server = world.serverOf(pod);
-      this.#factsOf(pod).announced = undefined;
+      this.#countdown.forget(pod);
       server.isWaived ||= isOverdue(world, pod);
-      for (const what of ['stop', 'deadline', 'label', 'held']) this.#since.delete(`${what} ${pod.metadata.uid}`);
+      for (const what of ['stop', 'deadline', 'label', 'held']) this.#ledger.restart(`${what} ${pod.metadata.uid}`);
     }
   }
 
   noteRequest(pod: Pod, by: Removal['by'], isSent = true): void {
     const { world, isCordoned } = this.#cluster;
     if (!this.#hasReason(pod, by)) return;
-    this.#factsOf(pod).isDrained ||= by === 'drain';
-    this.#since.delete(`over ${pod.metadata.uid}`);
+    this.#ledger.factsOf(pod).isDrained ||= by === 'drain';
+    this.#ledger.restart(`over ${pod.metadata.uid}`);
     world.serverOf(pod).wantedSinceMs ??= world.api.nowMs;
     if (by !== 'drain' || !isCordoned || !isSent) return;
     const { nowMs } = world.api;
     world.drain.askedAtMs ??= nowMs;
-    const [facts, server] = [this.#factsOf(pod), world.serverOf(pod)];
+    const [facts, server] = [this.#ledger.factsOf(pod), world.serverOf(pod)];
     const firstMs = facts.drains && nowMs < facts.drains.lastMs + DRAIN_GAP_MS ? facts.drains.firstMs : nowMs;
     facts.drains = { firstMs, lastMs: nowMs };
     server.wantedSinceMs = Math.min(server.wantedSinceMs!, firstMs);
   }
 
-  /** It is a request to cut off the players of each server. */
-  noteRouterRequest(by: Removal['by']): void {
-    const { pods, world } = this.#cluster;
-    for (const pod of pods) {
-      this.noteRequest(pod, by);
-      this.#since.delete(`over ${pod.metadata.uid}`);
-      world.serverOf(pod).wantedSinceMs ??= world.api.nowMs;
-    }
-  }
-
-  /** `started` are the HookRuns that the review has created. */
-  checkRouterRemoval(removal: Removal, started: HookRun[]): void {
-    const { pods, guard, draw } = this.#cluster;
-    const isHookOnly = draw.players === 'none';
-    // The leader may start a server's own stop meanwhile.
-    const isOwn = (run: HookRun) => pods.some((pod) => this.#isRequested(pod) && isControlledBy(run, pod.metadata));
-    if (!isHookOnly && !started.every((run) => isWaitRun(run) || isOwn(run)))
-      this.#report("a router's stop runs the hook of a server");
-    if (!removal.response.allowed || guard === undefined) return;
-    if (guardExcuses.apply({ notLabeled: !removal.isReviewed && !this.#factsOf(removal.pod).mustBeLabeled })) return;
-    for (const pod of pods.filter((each) => isUp(each, 'game')))
-      for (const broken of this.#findBroken({ ...removal, pod }))
-        if (isHookOnly || !broken.includes('hook')) this.#report(`the router: ${broken}`, pod);
-  }
-
-  #checkRouter(router: Router): void {
-    const { world, pods, guards } = this.#cluster;
-    const { uid } = router.pod.metadata;
-    const isNamed = guards.size > 0;
-    const isDue = this.#lasts(`router ${uid} ${isNamed}`, true, LIMITS.leader);
-    this.#since.delete(`router ${uid} ${!isNamed}`);
-    const facts = this.#factsOf(router.pod);
-    facts.mustBeLabeled = isNamed && (isDue || facts.mustBeLabeled);
-    if (isDue && isNamed !== listMarks(router.pod).length > 0)
-      this.#report('the label of a router is wrong', router.pod);
-    const isWanted = (router.isOutdated || router.isEvicted) && pods.every((pod) => world.answers(pod));
-    const isEmpty = pods.every((pod) => world.serverOf(pod).players.length === 0);
-    // A server that comes or goes begins another wait.
-    const key = `${uid} ${this.#edits} ${pods.map(({ metadata }) => metadata.uid).join()}`;
-    if (this.#lasts(`router empty ${key}`, isWanted && isEmpty, LIMITS.eviction))
-      this.#report('a router waits for empty servers', router.pod);
-    if (this.#lasts(`router deadline ${key}`, isWanted && world.draw.maxWait, MAX_WAIT_SECONDS + LIMITS.deadline))
-      this.#report('a router outlasts the deadline', router.pod);
-  }
-
   checkForgedRun(pod: Pod, by: Removal['by']): void {
     if (!guardExcuses.apply({ forgedDuringStop: this.#hasReason(pod, by) }))
-      this.#report('a forged review started a hook', pod);
+      this.#ledger.report('a forged review started a hook', pod);
   }
 
   checkRemoval(removal: Removal): void {
     const { pod, by, response } = removal;
-    if (response.allowed && response.warning?.includes('cuts off')) this.#checkAnnouncedTime(pod);
+    if (response.allowed && response.warning?.includes('cuts off')) this.#countdown.checkAnnouncedTime(pod);
     if (!response.allowed) this.#checkRefusal(removal);
     else if (this.#cluster.guard !== undefined && isUp(pod, 'game'))
-      for (const broken of this.#findBroken(removal)) this.#report(`${by}: ${broken}`, pod);
+      for (const broken of this.findBroken(removal)) this.#ledger.report(`${by}: ${broken}`, pod);
   }
 
   checkStep(): void {
     const { world, faults, isPolled, pods, native, evicting } = this.#cluster;
-    if (faults.size > 0) this.#lastFaultMs = world.api.nowMs;
+    if (faults.size > 0) this.#ledger.lastFaultMs = world.api.nowMs;
     if (![...faults].every(isHookFault)) this.#lastOtherFaultMs = world.api.nowMs;
-    if (this.#lasts('asleep', !isPolled, LIMITS.leader)) this.#mayPoll = false;
+    if (this.#ledger.lasts('asleep', !isPolled, LIMITS.leader)) this.#mayPoll = false;
     this.#mayPoll ||= isPolled;
     const doomed = native.listDoomed();
     for (const pod of pods) {
@@ -214,37 +136,11 @@ export class Promises {
       this.#checkUnattended(pod, by);
     }
     if (hasOneWorld(this.#cluster.draw)) this.#checkWorld();
-    if (this.#cluster.router) this.#checkRouter(this.#cluster.router);
-  }
-
-  #checkAnnouncement(text: string): void {
-    const { pods, world } = this.#cluster;
-    const [, name, count] = /pod (\S+) stops in (\d+) seconds?,/.exec(text)!;
-    const seconds = Number(count);
-    const pod = pods.find(({ metadata }) => metadata.name === name);
-    world.log(text);
-    this.announcements.push(seconds);
-    if (pod === undefined) return;
-    const facts = this.#factsOf(pod);
-    const stopMs = world.api.nowMs + seconds * 1000;
-    if (playerStateOf(pod) === 'empty') this.#report('an empty server was warned', pod);
-    if (world.serverOf(pod).wantedSinceMs === undefined) this.#report('players were warned of no stop', pod);
-    const { announced } = facts;
-    if (announced && Math.abs(announced.stopMs - stopMs) <= 1000 && announced.seconds - seconds < 3)
-      this.#report('a time was announced twice', pod);
-    facts.announced = { stopMs, seconds };
-  }
-
-  /** An announcement may be 3 seconds late. A person and the hook `deadline` set their own terms. */
-  #checkAnnouncedTime(pod: Pod): void {
-    const { world } = this.#cluster;
-    const { stopMs = 0 } = this.#factsOf(pod).announced ?? {};
-    if (world.api.nowMs < stopMs - 3000 && !isAnnotated(pod) && !world.serverOf(pod).isWaived)
-      this.#report('players were cut off before the announced time', pod);
+    if (this.#cluster.router) this.router.checkStep(this.#cluster.router);
   }
 
   #noteCreation(name: string): void {
-    const isUnlabeled = (pod: Pod): boolean => !hasWorldLabel(pod) && !this.#factsOf(pod).mustBeLabeled;
+    const isUnlabeled = (pod: Pod): boolean => !hasWorldLabel(pod) && !this.#ledger.factsOf(pod).mustBeLabeled;
     if (this.#cluster.pods.every(isUnlabeled) && this.#cluster.pods.length > 0) this.#earlyPods.add(name);
   }
 
@@ -253,23 +149,26 @@ export class Promises {
     const running = pods.filter((pod) => isUp(pod, 'game'));
     const isShared = guard !== undefined && running.length > 1;
     const notLabeled = running.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
-    if (isShared && !guardExcuses.apply({ notLabeled })) this.#report('two servers run on one world', running[1]);
+    if (isShared && !guardExcuses.apply({ notLabeled }))
+      this.#ledger.report('two servers run on one world', running[1]);
     const isHidden = isShared && !readAttention(guard.status?.conditions)?.message.includes('A second server runs');
-    if (this.#lasts('hidden', isHidden, LIMITS.leader)) this.#report('the status hides a second server', running[1]);
+    if (this.#ledger.lasts('hidden', isHidden, LIMITS.leader))
+      this.#ledger.report('the status hides a second server', running[1]);
 
     const isOutdated = (pod: Pod): boolean => versionOf(pod) !== native.version && !native.isAtRisk(pod);
-    if (this.#lasts('update', guard !== undefined && pods.some(isOutdated), LIMITS.leader))
-      this.#report('an update does not begin');
+    if (this.#ledger.lasts('update', guard !== undefined && pods.some(isOutdated), LIMITS.leader))
+      this.#ledger.report('an update does not begin');
     const isDown = pods.length === 0 && native.replicas > 0 && !native.isPruned;
-    if (this.#lasts('down', isDown && guard !== undefined, LIMITS.leader)) this.#report('a world waits for a backoff');
+    if (this.#ledger.lasts('down', isDown && guard !== undefined, LIMITS.leader))
+      this.#ledger.report('a world waits for a backoff');
     // Unlike the limits above, this one also holds during every fault.
     this.#secondsDown = isDown && !native.isBackingOff ? this.#secondsDown + 1 : 0;
-    if (this.#secondsDown > LIMITS.leader) this.#report('a world without a pod does not start');
+    if (this.#secondsDown > LIMITS.leader) this.#ledger.report('a world without a pod does not start');
   }
 
-  #findBroken({ pod, by, isReviewed }: Removal): string[] {
+  findBroken({ pod, by, isReviewed }: Removal): string[] {
     const { world, faults } = this.#cluster;
-    const facts = this.#factsOf(pod);
+    const facts = this.#ledger.factsOf(pod);
     // A controller does not say whether its deletion is the fix of a bad version.
     const cause = by === 'owner' ? 'recreate' : 'eviction';
     const isLabeled = listMarks(pod).includes('holdfast.dev/guard');
@@ -293,7 +192,7 @@ export class Promises {
 
   #checkRefusal({ pod, by, response, isReviewed, isEviction }: Removal): void {
     const { guard, world } = this.#cluster;
-    const facts = this.#factsOf(pod);
+    const facts = this.#ledger.factsOf(pod);
     const isError = !response.allowed && response.isError;
     if (guard === undefined) {
       const isExcused =
@@ -302,7 +201,7 @@ export class Promises {
           selectorLingers: facts.mayBeLabeled && this.#cluster.guards.has(guardNameOf(pod) ?? ''),
           namespaceInOutage: isEviction && response === UNANSWERED,
         }) || excuses.apply({ capUnknown: by === 'drain' && isError && world.faults.has('lostWrites') });
-      if (!isExcused) this.#report('an unguarded pod was refused', pod);
+      if (!isExcused) this.#ledger.report('an unguarded pod was refused', pod);
     }
   }
 
@@ -314,8 +213,9 @@ export class Promises {
     const pod = this.#cluster.pods.find(({ metadata }) => metadata.name === request.name);
     const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
     const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
-    const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.#isRequested(pod));
-    if (isWrite(request) && !isOwn && !isForWorld && !isRequested) this.#report(`Holdfast sent ${verb} ${plural}`);
+    const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.isRequested(pod));
+    if (isWrite(request) && !isOwn && !isForWorld && !isRequested)
+      this.#ledger.report(`Holdfast sent ${verb} ${plural}`);
   }
 
   #checkQuery(pod: Pod): void {
@@ -325,51 +225,54 @@ export class Promises {
     // A guard also polls a pod that it is about to release.
     const isAlways = this.#cluster.guards.get(guardNameOf(pod) ?? '')?.queryWhen === 'Always';
     if (!this.#mayPoll && !isAlways && server.wantedSinceMs === undefined)
-      this.#report('a game was queried while no stop was pending', pod);
+      this.#ledger.report('a game was queried while no stop was pending', pod);
   }
 
   #checkLabels(pod: Pod): void {
     const { world, guard, guardName, isPolled, isCordoned } = this.#cluster;
     const { uid, labels } = pod.metadata;
-    const facts = this.#factsOf(pod);
+    const facts = this.#ledger.factsOf(pod);
     // A guard keeps a pod that it no longer selects for five seconds, and for good if the owner is deleted.
     const isKept = guard === undefined && this.#cluster.guards.has(labels?.['holdfast.dev/guard'] ?? '');
-    const isDue = this.#lasts(
+    const isDue = this.#ledger.lasts(
       `label ${uid}`,
       !(isKept && this.#cluster.native.isPruned),
       LIMITS.leader + (isKept ? 5 : 0),
     );
     facts.mustBeLabeled = guard !== undefined && (isDue || facts.mustBeLabeled);
     facts.mayBeLabeled = guard !== undefined || (!isDue && (facts.mayBeLabeled ?? true));
-    if (isDue && labels?.['holdfast.dev/guard'] !== guardName) this.#report('a pod lacks the label of its guard', pod);
+    if (isDue && labels?.['holdfast.dev/guard'] !== guardName)
+      this.#ledger.report('a pod lacks the label of its guard', pod);
     if (isDue && !guard && listMarks(pod).length + this.#cluster.runsOf(pod).length > 0)
-      this.#report('something of a deleted guard stays on a pod', pod);
+      this.#ledger.report('something of a deleted guard stays on a pod', pod);
 
     const isCounted = world.serverOf(pod).players.some((player) => player.isCounted) && this.#mayPoll;
     const isInUse = isCounted && isPolled && !isAnnotated(pod) && !isCordoned;
-    if (this.#lasts(`held ${uid}`, isInUse && !labels?.['holdfast.dev/held'], LIMITS.leader))
-      this.#report('a server in use is outside the budget', pod);
+    if (this.#ledger.lasts(`held ${uid}`, isInUse && !labels?.['holdfast.dev/held'], LIMITS.leader))
+      this.#ledger.report('a server in use is outside the budget', pod);
   }
 
   /** After a rollback or an uncordon. Then the hook and the time of that wait count for no later one. */
   #checkEndOfWait(pod: Pod): void {
     const server = this.#cluster.world.serverOf(pod);
-    const facts = this.#factsOf(pod);
+    const facts = this.#ledger.factsOf(pod);
     const isWanted =
       this.#cluster.router?.isOutdated ||
       this.#hasReason(pod, 'owner') ||
       (facts.isDrained && this.#hasReason(pod, 'drain'));
     const isOver = server.wantedSinceMs !== undefined && !isWanted;
-    if (!this.#lasts(`over ${pod.metadata.uid}`, isOver, LIMITS.leader)) return;
-    if (this.#cluster.runsOf(pod).length > 0) this.#report('a wait goes on although nothing wants the stop', pod);
-    Object.assign(facts, { isDrained: false, announced: undefined });
+    if (!this.#ledger.lasts(`over ${pod.metadata.uid}`, isOver, LIMITS.leader)) return;
+    if (this.#cluster.runsOf(pod).length > 0)
+      this.#ledger.report('a wait goes on although nothing wants the stop', pod);
+    facts.isDrained = false;
+    this.#countdown.forget(pod);
     Object.assign(server, { isWaived: false, hooks: new Map(), attempts: new Map(), wantedSinceMs: undefined });
   }
 
   #checkProgress(pod: Pod, by: Removal['by'] | undefined): void {
     const { world } = this.#cluster;
     const { uid } = pod.metadata;
-    const facts = this.#factsOf(pod);
+    const facts = this.#ledger.factsOf(pod);
     const { players, isFrozen, isRefusing } = world.serverOf(pod);
     const isMute = isUp(pod, 'game') && Boolean(isFrozen || isRefusing);
     const state = !isUp(pod, 'game') ? 'down' : isMute ? 'mute' : players.length > 0 ? 'occupied' : 'empty';
@@ -390,10 +293,10 @@ export class Promises {
       mute: needsPerson ? LIMITS.silentServer : LIMITS.brokenVersion,
     };
     const key = `stop ${uid}`;
-    if (facts.progress !== `${by} ${state}`) this.#since.delete(key);
+    if (facts.progress !== `${by} ${state}`) this.#ledger.restart(key);
     facts.progress = `${by} ${state}`;
-    if (this.#lasts(key, by !== undefined, seconds[state]))
-      this.#report(`the ${by} cannot remove a server that is ${state}`, pod);
+    if (this.#ledger.lasts(key, by !== undefined, seconds[state]))
+      this.#ledger.report(`the ${by} cannot remove a server that is ${state}`, pod);
   }
 
   /** Unlike the limits above, these hold while a hook fails or is missing, and from one drain to the next. */
@@ -401,20 +304,20 @@ export class Promises {
     const { world, guard, repeatsDrains, draw } = this.#cluster;
     const { uid } = pod.metadata;
     const lasts = (what: string, holds: boolean, seconds: number): boolean =>
-      this.#lasts(
+      this.#ledger.lasts(
         `${what} ${uid}`,
         holds && guard !== undefined && world.answers(pod),
         seconds,
         this.#lastOtherFaultMs,
       );
-    const isWanted = by !== undefined || (repeatsDrains && this.#factsOf(pod).drains !== undefined);
+    const isWanted = by !== undefined || (repeatsDrains && this.#ledger.factsOf(pod).drains !== undefined);
     if (lasts('deadline', isWanted && world.draw.maxWait, MAX_WAIT_SECONDS + LIMITS.deadline))
-      this.#report('a wait outlasts its deadline', pod);
+      this.#ledger.report('a wait outlasts its deadline', pod);
     const hasFailed = [...world.serverOf(pod).attempts.values()].some((attempt) => attempt.hasFailed);
     const isHidden = hasFailed && !draw.editsGuards && readAttention(guard?.status?.conditions) === undefined;
     // A drain's next request comes within 5 seconds.
     if (lasts('failure', by !== undefined && isHidden && world.has('hookFailure', pod), LIMITS.leader + 5))
-      this.#report('the status hides a hook that keeps failing', pod);
+      this.#ledger.report('the status hides a hook that keeps failing', pod);
   }
 
   #goesByItself(pod: Pod): boolean {
@@ -429,33 +332,10 @@ export class Promises {
   }
 
   #hasReason(pod: Pod, by: Removal['by']): boolean {
-    return this.#isRequested(pod) || (by === 'owner' ? this.#cluster.native.isAtRisk(pod) : this.#cluster.isCordoned);
+    return this.isRequested(pod) || (by === 'owner' ? this.#cluster.native.isAtRisk(pod) : this.#cluster.isCordoned);
   }
 
-  #isRequested({ metadata }: Pod): boolean {
+  isRequested({ metadata }: Pod): boolean {
     return this.#cluster.requested.has(metadata.uid) || this.#cluster.native.isPruned;
-  }
-
-  /** Whether the condition has held for longer than the limit, and Holdfast has had the time to recover from any fault. */
-  #lasts(key: string, holds: boolean, seconds: number, lastFaultMs = this.#lastFaultMs): boolean {
-    const { nowMs } = this.#cluster.world.api;
-    if (!holds) this.#since.delete(key);
-    else if (!this.#since.has(key)) this.#since.set(key, nowMs);
-    const recoveredMs = lastFaultMs + (LIMITS.recovery + seconds) * 1000;
-    return holds && Math.max(this.#since.get(key)! + seconds * 1000, recoveredMs) < nowMs;
-  }
-
-  #factsOf({ metadata: { uid } }: Pod): Facts {
-    if (!this.#facts.has(uid)) this.#facts.set(uid, {});
-    return this.#facts.get(uid)!;
-  }
-
-  #report(violation: string, pod?: Pod): void {
-    if (this.violations.includes(violation)) return;
-    this.violations.push(violation);
-    const { world, guard } = this.#cluster;
-    world.log(
-      `BROKEN: ${violation}: ${JSON.stringify({ pod: pod && { ...pod, spec: undefined }, guard: guard?.status })}`,
-    );
   }
 }
