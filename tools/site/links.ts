@@ -25,7 +25,7 @@ export const textOf = (tokens: Token[] | null | undefined): string =>
 /** Returns undefined for a token that is no link or image, and for a link to another host. */
 export function linkOf(page: string, token: Token): Link | undefined {
   const url = token.attrGet('href') ?? token.attrGet('src');
-  if (url === null || URL.canParse(url)) return undefined;
+  if (typeof url !== 'string' || URL.canParse(url)) return undefined;
   const [file = '', anchor] = decodeURI(url).split('#');
   const path = file === '' ? page : join(file.startsWith('/') ? '.' : dirname(page), file);
   const hash = anchor ? `#${anchor}` : '';

@@ -1,8 +1,10 @@
 /** Reads the pods that a selector matches, and their owners. A guard at rest needs no request for that. */
+
 import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { GuardedPod } from '../../core/guards/pods.ts';
 import { nativeOwnerOf } from '../../core/guards/select.ts';
+import { isActive } from '../../core/pods/predicates.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { LabelSelector, Pod } from '../../crds/kubernetes.ts';
@@ -24,13 +26,12 @@ export const selectsTemplate = ({ deployments, statefulSets }: NamespaceStores, 
     store.list().some(({ spec }) => matchesLabelSelector(selector, spec.template.metadata?.labels)),
   );
 
-/** Only a pod that has yet to get its label needs a request. One that is gone is left out. */
+/** Only an active pod that has yet to get its label needs a request. Any other without one is left out. */
 export async function readWhole(ports: GuardPorts, some: readonly Pod[], signal: AbortSignal): Promise<Pod[]> {
-  const reads = some.map(
-    async ({ metadata }) =>
-      ports.guardStores.pods.in(metadata.namespace).getByUid(metadata.uid) ??
-      (await findObject(ports.client, pods, metadata, { signal })),
-  );
+  const reads = some.map(async (pod) => {
+    const labeled = ports.guardStores.pods.in(pod.metadata.namespace).getByUid(pod.metadata.uid);
+    return labeled ?? (isActive(pod) ? await findObject(ports.client, pods, pod.metadata, { signal }) : undefined);
+  });
   return (await Promise.all(reads)).flatMap((pod) => (pod && nativeOwnerOf(pod) ? pod : []));
 }
 

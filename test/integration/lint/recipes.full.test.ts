@@ -12,7 +12,7 @@ type Edit = [file: string, before: string, inserted: string];
 function compileWith(...edits: Edit[]): string[] {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-recipe-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const patterns = ['*.ts', '*.tsx', '*/tsconfig.json', 'tsconfig.json', 'package.json', ':!*.test.ts'];
+  const patterns = ['*.ts', '*.tsx', '*.mjs', '*/tsconfig.json', 'tsconfig.json', 'package.json', ':!*.test.ts'];
   const files = execFileSync('git', ['ls-files', '--', ...patterns], { cwd: ROOT, encoding: 'utf8' });
   for (const file of files.trim().split('\n')) cpSync(join(ROOT, file), join(folder, file));
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
@@ -38,7 +38,7 @@ test('a new hook provider', () => {
 });
 
 test('a new step field', () => {
-  const schema: Edit = ['crds/canary-step.ts', '  weight: count', 'mirror: count.optional(),'];
+  const schema: Edit = ['crds/canary-step.ts', '  ordinals: ordinalList', 'mirror: count.optional(),'];
   expect(compileWith(schema)).toContain('core/rollout/types.ts');
   const files = compileWith(schema, ['core/rollout/types.ts', '  weight?: number', 'mirror?: number;']);
   expect(files).toEqual(listFilesOf('Add a field'));
