@@ -88,7 +88,8 @@ export class WriteQueue {
   /** A reserved place stays free if its claim fails, or turns out to be the retry of one that has a pod. */
   #waitOrRefuse(entry: Entry): void {
     const pod = this.#byUid.size === 0 ? undefined : entry.choose(() => NONE);
-    const queue = pod && this.#byUid.get(pod.metadata.uid);
+    // The start of a world on one pod keeps the request off all others.
+    const queue = pod && (this.#byUid.get(pod.metadata.uid) ?? this.#byUid.values().next().value);
     if (queue === undefined) entry.resolve({ kind: 'noPod' });
     else queue.next.push(entry);
   }
