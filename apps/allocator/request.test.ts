@@ -85,7 +85,7 @@ const CANDIDATES = (
     [labeled(aFreePod('r1'), { 'holdfast.dev/open': '2' }), [{ id: 'b', data: DUEL }]],
   ] as [Pod, NewClaim[]][]
 ).map(([pod, reserved]) => ({
-  ...{ pod, reserved },
+  ...{ pod, reserved, isJoin: false },
   claims: listClaimIds(pod).length + reserved.length,
   room: countRoom(pod) - reserved.length,
 }));
@@ -110,5 +110,5 @@ test.each<[string, object, number[]]>([
   ],
 ])('selects a free, a used and a reserved pod by %s', (_, body, indexes) => {
   const { selectors = [] } = read(body);
-  expect(CANDIDATES.map((candidate) => selectors.findIndex((matches) => matches(candidate)))).toEqual(indexes);
+  expect(CANDIDATES.map((candidate) => selectors.findIndex(({ matches }) => matches(candidate)))).toEqual(indexes);
 });

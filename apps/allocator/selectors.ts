@@ -2,7 +2,7 @@
 import { create } from '@bufbuild/protobuf';
 import { viewMetadata } from '../../core/claims/agones-view.ts';
 import { listClaimIds } from '../../core/claims/matches.ts';
-import type { Candidate, Preferences } from '../../core/claims/pick.ts';
+import type { Candidate, Preferences, Selector } from '../../core/claims/pick.ts';
 import { entryOf } from '../../core/claims/values.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import type { LabelSelectorRequirement, Pod } from '../../crds/kubernetes.ts';
@@ -41,29 +41,44 @@ export function readSelectors(
     throw invalid(selectors[MAX_SELECTORS]![0], `a request may have at most ${MAX_SELECTORS} selectors`);
   // READY is also what a selector without a state says, and such a caller wants a used server to go first.
   const mayJoin = selectors.some(([, selector]) => asksForUsed(selector));
-  const toTest = ([field, selector]: [string, GameServerSelector]): Test => {
+  const toSelector = ([field, selector]: [string, GameServerSelector]): Selector => {
     // Agones' defaults add an empty one, which asks for nothing.
     if (selector.players?.minAvailable || selector.players?.maxAvailable)
       throw unsupported(`${field}.players`, 'declare a list in spec.fleet.lists instead');
-    const matches = entryOf(selector.lists, listName);
+    const claimList = entryOf(selector.lists, listName);
     const tests = [
       readLabels(selector, field),
       ...readValueSelectors(selector, field, listName),
-      ...(matches ? [readMatchList(matches)] : []),
+      ...(claimList ? [readMatchList(claimList)] : []),
     ];
     const hasState: Test = ({ claims }) => !mayJoin || claims > 0 === asksForUsed(selector);
-    return (candidate) => hasState(candidate) && tests.every((test) => test(candidate));
+    const matches: Test = (candidate) => hasState(candidate) && tests.every((test) => test(candidate));
+    const names: Record<Purpose, Test | undefined> = {
+      room: undefined,
+      world: (candidate) => matchesLabelSelector({ matchLabels: selector.matchLabels }, labelsOf(candidate)),
+      server: (candidate) => candidate.isJoin && matches(candidate),
+    };
+    return { matches, names: names[findPurpose(selector, labels)] };
   };
-  const worldLabels = selectors.find(([, selector]) => namesWorld(selector, labels))?.[1].matchLabels;
-  return { selectors: selectors.map(toTest), mayJoin, worldLabels };
+  const worldLabels = selectors.find(([, selector]) => findPurpose(selector, labels) === 'world')?.[1].matchLabels;
+  return { selectors: selectors.map(toSelector), mayJoin, worldLabels };
 }
 
-/** A selector that also asks for room expects several servers with its labels. */
-function namesWorld(selector: GameServerSelector, labels: Labels): boolean {
+/**
+ * - `room`: any server will do. The selector stops matching a server that fills up, so its caller expects several.
+ * - `world`: the request gives the selector's labels to the server that it starts, and only one may have them.
+ * - `server`: it could be a world that the request does not label, so a server that takes joins is never passed over.
+ */
+type Purpose = 'room' | 'world' | 'server';
+
+function findPurpose(selector: GameServerSelector, labels: Labels): Purpose {
   const { matchLabels, counters, lists } = selector;
-  if (!asksForUsed(selector) || Object.keys({ ...counters, ...lists }).length > 0) return false;
+  if (!asksForUsed(selector)) return 'room';
+  if (Object.values(lists).some(({ containsValue }) => containsValue !== '')) return 'server';
   const given = Object.keys(matchLabels).filter((key) => Object.hasOwn(labels, key));
-  return given.length > 0 && given.every((key) => labels[key] === matchLabels[key]);
+  const locks = given.some((key) => labels[key] !== matchLabels[key]);
+  if (locks || Object.keys({ ...counters, ...lists }).length > 0) return 'room';
+  return given.length > 0 ? 'world' : 'server';
 }
 
 /** Each with the name of its field. */

@@ -3,6 +3,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
 import type { Logger } from 'pino';
 import { countRoom } from '../../core/claims/matches.ts';
+import { findNamedServer, type Preferences } from '../../core/claims/pick.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { startDeadline } from '../../kubernetes/deadline.ts';
 import { toClaimId } from '../agones-protocol/ids.ts';
@@ -59,7 +60,7 @@ export class AllocatorService {
         const { pod } = await namespace.claimant.claim({ ...allocation, intent, world, signal });
         return buildResponse(pod, allocation, this.#config.listName);
       } catch (error) {
-        throw error instanceof ClaimError && error.reason === 'noRoom' ? explainNoRoom(namespace) : error;
+        throw error instanceof ClaimError && error.reason === 'noRoom' ? explainNoRoom(namespace, allocation) : error;
       }
     });
   }
@@ -139,11 +140,14 @@ export class AllocatorService {
 }
 
 /** A matchmaker may send its players elsewhere if nothing is free, so a cache that has stopped must not say that. */
-function explainNoRoom({ name, store, watch, claimant }: ServedNamespace): ConnectError {
+function explainNoRoom({ name, store, watch, claimant }: ServedNamespace, request: Preferences): ConnectError {
   if (!store.isWatching()) {
     const why = watch.error === undefined ? '' : `: ${formatErrorLine(watch.error)}`;
     return new ConnectError(`The pods of namespace ${name} cannot be watched${why}`, Code.Unavailable);
   }
+  const world = findNamedServer(request, claimant.listPods())?.metadata.name;
+  if (world !== undefined)
+    return new ConnectError(`Server ${world} runs this world, and is full or closed`, Code.ResourceExhausted);
   const others = claimant.listPods().filter((pod) => countRoom(pod) > 0).length;
   const problem = others === 0 ? 'No server is free' : 'No free server matches the request';
   return new ConnectError(`${problem} in namespace ${name}`, Code.ResourceExhausted);

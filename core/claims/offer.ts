@@ -227,9 +227,7 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
   const wanted = {
     [OPEN_LABEL]: countPlaces(input, state)?.toString() ?? null,
     [OUTDATED_LABEL]: isTold ? 'true' : null,
-    ...(staysClaimed &&
-      !isShared(pod) &&
-      node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
+    ...(staysClaimed && node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
   };
   return Object.fromEntries(
     Object.entries(wanted).filter(([key, value]) => (pod.metadata.labels?.[key] ?? null) !== value),

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { CLAIM_DATA_ANNOTATION, LEAVING_LABEL, OPEN_LABEL } from '../../crds/api.ts';
+import { CLAIM_DATA_ANNOTATION, OPEN_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
 import type { NewClaim } from './matches.ts';
-import { OversizeError, type PickInput, pickPod } from './pick.ts';
+import { type PickInput, pickPod } from './pick.ts';
 
 function place(builder: { build(): Pod }, name: string, nodeName = 'a', labels = {}): Pod {
   const { metadata, spec, ...rest } = builder.build();
@@ -67,24 +67,9 @@ it('passes over a pod that has no room for the data', () => {
   expect(namesOf(pickMany(pods, 4, { claim }))).toEqual(['used', 'used', 'used', 'free']);
 });
 
-it('passes over servers that cannot take the metadata of a join, but only over 100', () => {
+it.each([1, 99, 300])('passes over %i servers that cannot take the metadata of a join', (length) => {
   const dataOf = (key: string) => JSON.stringify({ annotations: { [key]: 'x'.repeat(9_000) } });
   const full = aClaimedPod('r1', 0).annotated({ [CLAIM_DATA_ANNOTATION]: dataOf('a') });
-  const pickAfter = (count: number) =>
-    pickMany([...Array.from({ length: count }, () => place(full, 'full')), place(aClaimedPod('r1'), 'empty')], 1, {
-      claim: { id: 'm', data: dataOf('b') },
-      mayJoin: true,
-    });
-  expect(namesOf(pickAfter(99))).toEqual(['empty']);
-  expect(() => pickAfter(100)).toThrow(OversizeError);
-});
-
-it('joins a world that is being started on a leaving node, instead of starting another', () => {
-  const pods = [place(aFreePod('r1'), 'leaving', 'a', { [LEAVING_LABEL]: 'true' }), place(aFreePod('r1'), 'new', 'b')];
-  const chosen = pickMany(pods, 1, {
-    mayJoin: true,
-    selectors: [({ claims }) => claims > 0, () => true],
-    reservedOn: (pod) => (pod === pods[0] ? [{ id: 'start' }] : []),
-  });
-  expect(namesOf(chosen)).toEqual(['leaving']);
+  const pods = [...Array.from({ length }, () => place(full, 'full')), place(aClaimedPod('r1'), 'empty', 'b')];
+  expect(namesOf(pickMany(pods, 1, { claim: { id: 'm', data: dataOf('b') }, mayJoin: true }))).toEqual(['empty']);
 });

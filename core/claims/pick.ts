@@ -5,11 +5,13 @@ import {
   MAX_SHARED_CLAIM_BYTES,
   MAX_VALUES_BYTES,
   OUTDATED_LABEL,
+  VALUES_ANNOTATION,
 } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { UserFacingError } from '../errors.ts';
+import { hasGameExited } from '../pods/game-containers.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
-import { claimedAtMs, isClaimed } from './claim.ts';
+import { claimDataOf, claimedAtMs, isClaimed, isReserved } from './claim.ts';
 import { findJoinedData, takesJoins } from './joins.ts';
 import {
   byteLengthOf,
@@ -23,7 +25,7 @@ import {
 } from './matches.ts';
 import { formatValues } from './values.ts';
 
-/** The request would grow a server beyond a limit. A later selector's server could be a second copy of the one that it asks for. */
+/** The request would grow a free server beyond a limit, or the server that it names, so waiting for room would not help. */
 export class OversizeError extends UserFacingError {}
 
 /** A pod that can take a claim or a join. The numbers include the claims that are under way. A join needs no room. */
@@ -32,11 +34,18 @@ export interface Candidate {
   reserved: readonly NewClaim[];
   claims: number;
   room: number;
+  isJoin: boolean;
+}
+
+export interface Selector {
+  matches(candidate: Candidate): boolean;
+  /** Whether it looks for this very server, which is in use. No later selector is then tried, even if the server has no room. */
+  names?(candidate: Candidate): boolean;
 }
 
 export interface Preferences {
   /** In order of preference. If there are any, the pod must match one. */
-  selectors?: readonly ((candidate: Candidate) => boolean)[];
+  selectors?: readonly Selector[];
   /** Whether the selectors also see the pods that take joins. */
   mayJoin?: boolean;
   /** The lowest goes first: among the pods of the best nodes, or with `spreadsNodes` among all. */
@@ -65,14 +74,13 @@ interface NodeLoad {
 
 const hasLabel = ({ metadata }: Pod, key: string): boolean => metadata.labels?.[key] === 'true';
 
-const isLeaving = (pod: Pod): boolean => hasLabel(pod, LEAVING_LABEL) && !isClaimed(pod);
-
 /** Nothing closes a pod to joins, so it can only empty if it goes last. */
-const rankJoin = (pod: Pod): number =>
+const rankFitness = (pod: Pod): number =>
   isReady(pod) ? Number(hasLabel(pod, LEAVING_LABEL) || hasLabel(pod, OUTDATED_LABEL)) : 2;
 
-interface Summary extends Omit<Candidate, 'pod' | 'reserved'> {
+interface Summary extends Pick<Candidate, 'claims' | 'room'> {
   isLoad: boolean;
+  fitness: number;
   /** Left out until a request may join. */
   takesJoins?: boolean;
 }
@@ -83,7 +91,8 @@ const summaries = new WeakMap<Pod, Summary>();
 function summarize(pod: Pod): Summary {
   const known = summaries.get(pod);
   if (known !== undefined) return known;
-  const summary = { room: countRoom(pod), claims: listClaimIds(pod).length, isLoad: isClaimed(pod) && isActive(pod) };
+  const isLoad = isClaimed(pod) && isActive(pod);
+  const summary = { room: countRoom(pod), claims: listClaimIds(pod).length, isLoad, fitness: rankFitness(pod) };
   summaries.set(pod, summary);
   return summary;
 }
@@ -92,7 +101,8 @@ interface Match extends Candidate {
   /** The index of the first selector that it matches. */
   selector: number;
   node: NodeLoad;
-  isJoin: boolean;
+  fitness: number;
+  isNamed: boolean;
 }
 
 function mayBeJoined(pod: Pod, summary: Summary, reserved: readonly NewClaim[]): boolean {
@@ -100,29 +110,39 @@ function mayBeJoined(pod: Pod, summary: Summary, reserved: readonly NewClaim[]):
   return summary.takesJoins || (summary.room > 0 && reserved.length > 0 && !sharesPlaces(pod));
 }
 
-type Survey = Omit<PickInput, 'isAvoided' | 'random'>;
+type Survey = Preferences & Pick<PickInput, 'pods' | 'reservedOn'>;
 
-function listMatches({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): Match[] {
+/** `named` is the server that the earliest selector names. */
+function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): { matches: Match[]; named?: Pod } {
   const matches: Match[] = [];
   const nodes = new Map<string | undefined, NodeLoad>();
+  const mayName = selectors.some(({ names }) => names);
+  let named: { pod: Pod; selector: number } | undefined;
   for (const pod of pods) {
     const summary = summarize(pod);
-    const { room, claims, isLoad } = summary;
+    const { isLoad, fitness } = summary;
     const reserved = reservedOn(pod);
     const node = nodes.get(pod.spec.nodeName) ?? { claimed: 0, free: 0 };
     nodes.set(pod.spec.nodeName, node);
-    if (isLoad || reserved.length > 0) node.claimed += 1;
-    else if (room > 0) node.free += 1;
+    const isUsed = isLoad || reserved.length > 0;
+    if (isUsed) node.claimed += 1;
+    else if (summary.room > 0) node.free += 1;
     const isJoin = mayJoin && mayBeJoined(pod, summary, reserved);
-    if (room <= reserved.length && !isJoin) continue;
-    const match = isJoin
-      ? { pod, reserved, node, isJoin, room: 0, claims: 1, selector: 0 }
-      : { pod, reserved, node, isJoin, room: room - reserved.length, claims: claims + reserved.length, selector: 0 };
-    if (selectors.length > 0) match.selector = selectors.findIndex((test) => test(match));
-    if (match.selector !== -1) matches.push(match);
+    const [room, claims] = isJoin ? [0, 1] : [summary.room - reserved.length, summary.claims + reserved.length];
+    if (room <= 0 && !isJoin && !mayName) continue;
+    const match = { pod, reserved, node, isJoin, room, claims, fitness, selector: 0, isNamed: false };
+    const selector = mayName && isUsed ? selectors.findIndex(({ names }) => names?.(match)) : -1;
+    match.isNamed = selector !== -1 && !isReserved(pod) && !hasGameExited(pod, undefined);
+    if (match.isNamed && selector < (named?.selector ?? selectors.length)) named = { pod, selector };
+    if (selectors.length > 0) match.selector = selectors.findIndex((each) => each.matches(match));
+    if (match.selector !== -1 && (room > 0 || isJoin)) matches.push(match);
   }
-  return matches;
+  return { matches: named ? matches.filter(({ selector }) => selector <= named.selector) : matches, named: named?.pod };
 }
+
+/** The server in use that the request looks for, whether or not it has room. */
+export const findNamedServer = (request: Preferences, pods: readonly Pod[]): Pod | undefined =>
+  survey({ ...request, pods, reservedOn: () => [] }).named;
 
 const hasRoomForData = ({ pod, reserved }: Match, claim: NewClaim): boolean =>
   !sharesPlaces(pod) || countBytes([...listClaims(pod), ...reserved, claim]) <= MAX_SHARED_CLAIM_BYTES;
@@ -141,7 +161,7 @@ function findOversize({ pod, reserved, isJoin }: Match, claim: NewClaim): string
 
 /** Whether one patch can give the pod the claim after exactly these others. */
 export const canTake = (request: Preferences, claim: NewClaim, pod: Pod, earlier: readonly NewClaim[]): boolean =>
-  listMatches({ ...request, claim, pods: [pod], reservedOn: () => earlier }).some(
+  survey({ ...request, pods: [pod], reservedOn: () => earlier }).matches.some(
     (match) => hasRoomForData(match, claim) && findOversize(match, claim) === undefined,
   );
 
@@ -165,30 +185,33 @@ const BY_LATEST_JOIN: Rank[] = [
   ({ isJoin, pod }) => (isJoin ? -claimedAtMs(pod) : 0),
 ];
 
-/** Each takes a pass over all matches, during which the replica serves nobody else. */
+/** Each takes a pass over all matches, during which the replica serves nobody else. After these, only smaller servers are tried. */
 const MAX_OVERSIZED = 100;
+
+const sizeOf = ({ pod, reserved }: Match): number =>
+  (claimDataOf(pod)?.length ?? 0) + (pod.metadata.annotations?.[VALUES_ANNOTATION]?.length ?? 0) + countBytes(reserved);
 
 /** @throws OversizeError */
 export function pickPod(input: PickInput): Pod | undefined {
   const { claim, spreadsNodes, spreadsPods, mayJoin, priorities = [], isAvoided, random } = input;
   const ranks: Rank[] = [
-    ({ pod, isJoin }) => Number(isLeaving(pod) && !isJoin),
+    ({ fitness }) => fitness,
     ({ selector }) => selector,
-    ...(mayJoin ? [({ pod, isJoin }: Match) => (isJoin ? rankJoin(pod) : 0)] : []),
     ({ pod }) => Number(isAvoided(pod)),
     ({ claims, room }) => -(spreadsPods ? room : claims),
     ...(spreadsNodes ? priorities : [...BY_NODE, ...priorities, ...(mayJoin ? BY_LATEST_JOIN : [])]),
   ];
-  const oversized: string[] = [];
+  let [oversized, refusal]: [number, string | undefined] = [0, undefined];
   // Reading the data of all candidates would cost more than the rest.
-  for (let left = listMatches(input); left.length > 0 && oversized.length < MAX_OVERSIZED;) {
+  for (let left = survey(input).matches; left.length > 0;) {
     const best = ranks.reduce(keepLowest, left);
     const chosen = best[Math.floor(random * best.length)]!;
     const problem = findOversize(chosen, claim);
     if (problem === undefined && hasRoomForData(chosen, claim)) return chosen.pod;
-    if (problem !== undefined) oversized.push(problem);
-    left = left.filter((each) => each !== chosen && (problem === undefined || each.selector <= chosen.selector));
+    if (chosen.isNamed || chosen.claims === 0) refusal ??= problem;
+    const isHurried = problem !== undefined && ++oversized >= MAX_OVERSIZED;
+    left = left.filter((each) => (isHurried ? sizeOf(each) < sizeOf(chosen) : each !== chosen));
   }
-  if (oversized[0] !== undefined) throw new OversizeError(oversized[0]);
+  if (refusal !== undefined) throw new OversizeError(refusal);
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import { LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
@@ -46,7 +46,6 @@ it.each<[string, string, Partial<OfferInput>]>([
 });
 
 it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
-  ['its node is cordoned', shared(), CORDONED],
   ['its sidecar waits for a ping', shared().annotated({ [SILENT_ANNOTATION]: 'restarted' }), {}],
   ['its node is not Ready', shared(), { node: { ...node, status: {} } }],
   ['its oldest claim has expired', aSharedPod('r2', { a: 100_000, b: 0 }), {}],
@@ -60,6 +59,12 @@ it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
   ['claimsPerPod is removed', shared(), fleet({}, { fleet: { maxPods: 9 } })],
 ])('a shared pod is closed, and keeps its claims, if %s', (_, pod, changes) => {
   expect(planFor(pod, changes)?.labels).toEqual({ [OPEN_LABEL]: null });
+});
+
+it('a shared pod is closed and labeled for as long as its node is cordoned', () => {
+  expect(planFor(shared(), CORDONED)?.labels).toEqual({ [OPEN_LABEL]: null, [LEAVING_LABEL]: 'true' });
+  const labeled = shared().with(({ metadata }) => Object.assign(metadata.labels!, { [LEAVING_LABEL]: 'true' }));
+  expect(planFor(labeled)?.labels).toEqual({ [LEAVING_LABEL]: null });
 });
 
 it('a free pod has all places, or one if it would then have to empty', () => {

@@ -46,7 +46,7 @@ export async function claimPod(
   const tests = await Promise.all(selectors.map((selector) => readSelector(client, workload, selector)));
   const claimant = createClaimant(client, workload, pods);
   try {
-    return await claimant.claim({ id, data, selectors: tests });
+    return await claimant.claim({ id, data, selectors: tests.map((matches) => ({ matches })) });
   } catch (error) {
     if (!(error instanceof ClaimError) || error.reason === 'otherData') throw explain(error);
     if (error.reason === 'contended') throw noFreePod(workload, error.message);

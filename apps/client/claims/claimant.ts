@@ -3,7 +3,7 @@ import { isClaimed } from '../../../core/claims/claim.ts';
 import { comparableDataOf } from '../../../core/claims/data.ts';
 import { isJoined } from '../../../core/claims/joins.ts';
 import { type ClaimChange, findOpenClaim, type NewClaim } from '../../../core/claims/matches.ts';
-import { canTake, type Preferences, pickPod } from '../../../core/claims/pick.ts';
+import { canTake, findNamedServer, type Preferences, pickPod } from '../../../core/claims/pick.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { versionOf } from '../../../kubernetes/object-identity.ts';
@@ -145,7 +145,7 @@ export class Claimant {
       const listed = pods.find(({ metadata }) => metadata.uid === read.metadata.uid);
       const latest = listed !== undefined && versionOf(listed) > versionOf(read) ? listed : this.#latest(read);
       // A patch in flight for an older version would hide the world.
-      if (latest !== undefined && isClaimed(latest) && canTake(request, request, latest, [])) return [latest];
+      if (latest !== undefined && findNamedServer(request, [latest])) return [latest];
       const isBinding = latest !== undefined && request.world?.isAt(latest);
       pods = [...pods.filter((pod) => pod !== listed && (!isBinding || isClaimed(pod))), ...(latest ? [latest] : [])];
     }
