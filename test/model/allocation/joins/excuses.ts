@@ -23,8 +23,4 @@ export const excuses = new Excuses({
     page: sdk,
     sentence: 'If the claim is released before that copy is written, the pod keeps its earlier value.',
   },
-  countedWorld: {
-    page: allocator,
-    sentence: 'With `claimsPerPod`, a request that finds its world full or closed starts another copy.',
-  },
 });

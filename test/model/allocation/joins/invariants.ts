@@ -28,8 +28,6 @@ export class JoinChecker implements Checker {
   readonly violations: string[] = [];
   readonly seen = new Set<string>();
   readonly ledgers = new Map<string, Ledger>();
-  /** Whether the fleet has ever had `claimsPerPod`. */
-  countsClaims = false;
   readonly #api: ModelApi;
   readonly #requests = new Map<string, Request>();
   readonly #holders: Holder[] = [];
@@ -105,8 +103,7 @@ export class JoinChecker implements Checker {
     for (const world of new Set(requests.flatMap((request) => request.world ?? []))) {
       const copies = [...this.#api.pods.values()].filter((pod) => runsWorld(pod, world));
       if (runsWorld(before, world)) this.seen.add('a world is joined');
-      else if (copies.length > 1 && !excuses.apply({ countedWorld: this.countsClaims }))
-        this.report(`${name} starts a second copy of ${world}`);
+      else if (copies.length > 1) this.report(`${name} starts a second copy of ${world}`);
     }
     this.ledgers.get(name)!.checkAllocations(before, after, requests);
     this.#checkOwnClaim(before, after);
@@ -130,8 +127,7 @@ export class JoinChecker implements Checker {
   checkLeaseEnd(lease: Lease): void {
     const { key, pod, isAtTarget, world } = this.#readLease(lease);
     const isUsed = pod !== undefined && (world ? runsWorld(pod, world) : isRunning(pod) && idsOf(pod).includes(key));
-    if (isAtTarget || (isUsed && !excuses.apply({ countedWorld: world !== undefined && this.countsClaims })))
-      this.report(`the Lease of ${key} is moved or deleted too early`);
+    if (isAtTarget || isUsed) this.report(`the Lease of ${key} is moved or deleted too early`);
     if (world !== undefined) this.seen.add('the Lease of a world ends');
   }
 

@@ -13,6 +13,8 @@ const EXPECTED_EVENTS = [
   'the last seat is given',
   'an unlock admits a join',
   'a world is joined',
+  ...['fit', 'leaving or outdated', 'not Ready', 'full'].map((state) => `a world is ${state}`),
+  ...['leaving or outdated', 'not Ready', 'too much metadata'].map((state) => `passed over: ${state}`),
   'the Lease of a world ends',
   'Ready ends a whole claim',
   'Ready ends a counted claim',
@@ -29,6 +31,7 @@ test('no seat is given twice, each change counts once, and a server stays claime
     const run = new JoinRun(seed);
     await run.playWithFaults();
     await run.retryLatest();
+    await run.checkChoices();
     expect(run.checker.violations, describeSeed(seed)).toEqual([]);
     for (const event of run.checker.seen) events.add(event);
   }

@@ -3,6 +3,7 @@ import { fromJson, type JsonObject } from '@bufbuild/protobuf';
 import { AllocationRequestSchema } from '../../../../apps/allocator/generated/allocation_pb.ts';
 import { type Allocation, readAllocation } from '../../../../apps/allocator/request.ts';
 import { AllocatorProcess } from '../replica.ts';
+import { TICKET } from './choices.ts';
 import type { JoinChecker } from './invariants.ts';
 import { LOCK } from './pods.ts';
 
@@ -14,9 +15,10 @@ export interface Request {
   isPlayer?: boolean;
   locks?: boolean;
   world?: string;
+  hasTicket?: boolean;
 }
 
-function toJson({ name, seats, isPlayer, locks, world }: Request): JsonObject {
+function toJson({ name, seats, isPlayer, locks, world, hasTicket }: Request): JsonObject {
   const labels = (lock: string) => ({ ...(locks && { [LOCK]: lock }), ...(world && { world }) });
   const room = {
     ...(seats && { counters: { seats: { minAvailable: seats } } }),
@@ -25,7 +27,7 @@ function toJson({ name, seats, isPlayer, locks, world }: Request): JsonObject {
   const joins = (seats ?? isPlayer ?? locks ?? world) !== undefined;
   return {
     gameServerSelectors: joins ? [{ gameServerState: 'ALLOCATED', matchLabels: labels('true'), ...room }, room] : [],
-    metadata: { labels: labels('false'), annotations: { [name]: '' } },
+    metadata: { labels: labels('false'), annotations: { [name]: hasTicket ? TICKET : '' } },
     ...(seats && { counters: { seats: { action: 'Increment', amount: seats } } }),
     ...(isPlayer && { lists: { players: { addValues: [name] } } }),
   };

@@ -11,8 +11,9 @@ import { Random } from '../../random.ts';
 import { isRunning, stateOf } from '../invariants.ts';
 import { Network } from '../network.ts';
 import type { Surroundings } from '../replica.ts';
+import { checkChoice, couldTake } from './choices.ts';
 import { JoinChecker } from './invariants.ts';
-import { idsOf, type Values, WORLDS } from './pods.ts';
+import { idsOf, runsWorld, type Values, WORLDS } from './pods.ts';
 import { JoinReplica, type Request } from './requests.ts';
 import { Server } from './server.ts';
 
@@ -43,6 +44,7 @@ export class JoinRun implements Surroundings<JoinChecker> {
   #servers: Server[] = [];
   #replicas: JoinReplica[] = [];
   #claimsPerPod: number | undefined;
+  #revision = 'r1';
 
   constructor(seed: number) {
     this.api.nowMs = NOW;
@@ -85,6 +87,24 @@ export class JoinRun implements Surroundings<JoinChecker> {
     await this.#allocateAll([...requests, ...requests]);
   }
 
+  /** One request at a time, while servers become unfit. */
+  async checkChoices(): Promise<void> {
+    const { api, random } = this;
+    const pattern = random.pick(PATTERNS.slice(1))!;
+    for (let round = 0; round < 4; round += 1) {
+      if (random.chance(0.2)) this.#revision = `r${round + 2}`;
+      if (random.chance(0.5)) this.#changeFitness();
+      await this.#pass(1_000);
+      await this.#addFreeServers(random.below(2), 4);
+      const request = this.#addRequest({ ...pattern, hasId: true, hasTicket: random.chance(0.5) });
+      const fleet = { pods: [...api.pods.values()], nodes: this.#nodes, revision: this.#revision };
+      void this.#pickReplica().allocate(request);
+      await this.#passWhile(this.#hasOpenCalls);
+      const pod = [...api.pods.values()].find((each) => idsOf(each).includes(request.name));
+      checkChoice(request, pod?.metadata.name, fleet, this.checker);
+    }
+  }
+
   /** Callers take every seat of one server, whose game writes in each tick. */
   async fillServer(seats: number, replicas: number): Promise<void> {
     await this.#addFreeServers(1, seats);
@@ -104,9 +124,16 @@ export class JoinRun implements Surroundings<JoinChecker> {
         .allocate(request)
         .then(
           (outcome) =>
-            outcome === 'granted' || this.checker.report(`${request.name} gets "${outcome}", although there is room`),
+            outcome === 'granted' ||
+            this.#isWorldFull(request) ||
+            this.checker.report(`${request.name} gets "${outcome}", although there is room`),
         );
     await this.#passWhile(this.#hasOpenCalls, step);
+  }
+
+  #isWorldFull(request: Request): boolean {
+    const pod = [...this.api.pods.values()].find((each) => request.world && runsWorld(each, request.world));
+    return pod !== undefined && !idsOf(pod).includes(request.name) && !couldTake(pod, request);
   }
 
   #call(patterns: readonly Partial<Request>[]): void {
@@ -135,6 +162,7 @@ export class JoinRun implements Surroundings<JoinChecker> {
     if (random.chance(0.1)) void this.#pickReplica().sweep();
     if (random.chance(0.01)) this.#pickReplica().hasCrashed = true;
     if (random.chance(0.002)) this.#toggleSharing();
+    if (random.chance(0.005)) this.#changeFitness();
     if (server === undefined) return;
     const pod = api.pods.get(server.name)!;
     if (random.chance(0.01)) server.kill();
@@ -149,7 +177,12 @@ export class JoinRun implements Surroundings<JoinChecker> {
 
   #toggleSharing(): void {
     this.#claimsPerPod = this.#claimsPerPod === undefined ? 3 : undefined;
-    this.checker.countsClaims = true;
+  }
+
+  #changeFitness(): void {
+    const server = this.random.pick(this.#servers);
+    if (server !== undefined && this.random.chance(0.5)) server.failsProbe = !server.failsProbe;
+    else this.#nodes.set('n2', this.#nodes.isLeaving('n2') ? undefined : 'cordoned');
   }
 
   #addServer(capacity: number): Server {
@@ -160,7 +193,7 @@ export class JoinRun implements Surroundings<JoinChecker> {
       lists: { players: { values: [], capacity } },
     };
     const annotations = { 'holdfast.dev/values': JSON.stringify(values) };
-    const pod = aPod('r1', name)
+    const pod = aPod(this.#revision, name)
       .node(random.pick(['n1', 'n2']))
       .build();
     api.put(name, merge(pod, { metadata: { uid: `uid-${name}`, ownerReferences: [OWNER], annotations } }) as Pod);
@@ -208,7 +241,7 @@ export class JoinRun implements Surroundings<JoinChecker> {
     for (const server of this.#servers) server.tick();
     if (!random.chance(0.3)) return;
     const workload = aWorkload({ fleet: { maxPods: 99, claimsPerPod: this.#claimsPerPod } });
-    const status = { currentRevision: 'r1', updateRevision: 'r1' };
+    const status = { currentRevision: this.#revision, updateRevision: this.#revision };
     const isLagging = hasFaults && random.chance(0.5);
     this.#leader.step({ ...workload, status } as GameDeployment, this.#nodes, isLagging ? random : undefined);
   }

@@ -18,6 +18,7 @@ export const SETTINGS = {
 
 export class Server {
   readonly name: string;
+  failsProbe = false;
   readonly #world: Surroundings<JoinChecker>;
   readonly #ledger: Ledger;
   #process = { hasCrashed: false };
@@ -59,7 +60,7 @@ export class Server {
     const latest = api.history.findLast(({ name, atMs }) => name === this.name && atMs <= untilMs);
     sidecar.tick(latest && latest.version > this.#filesVersion ? this.#toFiles(latest.pod!) : undefined);
     this.#ledger.checkView(readView(sidecar));
-    const status = sidecar.isServing ? 'True' : 'False';
+    const status = sidecar.isServing && !this.failsProbe ? 'True' : 'False';
     if (this.#pod.status!.conditions!.find(({ type }) => type === 'Ready')?.status !== status && random.chance(0.5))
       api.put(this.name, withCondition(this.#pod, conditionAt('Ready', status, api.nowMs)));
   }
