@@ -200,8 +200,8 @@ function planSharedClaims(input: OfferInput, state: Changes | undefined): Change
 }
 
 /** The value of `OPEN_LABEL` after the change `state`. A free pod needs one in any case, because it sets the form of its claim. */
-function countPlaces(input: OfferInput, state: Changes | undefined): number | undefined {
-  const { pod, workload, node, nowMs, siblings = () => [] } = input;
+function countPlaces(input: OfferInput, state: Changes | undefined, isTold: boolean): number | undefined {
+  const { pod, workload, node, nowMs } = input;
   if (!isFleet(workload) || node === undefined) return undefined;
   const { claimsPerPod } = workload.spec.fleet ?? {};
   // A claim that has one place, and fills it, takes no join.
@@ -215,17 +215,17 @@ function countPlaces(input: OfferInput, state: Changes | undefined): number | un
   if (claimsPerPod === undefined || isTerminating(workload)) return undefined;
   if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
     return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
-  if (state !== undefined || !isShared(pod) || makesRoom(pod, workload, siblings)) return undefined;
+  if (state !== undefined || !isShared(pod) || isTold) return undefined;
   return mayStayOpen(pod, workload, node, nowMs) && !lacksAddress(input) ? claimsPerPod : undefined;
 }
 
 function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
-  const { pod, workload, node } = input;
+  const { pod, workload, node, siblings = () => [] } = input;
   if (!isActive(pod)) return {};
   const staysClaimed = isClaimed(pod) && state === undefined;
-  const isTold = staysClaimed && isFleet(workload) && isOutdated(pod, workload);
+  const isTold = staysClaimed && isFleet(workload) && (isOutdated(pod, workload) || makesRoom(pod, workload, siblings));
   const wanted = {
-    [OPEN_LABEL]: countPlaces(input, state)?.toString() ?? null,
+    [OPEN_LABEL]: countPlaces(input, state, isTold)?.toString() ?? null,
     [OUTDATED_LABEL]: isTold ? 'true' : null,
     ...(staysClaimed && node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
   };

@@ -87,16 +87,23 @@ it('a move closes a shared pod in the same write', () => {
   expect(withoutOffer({}, shared().build())).toEqual({ metadata: { labels: { [OPEN_LABEL]: null }, annotations: {} } });
 });
 
-it('one pod of a full fleet is closed, to make room for a rollout', () => {
-  const [first, second] = ['a', 'b'].map((name) =>
-    shared('r1').with(({ metadata }) => Object.assign(metadata, { name })),
-  );
-  const siblings = () => [second!.build(), first!.build()];
-  const full = (more = {}) => ({ ...fleet({ fleet: { free: 0, claimed: 9, ...more } }), siblings });
-  expect(planFor(first!, full())?.labels).toEqual({ [OPEN_LABEL]: null });
-  expect(planFor(second!, full())).toBeUndefined();
-  expect(planFor(first!, full({ halted: true }))).toBeUndefined();
-  expect(planFor(first!, full({ claimed: 8 }))).toBeUndefined();
+it.each([
+  ['shared', () => shared('r1'), 4, { [OPEN_LABEL]: null }],
+  ['claimed', () => aClaimedPod('r1'), undefined, {}],
+])('one %s pod of a full fleet is outdated, to make room for a rollout', (_, aBase, claimsPerPod, closing) => {
+  const named = (name: string, base = aBase()) => base.with(({ metadata }) => Object.assign(metadata, { name }));
+  const [first, second] = [named('a'), named('b')];
+  const full = (more = {}, other = first) => ({
+    ...fleet({ fleet: { free: 0, claimed: 2, ...more } }, { fleet: { maxPods: 2, claimsPerPod } }),
+    siblings: () => [second.build(), other.build()],
+  });
+  expect(planFor(first, full())?.labels).toEqual({ ...closing, [OUTDATED_LABEL]: 'true' });
+  expect(planFor(second, full())).toBeUndefined();
+  expect(planFor(first, full({ halted: true }))).toBeUndefined();
+  expect(planFor(first, full({ claimed: 1 }))).toBeUndefined();
+  // The first has made room, and the status does not say so yet.
+  for (const other of [named('a', aFreePod('r1')), named('c', aClaimedPod('r2'))])
+    expect(planFor(second, full({}, other))).toBeUndefined();
 });
 
 it('a restart ends the claims from before the exit, and not one that has landed since', () => {

@@ -7,7 +7,7 @@ import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { isActive, isNodeReady, revisionOf } from '../pods/predicates.ts';
 import { awaitsPing } from '../pods/silent-game.ts';
-import { isListedForDeletion, isShared } from './claim.ts';
+import { isClaimed, isClaimedForMatch, isListedForDeletion } from './claim.ts';
 import { listClaims } from './matches.ts';
 import { findAbortedRevision, hasRestartedSinceOffer, isRevisionWanted } from './spent.ts';
 
@@ -18,19 +18,27 @@ const isUpdateServing = ({ status = {} }: GameDeployment): boolean =>
 export const isUpdateTakingOver = (workload: GameDeployment): boolean =>
   !workload.status?.fleet?.halted && isUpdateServing(workload);
 
-/** Whether open pods fill a fleet whose rollout has no pod yet. None of them would ever empty by itself. */
+/** Whether claims fill a fleet whose rollout has no pod yet. While players keep coming, no pod would ever empty. */
 export function needsRoom(workload: GameDeployment): boolean {
   const { spec, status = {} } = workload;
   const { fleet, updateStrategy, updateRevision, currentRevision } = status;
-  if (spec.fleet?.claimsPerPod === undefined || fleet === undefined || fleet.claimed < spec.fleet.maxPods) return false;
+  if (spec.fleet === undefined || fleet === undefined || fleet.claimed < spec.fleet.maxPods) return false;
   const isUpdating = updateRevision !== currentRevision && !fleet.halted && findAbortedRevision(workload) === undefined;
   return isUpdating && (updateStrategy?.partition ?? 0) < resolveReplicas(spec) && !isUpdateServing(workload);
 }
 
 /** Whether this is the one pod that is left to empty then. The name decides, because it does not change with the claims. */
-export const makesRoom = (pod: Pod, workload: GameDeployment, siblings: () => readonly Pod[]): boolean =>
-  needsRoom(workload) &&
-  !siblings().some((other) => other.metadata.name < pod.metadata.name && isShared(other) && isActive(other));
+export function makesRoom(pod: Pod, workload: GameDeployment, siblings: () => readonly Pod[]): boolean {
+  if (!needsRoom(workload) || !isClaimedForMatch(pod)) return false;
+  const pods = siblings();
+  if (pods.some((other) => other.metadata.name < pod.metadata.name && isClaimedForMatch(other) && isActive(other)))
+    return false;
+  // The status lags. Once the first pod has made room, a second game must not be told to stop taking players.
+  const old = pods.filter(
+    (each) => isClaimed(each) && isActive(each) && revisionOf(each) !== workload.status?.updateRevision,
+  );
+  return old.length >= (workload.spec.fleet?.maxPods ?? 0);
+}
 
 /** The stable revision is not outdated until its successor takes over, or the fleet would run out of places. */
 export function isOutdated(pod: Pod, workload: GameDeployment): boolean {

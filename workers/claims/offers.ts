@@ -35,7 +35,7 @@ function offerProjection(workload: GameWorkload): string {
     updateRevision,
     updateStrategy?.partition,
     isUpdateTakingOver(workload),
-    needsRoom(workload),
+    needsRoom(workload) && workload.status?.fleet?.claimed,
     isBecomingFleet(workload),
   ];
   return JSON.stringify([workload.metadata.generation, rollout, findAbortedRevision(workload)]);

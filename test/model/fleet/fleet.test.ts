@@ -18,6 +18,7 @@ const EXPECTED_EVENTS = [
   ...['a restart', 'podsToDelete', 'claimSeconds'].flatMap((by) => [`${by} ends a claim`, `${by} ends several claims`]),
   ...['outdated', 'leaving', 'marked', 'making room', 'listed', 'expired'].map((why) => `a shared pod is ${why}`),
   ...['the leader completes a release', 'the fleet is full', 'a pod is created beside a reserved one'],
+  'a whole pod is making room',
   ...GAME_EVENTS,
 ];
 

@@ -1,6 +1,6 @@
 /** What the labels of a claimed pod must say once the leader has caught up. */
 
-import { isClaimed, isOpen, isShared } from '../../../core/claims/claim.ts';
+import { isClaimed, isClaimedForPlayers, isOpen, isShared } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
@@ -29,15 +29,18 @@ function isOutdated(pod: Pod, { status = {} }: GameDeployment): boolean {
   return revision !== currentRevision || (hasSuccessor && !fleet?.halted && updateStrategy?.partition === 0);
 }
 
-/** The shared pod that must empty, because claims fill the fleet and its update has no pod. */
+/** The one pod that must empty, because claims fill the fleet and its update has no pod. */
 function findRoomMaker({ spec, status = {} }: GameDeployment, pods: Pod[]): string | undefined {
   const { currentRevision, updateRevision, conditions, updateStrategy, fleet } = status;
   if (updateRevision === currentRevision || conditions?.[0]?.reason === 'RolloutAborted' || fleet?.halted)
     return undefined;
   if (fleet?.revisions?.some(({ name }) => name === updateRevision)) return undefined;
   if (!fleet || fleet.claimed < spec.fleet!.maxPods || updateStrategy!.partition! >= spec.replicas!) return undefined;
-  const shared = pods.filter((pod) => isShared(pod) && isActive(pod) && hasController(pod));
-  return shared.map(({ metadata }) => metadata.name).sort()[0];
+  const old = pods.filter(
+    (pod) => isClaimed(pod) && isActive(pod) && hasController(pod) && revisionOf(pod) !== updateRevision,
+  );
+  const names = old.flatMap((pod) => (isClaimedForPlayers(pod) ? [] : pod.metadata.name));
+  return old.length < spec.fleet!.maxPods ? undefined : names.sort()[0];
 }
 
 function findWhyClosed(pod: Pod, { workload, nodes, checker, pods, nowMs }: Context): string | undefined {
@@ -55,7 +58,10 @@ export function checkPlaces(pod: Pod, context: Context): void {
   if (!isClaimed(pod) || !isActive(pod) || !hasController(pod)) return;
   const { workload, checker } = context;
   const { name, labels = {} } = pod.metadata;
-  if (isOutdated(pod, workload) !== OUTDATED_LABEL in labels) checker.report(`${name} has a wrong ${OUTDATED_LABEL}`);
+  const makesRoom = findRoomMaker(workload, context.pods) === name;
+  if (makesRoom && !isShared(pod)) checker.seen.add('a whole pod is making room');
+  if ((makesRoom || isOutdated(pod, workload)) !== OUTDATED_LABEL in labels)
+    checker.report(`${name} has a wrong ${OUTDATED_LABEL}`);
   if (!isShared(pod)) return;
   if (listClaimIds(pod).length === 0) checker.report(`${name} stays claimed without a claim`);
   const why = findWhyClosed(pod, context);
