@@ -79,8 +79,10 @@ function findUnreadyServers(snapshot: PlanSnapshot): Candidate[] {
     const { dueAtMs, ...trouble } = examinePod(view.pod);
     const isSlow = trouble.reason !== 'PodsFailing' && !hasServed(snapshot, view);
     const endsMs = isSlow && dueAtMs <= input.nowMs ? getSlowStartEndMs(snapshot, view, dueAtMs) : dueAtMs;
+    // The kubelet restarts a game that crashes, but only a new pod gives one that hangs another attempt.
+    const mayDoBetter = known.has(view.revision) || isPingOverdue(view.pod);
     // The game may have claimed its pod for a match, and a replacement would be cut off too.
-    const startDeadlineMs = known.has(view.revision) && !hasUnwrittenCall(view.pod) ? endsMs : Number.POSITIVE_INFINITY;
+    const startDeadlineMs = mayDoBetter && !hasUnwrittenCall(view.pod) ? endsMs : Number.POSITIVE_INFINITY;
     if (isPingOverdue(view.pod) && startDeadlineMs <= input.nowMs) trouble.reason = 'PodsFailing';
     return { view, state: 'stuck', startDeadlineMs, isSlow, trouble, troubleAtMs: dueAtMs };
   });

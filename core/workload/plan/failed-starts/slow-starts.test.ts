@@ -37,9 +37,9 @@ it.each([{}, { isOutage: true, allowance: null }] as Partial<PlanInput>[])(
   },
 );
 
-it('keeps a pod whose revision has never served, and names the field to raise', () => {
+it('replaces a pod of a revision that has never served only for an overdue ping, and names the field to raise', () => {
   const given = { hasNeverServed: true as const };
-  expect(giveUp([hung(OVERDUE)], given)).toBeUndefined();
+  expect([hung(OVERDUE), hung()].map((pod) => giveUp([pod], given)?.minutes)).toEqual([2, undefined]);
   const { trouble } = plan({ ...FLEET, ...given, pods: [hung(OVERDUE)], nowMs: NOW + 2 * MINUTE });
   expect(trouble?.message).toContain('raise spec.fleet.agonesHealth.initialDelaySeconds');
 });
