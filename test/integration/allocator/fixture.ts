@@ -38,3 +38,16 @@ export function useAllocators(cluster: SharedOperator) {
       (await listPods(fleet)).filter((pod) => listClaimIds(pod).includes(id)).map(({ metadata }) => metadata.name),
   };
 }
+
+/** Joins a server of the fleet that has the fields `used` of a selector, or else takes a free one. */
+export const usedOrFree = (name: string, used: { matchLabels?: object; [field: string]: unknown }) => ({
+  gameServerSelectors: [
+    { ...used, gameServerState: 'ALLOCATED', matchLabels: { 'agones.dev/fleet': name, ...used.matchLabels } },
+    ...ofFleet(name).gameServerSelectors,
+  ],
+});
+
+export const aSeatIn = (name: string) => ({
+  ...usedOrFree(name, { counters: { players: { minAvailable: 1 } } }),
+  counters: { players: { action: 'Increment', amount: 1 } },
+});
