@@ -11,6 +11,8 @@ export const GATE_OMITTED_ANNOTATION = 'holdfast.dev/without-readiness-gate';
 
 export const REVISION_LABEL = 'controller-revision-hash';
 export const INSTANCE_ID_LABEL = 'tkex.bkbcs.tencent.com/gamedeployment-instance-id';
+/** On a fleet's pod, with its name. */
+export const GAME_SERVER_LABEL = 'agones.dev/gameserver';
 /** Identity of a GameStatefulSet's pod. */
 export const POD_NAME_LABEL = 'gamestatefulset.kubernetes.io/pod-name';
 export const POD_ORDINAL_LABEL = 'gamestatefulset.kubernetes.io/pod-ordinal';

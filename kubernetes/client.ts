@@ -77,6 +77,8 @@ export interface ObjectPage<T> extends ObjectList<T> {
 
 interface PageOptions extends Omit<ListOptions<never>, 'mapItem'> {
   limit?: number;
+  /** Lists the objects as they were at this resourceVersion. */
+  atVersion?: string;
   /** From the previous page. */
   next?: string;
 }
@@ -223,7 +225,10 @@ class HttpKubernetesClient implements KubernetesClient {
   async listPage<T extends KubernetesObject>(type: ResourceType<T>, options: PageOptions): Promise<ObjectPage<T>> {
     const query = new URLSearchParams({ limit: String(options.limit ?? PAGE_SIZE), ...selectors(options) });
     if (options.next !== undefined) query.set('continue', options.next);
-    else if (options.mayBeStale) query.set('resourceVersion', '0');
+    else if (options.atVersion !== undefined) {
+      query.set('resourceVersion', options.atVersion);
+      query.set('resourceVersionMatch', 'Exact');
+    } else if (options.mayBeStale) query.set('resourceVersion', '0');
     const path = collectionPath(type, options.namespace);
     const { items, metadata } = await this.#send<ListPage<T>>({ method: 'GET', path, query }, options);
     return {

@@ -9,7 +9,7 @@ export type WatchEvent<T> =
   /** All changes up to this resourceVersion were sent. `initialEnd` ends the initial events of a watch-list. */
   | { type: 'BOOKMARK'; resourceVersion: string; initialEnd: boolean };
 
-const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
+export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 const NEWLINE = 0x0a;
 
 /**

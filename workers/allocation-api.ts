@@ -1,14 +1,15 @@
 /**
- * Keeps the allocator's APIService, but only while it can be served: an unavailable one blocks the deletion of every
+ * Keeps the allocator's APIServices, but only while they can be served: an unavailable one blocks the deletion of every
  * namespace. See docs/adr/0069-allocation-api.md.
  */
 import { formatErrorLine } from '../core/errors.ts';
 import {
-  ALLOCATION_API,
+  AGGREGATED_APIS,
+  type AggregatedApi,
   ALLOCATION_API_NAME,
   ALLOCATION_API_SECRETS,
   ALLOCATOR_NAME,
-  API_SERVICE_NAME,
+  apiServiceNameOf,
 } from '../core/installation/allocator.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type ApiService, apiServices, findFailure, isServedBy } from '../kubernetes/api-services.ts';
@@ -18,6 +19,7 @@ import { mergePatch } from '../kubernetes/patches.ts';
 import {
   apiVersionOf,
   clusterRoles,
+  customResourceDefinitions,
   deployments,
   namespaces,
   type ResourceType,
@@ -44,8 +46,6 @@ export const UNAVAILABLE_MS = 30_000;
 /** Kubernetes retries the deletion of a namespace at least once a minute. */
 export const RETRY_MS = 120_000;
 
-const REF = { name: API_SERVICE_NAME };
-
 /** Every replica of the controller runs this, so that it does not wait for an election. */
 export async function startAllocationApi(ports: Ports, config: AllocationApiConfig, shutdown: Shutdown): Promise<void> {
   const { client, log, nowMs } = ports;
@@ -60,8 +60,7 @@ export async function startAllocationApi(ports: Ports, config: AllocationApiConf
   repeatCertificateCheck(keepSecrets, `failed to renew the certificate of ${ALLOCATION_API_NAME}`, log, shutdown);
   await keepSecrets().catch(() => undefined);
 
-  const registration = new Registration(ports, config);
-  const checking = (async () => {
+  const keep = async (registration: Registration): Promise<void> => {
     let logged: string | undefined;
     while (await pause(logged === undefined ? CHECK_MS : 5 * CHECK_MS, shutdown.signal)) {
       const problem = await registration.check(caBundle, keepSecrets).then(
@@ -69,14 +68,21 @@ export async function startAllocationApi(ports: Ports, config: AllocationApiConf
         // Another replica came first.
         (error: unknown) => (isApiError(error, 'conflict', 'notFound') ? undefined : formatErrorLine(error)),
       );
-      if (problem !== undefined && problem !== logged) log.error({ problem }, `cannot keep apiservice/${REF.name}`);
+      if (problem !== undefined && problem !== logged)
+        log.error({ problem }, `cannot keep apiservice/${registration.name}`);
       logged = problem;
     }
-  })();
-  shutdown.add(() => Promise.all([registration.stop(), checking]));
+  };
+  for (const api of AGGREGATED_APIS) {
+    const registration = new Registration(ports, config, api);
+    const checking = keep(registration);
+    shutdown.add(() => Promise.all([registration.stop(), checking]));
+  }
 }
 
 class Registration {
+  readonly name: string;
+  readonly #api: AggregatedApi;
   readonly #ports: Ports;
   readonly #config: AllocationApiConfig;
   readonly #watches: WatchGroup;
@@ -85,13 +91,16 @@ class Registration {
   #retryAtMs = 0;
   #hadNewReplica = false;
 
-  constructor(ports: Ports, config: AllocationApiConfig) {
+  constructor(ports: Ports, config: AllocationApiConfig, api: AggregatedApi) {
+    this.name = apiServiceNameOf(api);
+    this.#api = api;
     this.#ports = ports;
     this.#config = config;
     this.#watches = new WatchGroup(ports.client);
     this.#read = {
-      apiService: this.#watch(apiServices, REF.name),
-      owner: this.#watch(clusterRoles, ALLOCATION_API_NAME),
+      apiService: this.#watch(apiServices, this.name),
+      owner: this.#watch(clusterRoles, api.owner),
+      definition: this.#watch(customResourceDefinitions, `${api.plural}.${api.group}`),
       namespace: this.#watch(namespaces, config.namespace),
       allocator: this.#watch(deployments, ALLOCATOR_NAME),
     };
@@ -104,6 +113,8 @@ class Registration {
     if (!this.#stores.every((store) => store.isWatching())) return;
     const [stored, owner] = [this.#read.apiService(), this.#read.owner()];
     if (stored && !isServedBy(stored, this.#config.namespace, ALLOCATION_API_NAME)) return await this.#disown(stored);
+    // The API server serves a CRD only once no other APIService has its group.
+    if (this.#read.definition()) return stored && (await this.#withdraw(stored, 'a CRD of Agones has its kind'));
     const isLeaving = this.#read.namespace()?.metadata.deletionTimestamp !== undefined;
     const { replicas = 0, updatedReplicas = 0, readyReplicas = 0 } = this.#read.allocator()?.status ?? {};
     const isReady = readyReplicas > 0;
@@ -142,12 +153,12 @@ class Registration {
    * the object. The garbage collector deletes it with the chart's ClusterRole.
    */
   async #apply(stored: ApiService | undefined, owner: KubernetesObject, caBundle: string): Promise<void> {
-    const { group, version } = ALLOCATION_API;
+    const { group, version } = this.#api;
     const { name, uid = '' } = owner.metadata;
     const body = {
       ...{ apiVersion: apiVersionOf(apiServices), kind: apiServices.kind },
       metadata: {
-        ...{ ...REF, resourceVersion: stored?.metadata.resourceVersion },
+        ...{ name: this.name, resourceVersion: stored?.metadata.resourceVersion },
         labels: { 'app.kubernetes.io/part-of': 'holdfast' },
         ownerReferences: [{ apiVersion: apiVersionOf(clusterRoles), kind: clusterRoles.kind, name, uid }],
       },
@@ -156,19 +167,23 @@ class Registration {
         service: { name: ALLOCATION_API_NAME, ...this.#config },
       },
     };
-    await this.#ports.client.patch(apiServices, REF, { kind: 'apply', body, force: stored !== undefined });
+    await this.#ports.client.patch(
+      apiServices,
+      { name: this.name },
+      { kind: 'apply', body, force: stored !== undefined },
+    );
   }
 
-  async #withdraw({ metadata: { uid, resourceVersion } }: ApiService, why: string | undefined): Promise<void> {
-    await this.#ports.client.delete(apiServices, REF, { uid, resourceVersion });
-    this.#ports.log.warn({ why }, `deleted apiservice/${REF.name}, so that it blocks no deletion of a namespace`);
+  async #withdraw({ metadata: { name, uid, resourceVersion } }: ApiService, why: string | undefined): Promise<void> {
+    await this.#ports.client.delete(apiServices, { name }, { uid, resourceVersion });
+    this.#ports.log.warn({ why }, `deleted apiservice/${name}`);
   }
 
   /** If Agones was applied over Holdfast's object, uninstalling Holdfast must not delete it. */
   async #disown({ metadata }: ApiService): Promise<void> {
     const { ownerReferences: all = [] } = metadata;
-    const ownerReferences = all.filter(({ name }) => name !== ALLOCATION_API_NAME);
+    const ownerReferences = all.filter(({ name }) => name !== this.#api.owner);
     if (ownerReferences.length < all.length)
-      await this.#ports.client.patch(apiServices, REF, mergePatch(metadata, { metadata: { ownerReferences } }));
+      await this.#ports.client.patch(apiServices, metadata, mergePatch(metadata, { metadata: { ownerReferences } }));
   }
 }

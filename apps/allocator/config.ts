@@ -86,7 +86,7 @@ const API = setting(
   'boolean',
   'false',
   booleanValue,
-  'if true, it also serves GameServerAllocation to the API server, as an aggregated API',
+  'if true, it also serves GameServerAllocation and GameServer to the API server, as an aggregated API',
 );
 const API_LISTEN = setting(
   '--kubernetes-api-listen',

@@ -54,7 +54,8 @@ export async function startAllocator(config: AllocatorConfig, ports: AllocatorPo
     onCertificate: metrics.setCertificateExpiry,
   });
   shutdown.add(() => server.stop());
-  const apiPort = kubernetesApi && (await startApiServer(kubernetesApi, service, { ...ports, certificatePollMs }));
+  const apiPort =
+    kubernetesApi && (await startApiServer(kubernetesApi, config, service, { ...ports, certificatePollMs }));
   const health = await startHealthServer(config.healthListen, {
     unhealthy: () => [],
     unready: listUnready,

@@ -2,7 +2,7 @@
  * The stored requests to remove a pod that nobody repeats, so that the leader must finish them. Like a cordon and an
  * owner's wish, they let a review start a hook: anybody can send a review, but not store one of these.
  */
-import { RESTART_REQUESTED_ANNOTATION } from '../../crds/api.ts';
+import { CLAIM_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findTaintEvictionMs } from '../pods/node-taints.ts';
 import { isTerminating } from '../pods/predicates.ts';
@@ -14,6 +14,18 @@ export const isRestartRequested = ({ metadata }: Pod): boolean =>
 /** Whether an owner is gone or going, and takes its pods with it. */
 export const isDeletedWithPods = (owner: KubernetesObject | undefined): boolean =>
   owner === undefined || (isTerminating(owner) && !owner.metadata.finalizers?.includes('orphan'));
+
+/**
+ * The deletion of a GameServer. A matchmaker ends its match that way, so the pod loses its claims, as after the game's own
+ * `Shutdown`. The same write keeps new claims off it. The stop still waits for the hook and the players.
+ */
+export const buildDeletionPatch = ({ metadata: { uid } }: Pod, resourceVersion?: string): object => ({
+  metadata: {
+    ...{ uid, resourceVersion },
+    labels: { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null },
+    annotations: { [RESTART_REQUESTED_ANNOTATION]: uid },
+  },
+});
 
 export type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
 

@@ -18,16 +18,35 @@ export const limitedClientSecretOf = (namespace: string): string => `${ALLOCATOR
 /** With a namespace appended, a subject alternative name that limits a client certificate to it. */
 export const NAMESPACE_URI_PREFIX = 'holdfast://namespace/';
 
-/** The one kind of the aggregated API. */
-export const ALLOCATION_API = {
+/** A group that the allocator serves, and its one kind. */
+export interface AggregatedApi {
+  group: string;
+  version: string;
+  kind: string;
+  plural: string;
+  /** The chart's ClusterRole that owns the APIService. Each has its own, which a rollback to a chart without that API deletes. */
+  owner: string;
+}
+
+/** Of the Service of both APIs. */
+export const ALLOCATION_API_NAME = 'holdfast-allocator-api';
+export const ALLOCATION_API: AggregatedApi = {
   group: 'allocation.agones.dev',
   version: 'v1',
   kind: 'GameServerAllocation',
   plural: 'gameserverallocations',
-} as const;
-export const API_SERVICE_NAME: string = `${ALLOCATION_API.version}.${ALLOCATION_API.group}`;
-/** Of its Service, and of the ClusterRole that owns the APIService. */
-export const ALLOCATION_API_NAME = 'holdfast-allocator-api';
+  owner: ALLOCATION_API_NAME,
+};
+export const GAME_SERVER_API: AggregatedApi = {
+  group: 'agones.dev',
+  version: 'v1',
+  kind: 'GameServer',
+  plural: 'gameservers',
+  owner: 'holdfast-gameservers-api',
+};
+export const AGGREGATED_APIS: readonly AggregatedApi[] = [ALLOCATION_API, GAME_SERVER_API];
+export const apiServiceNameOf = ({ version, group }: AggregatedApi): string => `${version}.${group}`;
+
 export const ALLOCATION_API_SECRETS = {
   authority: 'holdfast-allocator-api-ca',
   server: 'holdfast-allocator-api',

@@ -6,9 +6,11 @@ import { API_VERSION, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { fleetOf } from '../claims/claim.ts';
 import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import {
+  GAME_SERVER_LABEL,
   INSTANCE_ID_LABEL,
   POD_NAME_LABEL,
   POD_ORDINAL_LABEL,
@@ -88,7 +90,7 @@ export function ownerReference({ kind, metadata }: GameWorkload): OwnerReference
   };
 }
 
-/** Shortens the GameStatefulSet part of the name and keeps the ordinal. */
+/** Shortens the workload's part of the name and keeps the ordinal or the instance id. */
 function truncatePodName(name: string): string {
   if (name.length <= MAX_LENGTH) return name;
   const ordinal = name.slice(name.lastIndexOf('-'));
@@ -100,21 +102,25 @@ const identityLabels = (set: GameStatefulSet, podName: string): Record<string, s
   [POD_ORDINAL_LABEL]: String(ordinalOf(set.metadata.name, podName) ?? ''),
 });
 
-/**
- * The labels of a StatefulSet's pod that `labels` lacks, if any. Replacing a value, or adding a label that the selector
- * rules out, could orphan the pod.
- */
+/** The labels by which tools find the pod of a StatefulSet, or a server of Agones. */
+function standardLabelsOf(workload: WorkloadOrGuard, podName: string): Record<string, string> {
+  if (workload.kind !== 'GameStatefulSet')
+    return fleetOf(workload) ? { [GAME_SERVER_LABEL]: truncatePodName(podName) } : {};
+  return {
+    [STANDARD_NAME_LABEL]: truncatePodName(podName),
+    [STANDARD_INDEX_LABEL]: String(ordinalOf(workload.metadata.name, podName) ?? ''),
+  };
+}
+
+/** Those that `labels` lacks, if any. Replacing a value, or adding a label that the selector rules out, could orphan the pod. */
 export function findMissingStandardLabels(
   workload: WorkloadOrGuard,
   podName: string,
   labels: Record<string, string> = {},
 ): Record<string, string> | undefined {
-  if (workload.kind !== 'GameStatefulSet' || (labels[STANDARD_NAME_LABEL] && labels[STANDARD_INDEX_LABEL]))
-    return undefined;
-  const missing = Object.entries({
-    [STANDARD_NAME_LABEL]: truncatePodName(podName),
-    [STANDARD_INDEX_LABEL]: String(ordinalOf(workload.metadata.name, podName) ?? ''),
-  }).filter(([key]) => !(key in labels) && !workload.spec.selector.matchExpressions?.some((each) => each.key === key));
+  const missing = Object.entries(standardLabelsOf(workload, podName)).filter(
+    ([key]) => !(key in labels) && !workload.spec.selector.matchExpressions?.some((each) => each.key === key),
+  );
   return missing.length > 0 ? Object.fromEntries(missing) : undefined;
 }
 

@@ -13,6 +13,16 @@ it("only a GameStatefulSet's pod gets a StatefulSet's labels, and only those tha
   expect(findMissingStandardLabels(aWorkload(), 'lobby-7')).toBeUndefined();
 });
 
+it("a fleet's pod gets Agones' label with its name", () => {
+  const fleet = aWorkload({ fleet: { maxPods: 2 } });
+  expect(newPod(fleet, revision('r1', 1), 'lobby-a').metadata.labels).toMatchObject({
+    'agones.dev/gameserver': 'lobby-a',
+  });
+  expect(findMissingStandardLabels(fleet, `${'x'.repeat(63)}-abcde`)).toEqual({
+    'agones.dev/gameserver': `${'x'.repeat(57)}-abcde`,
+  });
+});
+
 it("the template's own label wins", () => {
   const { template, ...rest } = revision('r1', 1);
   const own = { ...rest, template: { ...template, metadata: { labels: { [INDEX]: 'mine' } } } };

@@ -175,7 +175,7 @@ allocator:
   # If empty, there is no allocator.
   namespaces: []
   replicas: 2
-  # Also serves the creation of Agones' GameServerAllocation through the Kubernetes API. Not where Agones is installed.
+  # Also serves Agones' GameServerAllocation and GameServer through the Kubernetes API. Not where Agones is installed.
   kubernetesApi: false
   # The key in a request's metadata that holds its ID, for clients that cannot send the header Idempotency-Key.
   idKey: ""

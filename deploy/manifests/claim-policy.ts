@@ -1,5 +1,7 @@
 /** The admission policy that checks claims, and the role that it limits. See docs/adr/0044-claims.md. */
+import { GAME_SERVER_API } from '../../core/installation/allocator.ts';
 import { KEEP_NODE } from '../../core/pods/autoscaler-annotations.ts';
+import { GAME_SERVER_LABEL } from '../../core/well-known-keys.ts';
 import {
   API_GROUP,
   AUTOSCALER_ANNOTATIONS,
@@ -17,6 +19,7 @@ import {
   OWN_CLAIM_PREFIXES,
   PLAYERS_CLAIM,
   READY_ANNOTATION,
+  RESTART_REQUESTED_ANNOTATION,
   SHARED_CLAIM,
   SHARED_CLAIM_PREFIX,
   SIDECAR_FIELD_MANAGER,
@@ -46,6 +49,7 @@ const claimedAt = annotation(CLAIMED_AT_ANNOTATION);
 const data = annotation(CLAIM_DATA_ANNOTATION);
 const joins = annotation(JOINS_ANNOTATION);
 const values = annotation(VALUES_ANNOTATION);
+const restartRequest = annotation(RESTART_REQUESTED_ANNOTATION);
 const hasState = (version: Version, value: string): string => `${state(version)}.orValue("") == "${value}"`;
 const isUnchanged = (field: Field): string => `${field('object')} == ${field('oldObject')}`;
 const isAbsent = (field: Field): string => `!${field('object')}.hasValue()`;
@@ -92,6 +96,10 @@ const VARIABLES = {
   isForPlayers: `${id('object')}.orValue("") == "${PLAYERS_CLAIM}" && !(${hasState('oldObject', 'claimed')}) && !variables.isClaimant`,
   // Nor does a game that claims itself.
   isByGame: `${IS_OWN_CLAIM} && ${IS_OWN_POD} && !variables.isClaimant`,
+  // The write of `buildDeletionPatch`, by somebody who may delete GameServers, as the allocator may.
+  isDeletion:
+    `${hasState('object', 'retired')} && ${restartRequest('object')}.orValue("") == object.metadata.uid && "${GAME_SERVER_LABEL}" in ${mapOf('oldObject', 'labels')} && ` +
+    `${inNamespace(GAME_SERVER_API.group, GAME_SERVER_API.plural)}.check("delete").allowed()`,
   isShared: `variables.isClaimed && ${id('object')}.orValue("") == "${SHARED_CLAIM}"`,
   isJoin: `variables.isClaimed && !variables.isNewClaim && !(${isUnchanged(claimedAt)}) && ${joins('object')}.hasValue()`,
   shares: `${mapOf('object', 'labels')}.filter(key, ${IS_SHARED_KEY})`,
@@ -103,6 +111,7 @@ const VARIABLES = {
     CLAIM_DATA_ANNOTATION,
     JOINS_ANNOTATION,
     VALUES_ANNOTATION,
+    RESTART_REQUESTED_ANNOTATION,
     ...Object.keys(KEEP_NODE),
   ]),
 };
@@ -208,9 +217,13 @@ const CLAIMANT_VALIDATIONS = [
   ),
   forClaimants('size(variables.labels) == 0', '"the label " + variables.labels[0]'),
   forClaimants('size(variables.annotations) == 0', '"the annotation " + variables.annotations[0]'),
+  forClaimants(
+    `${isUnchanged(restartRequest)} || variables.isDeletion`,
+    `"the annotation ${RESTART_REQUESTED_ANNOTATION}"`,
+  ),
   ...Object.entries(KEEP_NODE).map(forAutoscalerAnnotation),
   forClaimants(
-    `variables.isClaimed || ${isUnchanged(state)} || (${hasState('oldObject', 'claimed')} && ${isAbsent(state)})`,
+    `variables.isClaimed || ${isUnchanged(state)} || (${hasState('oldObject', 'claimed')} && ${isAbsent(state)}) || variables.isDeletion`,
     `"the label ${STATE_LABEL} in any other way"`,
   ),
   forClaimants(
@@ -237,7 +250,10 @@ const CLAIMANT_VALIDATIONS = [
     `${isUnchanged(values)} || ((variables.isNewClaim || variables.isJoin || size(variables.newShares) > 0) && ${values('oldObject')}.hasValue() && !(${isAbsent(values)}) && size(bytes(${values('object')}.orValue(""))) <= ${2 * MAX_VALUES_BYTES})`,
     `"${VALUES_ANNOTATION}, except in a claim or a join and within its limit"`,
   ),
-  forClaimants('variables.isShared || size(variables.shares) == 0', '"the state of a pod that has other claims"'),
+  forClaimants(
+    'variables.isShared || size(variables.shares) == 0 || variables.isDeletion',
+    '"the state of a pod that has other claims"',
+  ),
 ];
 
 /** The role comes last and is never installed alone: without the policy, its `patch` could change an image. */

@@ -14,8 +14,8 @@ import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import type { TestFile } from './parts.ts';
 import { readTestCode, type TestCode } from './test-code.ts';
 
-/** The last two are Go modules of the tests. */
-type TestProgram = BinaryName | 'kstatus' | 'argocd-lua';
+/** The last three are Go modules of the tests. */
+type TestProgram = BinaryName | 'kstatus' | 'informer' | 'argocd-lua';
 
 type Usage = TestFile & TestCode;
 
@@ -69,6 +69,7 @@ const NEEDS: readonly Need[] = [
   },
   { programs: FLUX_BINARIES, isNeededBy: imports('tools/devstack/gitops/flux.ts') },
   { programs: ['kstatus'], isNeededBy: imports('test/integration/kstatus/kstatus.ts') },
+  { programs: ['informer'], isNeededBy: imports('test/integration/allocator/informer/informer.ts') },
   { programs: ['argocd-lua'], isNeededBy: imports('test/integration/argocd/argocd.ts') },
 ];
 

@@ -5,6 +5,7 @@ import { BINARY_NAMES, NEWEST_KUBERNETES } from '../../tools/devstack/binaries.t
 import { buildBinaries } from '../../tools/devstack/build.ts';
 import { shareWorkflowBundle } from '../../tools/devstack/workflow-bundle.ts';
 import { buildTestImages } from '../e2e/images.ts';
+import { buildInformer } from '../integration/allocator/informer/informer.ts';
 import { buildArgoCdLua } from '../integration/argocd/argocd.ts';
 import { buildKstatus } from '../integration/kstatus/kstatus.ts';
 import { programsFor } from './needs.ts';
@@ -31,6 +32,7 @@ async function buildPrograms(files: readonly TestFile[]): Promise<void> {
     log,
   );
   if (programs.has('kstatus')) await buildKstatus(log);
+  if (programs.has('informer')) await buildInformer(log);
   if (programs.has('argocd-lua')) await buildArgoCdLua(log);
 }
 

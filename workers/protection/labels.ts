@@ -1,6 +1,6 @@
 /**
  * The leader keeps the labels of core/protection/labels.ts on the pods of game workloads and guards. The same write
- * adds a StatefulSet's labels to a GameStatefulSet's pod that lacks them.
+ * adds the standard labels of core/pods/new-pod.ts to a pod that lacks them.
  */
 
 import { listControlled, type Ports } from '../../activities/ports.ts';

@@ -9,6 +9,7 @@ import { setAccess } from '../access.ts';
 import { AllocationRequestSchema, AllocationResponseSchema } from '../generated/allocation_pb.ts';
 import { readAllocation } from '../request.ts';
 import type { AllocatorService } from '../service.ts';
+import type { GameServerPorts } from './game-servers/routes.ts';
 import { refuseObjectFields } from './object.ts';
 import { createApiHandler } from './routes.ts';
 
@@ -26,7 +27,7 @@ const allocate = vi.fn<AllocatorService['allocate']>(async (request, call) => {
 });
 beforeEach(() => void allocate.mockClear());
 
-const server = createServer(createApiHandler({ allocate, validate })).on('connection', (each) =>
+const server = createServer(createApiHandler({ allocate, validate }, {} as GameServerPorts)).on('connection', (each) =>
   setAccess(each, 'all'),
 );
 await once(server.listen(0, '127.0.0.1'), 'listening');

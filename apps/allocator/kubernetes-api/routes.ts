@@ -1,51 +1,51 @@
 /** Serves the aggregated API. The API server has authorized each request before it arrives. */
 import { Code, ConnectError } from '@connectrpc/connect';
-import { ALLOCATION_API } from '../../../core/installation/allocator.ts';
+import { type AggregatedApi, ALLOCATION_API, GAME_SERVER_API } from '../../../core/installation/allocator.ts';
 import { type Fields, fieldsOf, isFields } from '../../../core/util/plain-json.ts';
-import { type Handler, type Request, readBody, send } from '../../agones-protocol/http.ts';
+import { type Handler, readBody, send } from '../../agones-protocol/http.ts';
 import { decode } from '../../agones-protocol/json.ts';
 import { FieldProblem, invalid } from '../../agones-protocol/refusals.ts';
 import { accessOf } from '../access.ts';
-import { toConnectError } from '../errors.ts';
 import { idempotencyKeyOf } from '../routes.ts';
 import type { AllocatorService, Call } from '../service.ts';
+import { type Exchange, type GameServerPorts, routeGameServers } from './game-servers/routes.ts';
 import { findEnvelopeFault, readSpec, TYPE_META, toObjectPath, toStatus } from './object.ts';
+import { type Answer, fail, toFailure } from './status.ts';
 
-type Answer = [status: number, body: object];
 type Service = Pick<AllocatorService, 'allocate' | 'validate'>;
 
 const { group, kind, plural } = ALLOCATION_API;
 const BASE = `/apis/${TYPE_META.apiVersion}`;
 const COLLECTION = new RegExp(`^${BASE}/namespaces/([a-z0-9-]+)/${plural}$`);
 
-const RESOURCE = { name: plural, singularName: kind.toLowerCase(), namespaced: true, kind, shortNames: ['gsa'] };
+function describeApi(
+  { group, version, kind, plural }: AggregatedApi,
+  shortName: string,
+  verbs: string[],
+): [string, object] {
+  const groupVersion = `${group}/${version}`;
+  const resource = {
+    name: plural,
+    singularName: kind.toLowerCase(),
+    namespaced: true,
+    kind,
+    shortNames: [shortName],
+    verbs,
+  };
+  return [`/apis/${groupVersion}`, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion, resources: [resource] }];
+}
+
 /** The schemas are empty, so kubectl leaves validation to this server. */
 const DOCUMENTS = new Map<string, object>([
-  [
-    BASE,
-    {
-      ...{ apiVersion: 'v1', kind: 'APIResourceList', groupVersion: TYPE_META.apiVersion },
-      resources: [{ ...RESOURCE, verbs: ['create'] }],
-    },
-  ],
+  describeApi(ALLOCATION_API, 'gsa', ['create']),
+  // Deleting works too. With that verb here, the garbage collector would confuse each GameServer with its pod.
+  describeApi(GAME_SERVER_API, 'gs', ['get', 'list', 'watch']),
   ['/openapi/v2', { swagger: '2.0', info: { title: group, version: ALLOCATION_API.version }, paths: {} }],
   ['/openapi/v3', { paths: {} }],
 ]);
 
 /** As in Agones, these are results and no errors. */
 const STATES: Partial<Record<Code, string>> = { [Code.ResourceExhausted]: 'UnAllocated', [Code.Aborted]: 'Contention' };
-const FAILURES: Partial<Record<Code, [number, string]>> = {
-  [Code.InvalidArgument]: [400, 'BadRequest'],
-  [Code.PermissionDenied]: [403, 'Forbidden'],
-  [Code.AlreadyExists]: [409, 'AlreadyExists'],
-  [Code.Unavailable]: [503, 'ServiceUnavailable'],
-  [Code.DeadlineExceeded]: [504, 'Timeout'],
-};
-
-const fail = (code: number, reason: string, message: string, details?: object): Answer => [
-  code,
-  { apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', message, reason, details, code },
-];
 
 function refuseField({ metadata }: Fields, field: string, message: string): Answer {
   const { name } = fieldsOf(metadata);
@@ -54,31 +54,36 @@ function refuseField({ metadata }: Fields, field: string, message: string): Answ
   return fail(422, 'Invalid', `${kind} is invalid: ${field}: ${message}`, details);
 }
 
-export function createApiHandler(service: Service): Handler {
+export function createApiHandler(service: Service, servers: GameServerPorts): Handler {
   return (request, response) => {
     const gone = new AbortController();
     response.once('close', () => gone.abort());
-    void route(service, request, gone.signal)
-      .catch((cause: unknown) => {
-        const { code, rawMessage } = toConnectError(cause);
-        return fail(...(FAILURES[code] ?? [500, 'InternalError']), rawMessage);
-      })
-      .then(([status, body]) => send(response, status, JSON.stringify(body)));
+    const [path = '', ...query] = (request.url ?? '').split('?');
+    void route(service, servers, {
+      request,
+      response,
+      path,
+      query: new URLSearchParams(query.join('?')),
+      signal: gone.signal,
+    })
+      .catch(toFailure)
+      .then((answer) => answer && send(response, answer[0], JSON.stringify(answer[1])));
   };
 }
 
-async function route(service: Service, request: Request, signal: AbortSignal): Promise<Answer> {
+async function route(service: Service, servers: GameServerPorts, exchange: Exchange): Promise<Answer | undefined> {
+  const { request, path, query, signal } = exchange;
   const access = accessOf(request);
   if (access !== 'all') return fail(401, 'Unauthorized', "Only the API server's front proxy may call this port");
-  const [path = '', ...query] = (request.url ?? '').split('?');
   const document = request.method === 'GET' ? DOCUMENTS.get(path) : undefined;
   if (document !== undefined) return [200, document];
+  if (path.startsWith(`/apis/${GAME_SERVER_API.group}/`)) return await routeGameServers(servers, exchange);
   if (!path.startsWith(`${BASE}/`)) return fail(404, 'NotFound', 'There is no such path');
   const namespace = request.method === 'POST' ? COLLECTION.exec(path)?.[1] : undefined;
   if (namespace === undefined)
     return fail(405, 'MethodNotAllowed', `A ${kind} is not stored, and can only be created: use kubectl create`);
   const call = { access, idempotencyKey: idempotencyKeyOf(request), signal };
-  const isDryRun = new URLSearchParams(query.join('?')).has('dryRun');
+  const isDryRun = query.has('dryRun');
   return await create(service, await readBody(request), { namespace, call, isDryRun });
 }
 

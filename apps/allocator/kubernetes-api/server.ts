@@ -7,7 +7,7 @@ import { ObjectStore } from '../../../kubernetes/store.ts';
 import { WatchGroup } from '../../../kubernetes/watch-group.ts';
 import type { Shutdown } from '../../../workers/shutdown.ts';
 import { type Certificates, readKeyPair, splitCertificates } from '../certificates.ts';
-import type { KubernetesApiConfig } from '../config.ts';
+import type { AllocatorConfig, KubernetesApiConfig } from '../config.ts';
 import { type ServerOptions, startServer } from '../server.ts';
 import type { AllocatorService } from '../service.ts';
 import { createApiHandler } from './routes.ts';
@@ -31,6 +31,7 @@ function readFrontProxy({ data = {} }: Partial<ConfigMap> = {}): Pick<Certificat
 /** Returns the port. @throws UserFacingError if the certificate cannot be read, or the address cannot be bound. */
 export async function startApiServer(
   { listen, certDir }: KubernetesApiConfig,
+  { namespaces, listName }: AllocatorConfig,
   service: AllocatorService,
   { client, log, shutdown, certificatePollMs }: Ports,
 ): Promise<number> {
@@ -44,13 +45,18 @@ export async function startApiServer(
   });
   // Until it is read, this port admits nobody. That must not keep the other port from serving.
   await store.waitFor(() => store.isSynced, { timeoutMs: FIRST_READ_MS });
+  const stopping = new AbortController();
+  const handler = createApiHandler(service, { client, namespaces, listName, stopping: stopping.signal });
   const server = await startServer({
-    ...{ listen, log, certificatePollMs, flag: '--kubernetes-api-listen', handler: createApiHandler(service) },
+    ...{ listen, log, certificatePollMs, flag: '--kubernetes-api-listen', handler },
     readCertificates: async () => ({
       ...(await readKeyPair(certDir, '--kubernetes-api-cert-dir')),
       ...readFrontProxy(store.get(AUTHENTICATION)),
     }),
   });
-  shutdown.add(() => server.stop());
+  shutdown.add(() => {
+    stopping.abort();
+    return server.stop();
+  });
   return server.port;
 }

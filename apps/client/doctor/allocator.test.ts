@@ -37,16 +37,17 @@ const HEALTHY = {
   server: aSecret(SERVER),
   client: aSecret('holdfast-allocator-client'),
 };
-const withApi = (name?: string, status = 'True') => ({
+const anApi = (group: string, name: string, status = 'True') =>
+  anObject('APIService', `v1.${group}`, {
+    spec: { service: { namespace: 'operators', name } },
+    status: { conditions: [{ type: 'Available', status, message: 'no endpoints' }] },
+  });
+const withApi = (name?: string, status?: string) => ({
   allocator: anAllocator({ args: ['--kubernetes-api=true'] }),
-  api:
-    name === undefined
-      ? undefined
-      : anObject('APIService', 'v1.allocation.agones.dev', {
-          spec: { service: { namespace: 'operators', name } },
-          status: { conditions: [{ type: 'Available', status, message: 'no endpoints' }] },
-        }),
+  api: name === undefined ? undefined : anApi('allocation.agones.dev', name, status),
+  servers: anApi('agones.dev', 'holdfast-allocator-api'),
 });
+const SERVERS = /^ok: The Kubernetes API serves GameServer$/;
 const OK = /^ok: The allocator serves eu, us$/;
 
 test.each([
@@ -63,10 +64,23 @@ test.each([
   ['a deleted namespace', { us: undefined, usBinding: undefined }, [/^problem: .*serve us: the namespace does not/]],
   ['no access to Leases', { leaseBinding: undefined }, [/^problem: The RoleBinding holdfast-allocator-leases in/]],
   ['no namespace for Leases', { leases: undefined, leaseBinding: undefined }, [/^problem: The namespace holdfast-/]],
-  ['an available API', withApi('holdfast-allocator-api'), [OK, /^ok: The Kubernetes API serves/]],
-  ['a withdrawn API', withApi(), [/^problem: apiservice.* is missing.*kubectl logs/]],
-  ['an unavailable API', withApi('holdfast-allocator-api', 'False'), [/^problem: .*no endpoints.*kubectl delete/]],
-  ["Agones' API", withApi('agones-controller-service'), [/^problem: .*belongs to Agones.*kubernetesApi=false/]],
+  ['an available API', withApi('holdfast-allocator-api'), [OK, /^ok: The Kubernetes API serves/, SERVERS]],
+  ['a withdrawn API', withApi(), [/^problem: apiservice.* is missing.*kubectl logs/, SERVERS]],
+  [
+    'an unavailable API',
+    withApi('holdfast-allocator-api', 'False'),
+    [/^problem: .*no endpoints.*kubectl delete/, SERVERS],
+  ],
+  [
+    "Agones' API",
+    withApi('agones-controller-service'),
+    [/^problem: .*belongs to Agones.*kubernetesApi=false/, SERVERS],
+  ],
+  [
+    "Agones' CRDs",
+    { ...withApi('holdfast-allocator-api'), servers: anObject('APIService', 'v1.agones.dev', { spec: {} }) },
+    [/^ok: .*GameServerAllocation/, /^problem: apiservice.v1.agones.dev belongs to Agones/],
+  ],
   ['no policy', { policy: undefined }, [/^problem: The policy holdfast-claims/]],
   ['an unbound policy', { policyBinding: undefined }, [/^problem: The policy holdfast-claims/]],
   ['a lost certificate', { client: undefined }, [/^problem: .*-client is missing.*running controller/]],

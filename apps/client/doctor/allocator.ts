@@ -1,5 +1,6 @@
 /** Checks the allocator, if the chart has installed one. */
 import {
+  AGGREGATED_APIS,
   ALLOCATOR_LEASE_NAMESPACE,
   ALLOCATOR_LEASE_ROLE,
   ALLOCATOR_NAME,
@@ -46,7 +47,9 @@ export async function checkAllocator(context: DoctorContext): Promise<Finding[]>
     checkLeaseNamespace(context),
     checkClaimPolicy(context),
     checkCertificates(context, pod),
-    ...(flagValue(args, '--kubernetes-api') === 'true' ? [checkAllocationApi(context)] : []),
+    ...(flagValue(args, '--kubernetes-api') === 'true'
+      ? AGGREGATED_APIS.map((api) => checkAllocationApi(context, api))
+      : []),
   ].map((read) => read.catch(describeFailure));
   const findings = [...checkReplicas(context, allocator), ...(await Promise.all(reads)).flat()];
   if (flagValue(args, '--client-auth') === 'false') {

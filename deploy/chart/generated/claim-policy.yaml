@@ -31,6 +31,8 @@ spec:
       expression: object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.players" && !(oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "claimed") && !variables.isClaimant
     - name: isByGame
       expression: object.metadata.?labels[?"holdfast.dev/claim"].orValue("") in ["allocated.","reserved."].map(prefix, prefix + object.metadata.uid) && oldObject.metadata.uid in request.userInfo.?extra[?"authentication.kubernetes.io/pod-uid"].orValue([]) && !variables.isClaimant
+    - name: isDeletion
+      expression: object.metadata.?labels[?"holdfast.dev/state"].orValue("") == "retired" && object.metadata.?annotations[?"holdfast.dev/restart-requested"].orValue("") == object.metadata.uid && "agones.dev/gameserver" in oldObject.metadata.?labels.orValue({}) && authorizer.group("agones.dev").resource("gameservers").namespace(request.namespace).check("delete").allowed()
     - name: isShared
       expression: variables.isClaimed && object.metadata.?labels[?"holdfast.dev/claim"].orValue("") == "holdfast.shared"
     - name: isJoin
@@ -44,7 +46,7 @@ spec:
     - name: labels
       expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]) && !key.startsWith("claims.holdfast.dev/"))
     - name: annotations
-      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/values","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
+      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/values","holdfast.dev/restart-requested","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
   validations:
     - expression: "!variables.isClaimant || object.spec == oldObject.spec"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "spec" + "."'
@@ -64,13 +66,16 @@ spec:
     - expression: "!variables.isClaimant || size(variables.annotations) == 0"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the annotation " + variables.annotations[0] + "."'
       reason: Forbidden
+    - expression: '!variables.isClaimant || object.metadata.?annotations[?"holdfast.dev/restart-requested"] == oldObject.metadata.?annotations[?"holdfast.dev/restart-requested"] || variables.isDeletion'
+      messageExpression: '"A claimant may only claim and release pods, and may not change " + "the annotation holdfast.dev/restart-requested" + "."'
+      reason: Forbidden
     - expression: "!variables.isClaimant || object.metadata.?annotations[?\"cluster-autoscaler.kubernetes.io/safe-to-evict\"] == oldObject.metadata.?annotations[?\"cluster-autoscaler.kubernetes.io/safe-to-evict\"] || (variables.isNewClaim && oldObject.metadata.?annotations[?\"holdfast.dev/autoscaler-annotations\"].orValue(\"\").contains('\"cluster-autoscaler.kubernetes.io/safe-to-evict\"') && object.metadata.?annotations[?\"cluster-autoscaler.kubernetes.io/safe-to-evict\"].orValue(\"\") == \"false\")"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the annotation cluster-autoscaler.kubernetes.io/safe-to-evict, except in a claim and as holdfast.dev/autoscaler-annotations says" + "."'
       reason: Forbidden
     - expression: "!variables.isClaimant || object.metadata.?annotations[?\"karpenter.sh/do-not-disrupt\"] == oldObject.metadata.?annotations[?\"karpenter.sh/do-not-disrupt\"] || (variables.isNewClaim && oldObject.metadata.?annotations[?\"holdfast.dev/autoscaler-annotations\"].orValue(\"\").contains('\"karpenter.sh/do-not-disrupt\"') && object.metadata.?annotations[?\"karpenter.sh/do-not-disrupt\"].orValue(\"\") == \"true\")"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the annotation karpenter.sh/do-not-disrupt, except in a claim and as holdfast.dev/autoscaler-annotations says" + "."'
       reason: Forbidden
-    - expression: '!variables.isClaimant || variables.isClaimed || object.metadata.?labels[?"holdfast.dev/state"] == oldObject.metadata.?labels[?"holdfast.dev/state"] || (oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "claimed" && !object.metadata.?labels[?"holdfast.dev/state"].hasValue())'
+    - expression: '!variables.isClaimant || variables.isClaimed || object.metadata.?labels[?"holdfast.dev/state"] == oldObject.metadata.?labels[?"holdfast.dev/state"] || (oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "claimed" && !object.metadata.?labels[?"holdfast.dev/state"].hasValue()) || variables.isDeletion'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the label holdfast.dev/state in any other way" + "."'
       reason: Forbidden
     - expression: '!variables.isClaimant || variables.isClaimed || ((!object.metadata.?labels[?"holdfast.dev/claim"].hasValue() || object.metadata.?labels[?"holdfast.dev/claim"] == oldObject.metadata.?labels[?"holdfast.dev/claim"]) && (!object.metadata.?annotations[?"holdfast.dev/claimed-at"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claimed-at"] == oldObject.metadata.?annotations[?"holdfast.dev/claimed-at"]))'
@@ -91,7 +96,7 @@ spec:
     - expression: '!variables.isClaimant || object.metadata.?annotations[?"holdfast.dev/values"] == oldObject.metadata.?annotations[?"holdfast.dev/values"] || ((variables.isNewClaim || variables.isJoin || size(variables.newShares) > 0) && oldObject.metadata.?annotations[?"holdfast.dev/values"].hasValue() && !(!object.metadata.?annotations[?"holdfast.dev/values"].hasValue()) && size(bytes(object.metadata.?annotations[?"holdfast.dev/values"].orValue(""))) <= 131072)'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/values, except in a claim or a join and within its limit" + "."'
       reason: Forbidden
-    - expression: "!variables.isClaimant || variables.isShared || size(variables.shares) == 0"
+    - expression: "!variables.isClaimant || variables.isShared || size(variables.shares) == 0 || variables.isDeletion"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "the state of a pod that has other claims" + "."'
       reason: Forbidden
     - expression: '!variables.isNewClaim || variables.isForPlayers || variables.isByGame || oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "free"'

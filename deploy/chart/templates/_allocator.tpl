@@ -40,3 +40,7 @@ The controller issues them, so they are in no manifest, and neither a rollback n
 {{- define "holdfast.allocateRule" -}}
 { apiGroups: [allocation.agones.dev], resources: [gameserverallocations], verbs: [create] }
 {{- end }}
+
+{{- define "holdfast.readGameServersRule" -}}
+{ apiGroups: [agones.dev], resources: [gameservers], verbs: [get, list, watch] }
+{{- end }}

@@ -31,6 +31,7 @@
 {{- /* That file ends with the rules of holdfast-claimant. */}}
 {{- if include "holdfast.hasAllocationApi" . }}
   - {{ include "holdfast.allocateRule" . }}
+  - {{ include "holdfast.readGameServersRule" . }}
 {{- end }}
 ---
 {{ .Files.Get "generated/agones-sdk.yaml" }}

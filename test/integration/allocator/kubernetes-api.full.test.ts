@@ -2,7 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { Agent, fetch } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ALLOCATION_API_SECRETS, API_SERVICE_NAME } from '../../../core/installation/allocator.ts';
+import {
+  AGGREGATED_APIS,
+  ALLOCATION_API,
+  ALLOCATION_API_SECRETS,
+  apiServiceNameOf,
+  GAME_SERVER_API,
+} from '../../../core/installation/allocator.ts';
 import { frontProxyFiles } from '../../../tools/devstack/front-proxy.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { RETRY_MS, UNAVAILABLE_MS } from '../../../workers/allocation-api.ts';
@@ -29,7 +35,7 @@ async function turnOn() {
   await upgrade();
   api = await runAllocationApi(stack);
   allocator = await api.start();
-  await untilAvailable(stack);
+  for (const served of AGGREGATED_APIS) await untilAvailable(stack, 'True', served);
 }
 
 beforeAll(async () => {
@@ -46,7 +52,10 @@ afterAll(async () => {
 const create = (...flags: string[]) =>
   cluster.exec('kubectl', ['create', '-f', '-', '-o', 'yaml', ...flags], anAllocation());
 const untilServed = (...flags: string[]) => expect.poll(() => create(...flags)).toContain('state: UnAllocated');
-const untilWithdrawn = () => expect.poll(() => readApiService(stack)).toBeUndefined();
+const untilWithdrawn = () =>
+  expect
+    .poll(() => Promise.all(AGGREGATED_APIS.map((each) => readApiService(stack, each))))
+    .toEqual([undefined, undefined]);
 const readNamespace = (name: string) => stack.api('GET', `/api/v1/namespaces/${name}`);
 const untilGone = (name: string) => expect.poll(() => readNamespace(name)).toMatchObject({ status: 404 });
 
@@ -63,6 +72,8 @@ test('an editor may allocate, a viewer may not, and a namespace must be served',
   await expect(create('--as=edit', '--namespace=kube-public')).rejects.toThrow('cannot create resource');
   await expect(create('--namespace=kube-public')).rejects.toThrow('add it to allocator.namespaces');
   await expect(cluster.kubectl('get', 'gsa')).rejects.toThrow('use kubectl create');
+  await expect.poll(() => cluster.kubectl('get', 'gs', '--as=view', '-o', 'name')).toBe('');
+  await upgrade();
   await createAndDelete('served');
   await untilGone('served');
 });
@@ -159,7 +170,7 @@ test('turning the value off, and uninstalling, delete the APIService without a c
 
 test("Agones' APIService is neither taken over nor deleted, even if it was applied over Holdfast's", async () => {
   const service = { namespace: 'agones-system', name: 'agones-controller-service' };
-  const path = `/apis/apiregistration.k8s.io/v1/apiservices/${API_SERVICE_NAME}`;
+  const path = `/apis/apiregistration.k8s.io/v1/apiservices/${apiServiceNameOf(ALLOCATION_API)}`;
   await stack.api('PATCH', path, { spec: { service } });
   api.clock.aheadMs = UNAVAILABLE_MS;
   await expect.poll(async () => (await readApiService(stack))?.metadata.ownerReferences).toBeUndefined();
@@ -168,6 +179,26 @@ test("Agones' APIService is neither taken over nor deleted, even if it was appli
   expect(await readApiService(stack)).toMatchObject({ spec: { service } });
   await stack.api('DELETE', path);
   await turnOn();
+});
+
+test("Agones' CRD gets its group, even if it was installed later", async () => {
+  const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
+  const names = { kind: 'GameServer', plural: 'gameservers' };
+  await cluster.apply({
+    ...{
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'gameservers.agones.dev' },
+    },
+    spec: { group: 'agones.dev', scope: 'Namespaced', names, versions: [version] },
+  });
+  const server = { apiVersion: 'agones.dev/v1', kind: 'GameServer', metadata: { name: 'theirs' } };
+  await expect
+    .poll(() => stack.api('POST', '/apis/agones.dev/v1/namespaces/default/gameservers', server))
+    .toMatchObject({ status: 201 });
+  await expect(upgrade()).rejects.toThrow('v1.agones.dev belongs to Agones');
+  await cluster.kubectl('delete', 'crd', 'gameservers.agones.dev');
+  await expect.poll(() => readApiService(stack, GAME_SERVER_API)).toHaveProperty('spec.service.namespace', SYSTEM);
 });
 
 test("Holdfast's own namespace can be deleted", async () => {

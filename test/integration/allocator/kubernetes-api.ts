@@ -5,7 +5,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { ALLOCATION_API_NAME, API_SERVICE_NAME } from '../../../core/installation/allocator.ts';
+import { parseAllDocuments } from 'yaml';
+import { ALLOCATION_API, ALLOCATION_API_NAME, apiServiceNameOf } from '../../../core/installation/allocator.ts';
+import { GAME_SERVER_LABEL, INSTANCE_ID_LABEL } from '../../../core/well-known-keys.ts';
+import type { ObjectMeta } from '../../../crds/kubernetes.ts';
 import { type ApiService, apiServices } from '../../../kubernetes/api-services.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { objectPath } from '../../../kubernetes/resource-types.ts';
@@ -15,9 +18,10 @@ import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { startAllocationApi } from '../../../workers/allocation-api.ts';
 import { createLog } from '../../../workers/log.ts';
 import { Shutdown } from '../../../workers/shutdown.ts';
-import { runAllocator } from '../../support/allocator.ts';
-import { commandsFor } from '../../support/commands.ts';
+import { runAllocator, type TestAllocator } from '../../support/allocator.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
+import { IMAGE } from '../install/render-chart.ts';
 
 export const SYSTEM = 'holdfast-system';
 export const VALUES = { crds: { install: false }, allocator: { namespaces: ['default'], kubernetesApi: true } };
@@ -27,16 +31,28 @@ export const anAllocation = (spec: object = {}, metadata?: object) => ({
   ...{ metadata, spec },
 });
 
-export async function readApiService({ api }: Devstack): Promise<ApiService | undefined> {
-  const { status, body } = await api('GET', objectPath(apiServices, { name: API_SERVICE_NAME }));
+export async function readApiService({ api }: Devstack, served = ALLOCATION_API): Promise<ApiService | undefined> {
+  const { status, body } = await api('GET', objectPath(apiServices, { name: apiServiceNameOf(served) }));
   return status === 404 ? undefined : (body as ApiService);
 }
 
-export const untilAvailable = (stack: Devstack, status = 'True') =>
+export const untilAvailable = (stack: Devstack, status = 'True', served = ALLOCATION_API) =>
   eventually(
     `the APIService has Available=${status}`,
-    async () => (await readApiService(stack))?.status?.conditions?.[0]?.status === status,
+    async () => (await readApiService(stack, served))?.status?.conditions?.[0]?.status === status,
   );
+
+/** Only what the allocator and its registration need. Their namespaces must exist. */
+export async function applyAllocatorObjects(cluster: Commands, namespaces = ['default']): Promise<void> {
+  const args = ['template', 'holdfast', 'deploy/chart', `--namespace=${SYSTEM}`];
+  const text = await cluster.helm(args, { ...VALUES, image: IMAGE, allocator: { ...VALUES.allocator, namespaces } });
+  const items = parseAllDocuments(text)
+    .map((document) => document.toJS())
+    .filter((each) =>
+      /holdfast-(allocat|claimant|gameservers)|^ServiceAccount.holdfast$/.test(`${each?.kind}/${each?.metadata.name}`),
+    );
+  await cluster.applyAs('test', { apiVersion: 'v1', kind: 'List', items }, '--force-conflicts', '--validate=false');
+}
 
 /** The chart's objects must exist. */
 export async function runAllocationApi(stack: Devstack, flags: Record<string, string> = {}) {
@@ -56,7 +72,10 @@ export async function runAllocationApi(stack: Devstack, flags: Record<string, st
   const { port } = await findPorts(['port']);
   const clock = { aheadMs: 0 };
   const ports = { client: controller, log: createLog('silent', {}), nowMs: () => Date.now() + clock.aheadMs };
-  await startAllocationApi(ports, { namespace: SYSTEM, port }, shutdown);
+  const registration = new Shutdown();
+  const stopController = () => registration.run();
+  shutdown.add(stopController);
+  await startAllocationApi(ports, { namespace: SYSTEM, port }, registration);
 
   const certDir = join(stack.dir, ALLOCATION_API_NAME);
   /** Plays the kubelet. */
@@ -90,17 +109,42 @@ export async function runAllocationApi(stack: Devstack, flags: Record<string, st
     await report(1);
     return replica;
   };
-  return { clock, port, mountSecret, report, start, [Symbol.asyncDispose]: () => shutdown.run() };
+  /** Nothing is served while `between` runs. */
+  const replace = async (replica: TestAllocator, between: () => Promise<void>) => {
+    await replica[Symbol.asyncDispose]();
+    await between();
+    return await start();
+  };
+  return {
+    clock,
+    port,
+    mountSecret,
+    report,
+    start,
+    replace,
+    stopController,
+    [Symbol.asyncDispose]: () => shutdown.run(),
+  };
 }
 
 /** A ready pod of the fleet `arena`, as the controller offers it. */
-export async function createFreePod({ api }: Devstack, name: string, annotations: object = {}): Promise<void> {
+export async function createFreePod(
+  { api }: Devstack,
+  name: string,
+  annotations: object = {},
+  { namespace = 'default', ...metadata }: Partial<ObjectMeta> = {},
+): Promise<void> {
   const owner = { apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'GameDeployment', name: 'arena', uid: 'arena' };
-  const path = '/api/v1/namespaces/default/pods';
+  const path = `/api/v1/namespaces/${namespace}/pods`;
   await api('POST', path, {
     metadata: {
-      ...{ name, annotations, labels: { 'holdfast.dev/state': 'free' } },
+      ...{
+        name,
+        annotations,
+        labels: { 'holdfast.dev/state': 'free', [GAME_SERVER_LABEL]: name, [INSTANCE_ID_LABEL]: name },
+      },
       ownerReferences: [{ ...owner, controller: true }],
+      ...metadata,
     },
     spec: { nodeName: 'node', containers: [{ name: 'game', image: 'game:1' }] },
   });

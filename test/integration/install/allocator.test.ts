@@ -100,7 +100,7 @@ describe('rendering', () => {
         { admission: { port: 10250 }, networkPolicy: { enabled: true, admissionFrom } },
       ),
     ]);
-    expect(JSON.stringify(without)).not.toContain('allocation.agones.dev');
+    expect(JSON.stringify(without)).not.toMatch(/allocation.agones.dev|"apiGroups":\["agones.dev/);
     const { metadata, spec } = objects['Deployment/holdfast-allocator'].spec.template;
     expect(spec.volumes).toMatchObject([{ secret: { secretName: 'holdfast-allocator-api' } }]);
     expect(spec.containers[0].args).toContain('--kubernetes-api-listen=:10250');
@@ -113,7 +113,12 @@ describe('rendering', () => {
 
   test('the Kubernetes API is refused beside Agones, also without lookup', async () => {
     const values = { allocator: { namespaces: ['games'], kubernetesApi: true } };
-    await expect(renderChart(cluster, values, '--api-versions=agones.dev/v1')).rejects.toThrow('Agones is installed');
+    const renderWith = (kind: string) =>
+      renderChart(cluster, values, `--api-versions=agones.dev/v1,agones.dev/v1/${kind}`);
+    await Promise.all([
+      expect(renderWith('Fleet')).rejects.toThrow('Agones is installed'),
+      expect(renderWith('GameServer')).resolves.toHaveProperty('ClusterRole/holdfast-gameservers-api'),
+    ]);
   });
 });
 
