@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { buildDeletionPatch } from '../../../core/admission/requests.ts';
 import { GAME_SERVER_API } from '../../../core/installation/allocator.ts';
+import { GAME_SERVER_LABEL, INSTANCE_ID_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { TestAllocator } from '../../support/allocator.ts';
 import { useOperator } from '../../support/operator.ts';
@@ -9,13 +10,7 @@ import { gameDeployment, hookTemplate } from '../game-deployment/manifests.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { openGameNode } from '../players/fixture.ts';
 import { startInformer } from './informer/informer.ts';
-import {
-  anAllocation,
-  applyAllocatorObjects,
-  createFreePod,
-  runAllocationApi,
-  untilAvailable,
-} from './kubernetes-api.ts';
+import { anAllocation, applyAllocatorObjects, runAllocationApi, untilAvailable } from './kubernetes-api.ts';
 
 const cluster = useOperator(
   { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'], withoutDeploymentController: true },
@@ -51,7 +46,12 @@ const watch = async (path: string) =>
 /** No controller owns these, so only the test changes them. */
 async function addServer(namespace: string, name: string) {
   await expect.poll(() => cluster.kubectl('get', 'serviceaccount/default', '-n', namespace)).toContain('default');
-  await createFreePod(cluster.stack, name, {}, { namespace, ownerReferences: [] });
+  const pods = `/api/v1/namespaces/${namespace}/pods`;
+  await cluster.stack.api('POST', pods, {
+    metadata: { name, labels: { 'holdfast.dev/state': 'free', [GAME_SERVER_LABEL]: name, [INSTANCE_ID_LABEL]: name } },
+    spec: { containers: [{ name: 'game', image: 'game:1' }] },
+  });
+  await cluster.kubectl('wait', 'pod', name, '-n', namespace, '--for=condition=Ready');
 }
 const setMatch = (namespace: string, name: string, match: string) =>
   cluster.stack.api('PATCH', `/api/v1/namespaces/${namespace}/pods/${name}`, {
@@ -159,59 +159,58 @@ test('the pages of a list are one snapshot, and each is full', async () => {
   });
 });
 
-test('a watch has bookmarks, and expires if its version is too old or for other namespaces', async () => {
-  const { resourceVersion } = (await read('/namespaces/eu/gameservers')).metadata;
-  const expired = [{ type: 'ERROR', object: { code: 410, reason: 'Expired' } }];
-  const [old, oldSelected, other, quiet, unserved] = await Promise.all([
-    watch('/namespaces/eu/gameservers?resourceVersion=1'),
-    watch('/namespaces/eu/gameservers?resourceVersion=1&labelSelector=match'),
-    watch(`/gameservers?resourceVersion=${resourceVersion}`),
-    watch(`/namespaces/eu/gameservers?resourceVersion=${resourceVersion}&allowWatchBookmarks=true&labelSelector=match`),
-    watch('/namespaces/kube-public/gameservers?resourceVersion=0'),
+test.each(['', '/namespaces/eu'])('a resumed watch of "%s" knows which servers had matched', async (scope) => {
+  const match = `resumed${scope.length}`;
+  const path = `${scope}/gameservers?labelSelector=match%3D${match}`;
+  for (const name of ['eu-a', 'eu-b']) await setMatch('eu', name, match);
+  const { resourceVersion } = (await read(path)).metadata;
+  await setMatch('eu', 'eu-c', 'other');
+  await setMatch('eu', 'eu-a', 'other');
+  await setMatch('eu', 'eu-b', match);
+  await setMatch('eu', 'eu-c', match);
+  const events = await watch(`${path}&resourceVersion=${resourceVersion}`);
+  expect(events.map(({ type, object: { metadata } }) => [type, metadata.name, metadata.labels.match])).toEqual([
+    ['DELETED', 'eu-a', match],
+    ['MODIFIED', 'eu-b', match],
+    ['ADDED', 'eu-c', match],
   ]);
-  expect({ old, oldSelected, other, unserved }).toMatchObject({
-    old: expired,
-    oldSelected: expired,
-    other: expired,
-    unserved: [],
-  });
-  expect(quiet.filter(({ type }) => type !== 'BOOKMARK')).toEqual([]);
+  const from = events[0].object.metadata.resourceVersion;
+  const again = await watch(`${path}&resourceVersion=${from}&allowWatchBookmarks=true`);
+  expect(again.filter(({ type }) => type !== 'BOOKMARK')).toEqual(events.slice(1));
 });
 
 test.each([
-  ['a watch-list of all namespaces', true, ''],
-  ['a list of all namespaces', false, ''],
-  ['a watch-list of one namespace', true, 'eu'],
-])('an informer with %s sees each change once, also across replicas', async (title, usesWatchList, namespace) => {
+  ['a watch-list of all namespaces', '127.0.0.2', false, ''],
+  ['a list of all namespaces', '127.0.0.3', true, ''],
+  ['a watch-list of one namespace', '127.0.0.1', false, 'eu'],
+])('an informer with %s moves to another replica without a new list', async (title, host, lists, namespace) => {
   const match = title.replaceAll(' ', '-');
-  await setMatch('eu', 'eu-a', match);
-  await setMatch('eu', 'eu-b', match);
-  using informer = await startInformer(
-    cluster.stack.kubeconfig,
-    usesWatchList,
-    `-namespace=${namespace}`,
-    `-selector=match=${match}`,
-  );
+  for (const name of ['eu-a', 'eu-b']) await setMatch('eu', name, match);
+  const flags = [`-list=${lists}`, `-namespace=${namespace}`, `-selector=match=${match}`];
+  using informer = await startInformer(cluster.stack.kubeconfig, ...flags);
   const listChanges = () => informer.listCalls('add', 'delete');
   await expect.poll(() => listChanges().sort()).toEqual(['add eu-a', 'add eu-b']);
-  // client-go lists again after a watch that has ended within a second and without an event.
   await setMatch('eu', 'eu-b', match);
   await expect.poll(() => informer.listCalls('update')).toContain('update eu-b');
 
-  // The next replica knows nothing of the first one's watch.
-  allocator = await api.replace(allocator, async () => {
-    await setMatch('eu', 'eu-a', 'other');
-    await setMatch('eu', 'eu-c', 'other');
-    await setMatch('eu', 'eu-c', match);
-  });
-  await expect.poll(() => listChanges().slice(2)).toEqual(['delete eu-a', 'add eu-c']);
+  const previous = allocator;
+  allocator = await api.start(host);
+  await previous[Symbol.asyncDispose]();
+  await expect.poll(() => informer.listCalls('watch').length).toBeGreaterThan(1);
+  await setMatch('eu', 'eu-a', 'other');
+  await setMatch('eu', 'eu-c', match);
   await setMatch('us', 'us-a', match);
-  await setMatch('eu', 'eu-b', 'other');
-  const rest = ['delete eu-b', ...(namespace ? [] : ['add us-a'])].sort();
-  await expect.poll(() => listChanges().slice(4).sort()).toEqual(rest);
-  expect(informer.calls.find(({ call }) => call === 'delete')?.object.metadata.labels.match).toBe(match);
+  const changes = [...(namespace ? [] : ['add us-a']), 'add eu-c', 'delete eu-a'].sort();
+  await expect.poll(() => listChanges().slice(2).sort()).toEqual(changes);
   const fresh = informer.calls.filter(({ call, object }) => call === 'list' || object.sendInitialEvents);
-  expect(fresh.map(({ call }) => call)).toEqual([usesWatchList ? 'watch' : 'list']);
+  expect(fresh.map(({ call }) => call)).toEqual([lists ? 'list' : 'watch']);
+});
+
+test('a namespace that is not served is empty, and kubectl says why', async () => {
+  const command = cluster.kubectl('get', 'gs', '-n', 'kube-public', '--warnings-as-errors');
+  await expect(command).rejects.toThrow('only the namespaces in allocator.namespaces');
+  const path = '/namespaces/kube-public/gameservers?sendInitialEvents=true&allowWatchBookmarks=true';
+  expect(await watch(path)).toMatchObject([{ type: 'BOOKMARK' }]);
 });
 
 test('a namespace can be deleted without the controller, and the others are still listed', async () => {
@@ -223,4 +222,14 @@ test('a namespace can be deleted without the controller, and the others are stil
   await api.stopController();
   await cluster.kubectl('delete', 'namespace', 'us');
   expect(namesOf(await read('/gameservers'))).toEqual(['eu-a', 'eu-b', 'eu-c']);
+});
+
+test('a watch expires if its version is too old, or for other namespaces', async () => {
+  const path = `/gameservers?resourceVersion=${(await read('/namespaces/eu/gameservers')).metadata.resourceVersion}`;
+  const expired = [{ type: 'ERROR', object: { code: 410, reason: 'Expired' } }];
+  expect(await watch(path)).toMatchObject(expired);
+  await setMatch('eu', 'eu-a', 'later');
+  // A new API server has no history of changes.
+  await cluster.stack.process('kube-apiserver').restart('SIGKILL');
+  await expect.poll(() => watch(`/namespaces/eu${path}`)).toMatchObject(expired);
 });

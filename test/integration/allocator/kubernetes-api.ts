@@ -8,7 +8,6 @@ import { expect } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ALLOCATION_API, ALLOCATION_API_NAME, apiServiceNameOf } from '../../../core/installation/allocator.ts';
 import { GAME_SERVER_LABEL, INSTANCE_ID_LABEL } from '../../../core/well-known-keys.ts';
-import type { ObjectMeta } from '../../../crds/kubernetes.ts';
 import { type ApiService, apiServices } from '../../../kubernetes/api-services.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { objectPath } from '../../../kubernetes/resource-types.ts';
@@ -18,7 +17,7 @@ import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { startAllocationApi } from '../../../workers/allocation-api.ts';
 import { createLog } from '../../../workers/log.ts';
 import { Shutdown } from '../../../workers/shutdown.ts';
-import { runAllocator, type TestAllocator } from '../../support/allocator.ts';
+import { runAllocator } from '../../support/allocator.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { IMAGE } from '../install/render-chart.ts';
@@ -87,7 +86,7 @@ export async function runAllocationApi(stack: Devstack, flags: Record<string, st
   const patch = (target: string, body: object, ...more: string[]) =>
     cluster.kubectl('patch', target, `-n=${SYSTEM}`, '--type=merge', `--patch=${JSON.stringify(body)}`, ...more);
   /** The change of the Service makes the API server check it at once. */
-  const report = (readyReplicas: number, updatedReplicas = 2) =>
+  const report = (readyReplicas: number, updatedReplicas = 2, host = '127.0.0.1') =>
     Promise.all([
       patch(
         'deployment/holdfast-allocator',
@@ -96,46 +95,27 @@ export async function runAllocationApi(stack: Devstack, flags: Record<string, st
       ),
       patch(`service/${ALLOCATION_API_NAME}`, {
         metadata: { annotations: { changed: String(Date.now()) } },
-        spec: { type: 'ExternalName', externalName: '127.0.0.1' },
+        spec: { type: 'ExternalName', externalName: host },
       }),
     ]);
-  const start = async () => {
+  /** The API server sends new requests to the replica that was started last. */
+  const start = async (host = '127.0.0.1') => {
     await mountSecret();
     const replica = await runAllocator(allocator, {
       ...{ namespaces: 'default', 'lease-namespace': 'holdfast-allocator', 'kubernetes-api': 'true' },
-      ...{ 'kubernetes-api-listen': `127.0.0.1:${port}`, 'kubernetes-api-cert-dir': certDir, ...flags },
+      ...{ 'kubernetes-api-listen': `${host}:${port}`, 'kubernetes-api-cert-dir': certDir, ...flags },
     });
     shutdown.add(() => replica[Symbol.asyncDispose]());
-    await report(1);
+    await report(1, 2, host);
     return replica;
   };
-  /** Nothing is served while `between` runs. */
-  const replace = async (replica: TestAllocator, between: () => Promise<void>) => {
-    await replica[Symbol.asyncDispose]();
-    await between();
-    return await start();
-  };
-  return {
-    clock,
-    port,
-    mountSecret,
-    report,
-    start,
-    replace,
-    stopController,
-    [Symbol.asyncDispose]: () => shutdown.run(),
-  };
+  return { clock, port, mountSecret, report, start, stopController, [Symbol.asyncDispose]: () => shutdown.run() };
 }
 
 /** A ready pod of the fleet `arena`, as the controller offers it. */
-export async function createFreePod(
-  { api }: Devstack,
-  name: string,
-  annotations: object = {},
-  { namespace = 'default', ...metadata }: Partial<ObjectMeta> = {},
-): Promise<void> {
+export async function createFreePod({ api }: Devstack, name: string, annotations: object = {}): Promise<void> {
   const owner = { apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'GameDeployment', name: 'arena', uid: 'arena' };
-  const path = `/api/v1/namespaces/${namespace}/pods`;
+  const path = '/api/v1/namespaces/default/pods';
   await api('POST', path, {
     metadata: {
       ...{
@@ -144,7 +124,6 @@ export async function createFreePod(
         labels: { 'holdfast.dev/state': 'free', [GAME_SERVER_LABEL]: name, [INSTANCE_ID_LABEL]: name },
       },
       ownerReferences: [{ ...owner, controller: true }],
-      ...metadata,
     },
     spec: { nodeName: 'node', containers: [{ name: 'game', image: 'game:1' }] },
   });

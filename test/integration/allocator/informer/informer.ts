@@ -14,8 +14,8 @@ interface Call {
 export const buildInformer = (log: Log = () => {}): Promise<string> =>
   buildModule('informer', join(import.meta.dirname, 'program'), log);
 
-export async function startInformer(kubeconfig: string, usesWatchList: boolean, ...flags: string[]) {
-  const env = { KUBECONFIG: kubeconfig, KUBE_FEATURE_WatchListClient: String(usesWatchList) };
+export async function startInformer(kubeconfig: string, ...flags: string[]) {
+  const env = { KUBECONFIG: kubeconfig };
   const child = spawn(await buildInformer(), flags, { env, stdio: ['ignore', 'pipe', 'ignore'] });
   const calls: Call[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => calls.push(JSON.parse(line)));

@@ -18,6 +18,11 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
+// If true, the informer lists and then watches, as older versions of client-go do.
+type listsFirst bool
+
+func (lists listsFirst) IsWatchListSemanticsUnSupported() bool { return bool(lists) }
+
 func report(call string, object any) {
 	if missed, ok := object.(cache.DeletedFinalStateUnknown); ok {
 		object = missed.Obj
@@ -30,6 +35,7 @@ func report(call string, object any) {
 func main() {
 	namespace := flag.String("namespace", "", "empty for all namespaces")
 	selector := flag.String("selector", "", "a label selector")
+	lists := flag.Bool("list", false, "use no watch-list")
 	flag.Parse()
 	config, err := clientcmd.BuildConfigFromFlags("", os.Getenv("KUBECONFIG"))
 	if err != nil {
@@ -37,7 +43,7 @@ func main() {
 	}
 	resource := schema.GroupVersionResource{Group: "agones.dev", Version: "v1", Resource: "gameservers"}
 	servers := dynamic.NewForConfigOrDie(config).Resource(resource).Namespace(*namespace)
-	informer := cache.NewSharedInformer(&cache.ListWatch{
+	source := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			options.LabelSelector = *selector
 			report("list", options)
@@ -48,7 +54,8 @@ func main() {
 			report("watch", options)
 			return servers.Watch(ctx, options)
 		},
-	}, &unstructured.Unstructured{}, 0)
+	}
+	informer := cache.NewSharedInformer(cache.ToListWatcherWithWatchListSemantics(source, listsFirst(*lists)), &unstructured.Unstructured{}, 0)
 	if _, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
 		AddFunc:    func(object any) { report("add", object) },
 		UpdateFunc: func(_, object any) { report("update", object) },
