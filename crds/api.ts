@@ -69,6 +69,8 @@ export const CLAIM_DATA_ANNOTATION = 'holdfast.dev/claim-data';
 export const MAX_CLAIM_DATA_BYTES = 16_384;
 /** On a claimed pod that has been joined: the IDs of its claim and its latest joins that are not released, with spaces between. */
 export const JOINS_ANNOTATION = 'holdfast.dev/joins';
+/** On a claimed pod: the results of its recent joins, and the metadata that its game has yet to get, as JSON. */
+export const ALLOCATION_LOG_ANNOTATION = 'holdfast.dev/allocation-log';
 /** On a pod of a fleet: its counters and lists, as JSON. */
 export const VALUES_ANNOTATION = 'holdfast.dev/values';
 export const MAX_VALUES_BYTES = 65_536;

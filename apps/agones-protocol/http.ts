@@ -22,6 +22,7 @@ const HTTP_STATUS: Partial<Record<Code, number>> = {
   [Code.ResourceExhausted]: 429,
   [Code.FailedPrecondition]: 400,
   [Code.Aborted]: 409,
+  [Code.OutOfRange]: 400,
   [Code.Unimplemented]: 501,
   [Code.Unavailable]: 503,
 };

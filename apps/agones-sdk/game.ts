@@ -1,8 +1,9 @@
 /**
  * What a game has asked for, what is known of its pod, and the patches that bring the two together. A call takes effect here
- * at once, so that the game never waits for the API server. This reads no clock and sends nothing.
+ * at once, so that the game does not wait for the API server. This reads no clock and sends nothing.
  */
 
+import { listUnshownJoins } from '../../core/claims/allocation-log.ts';
 import {
   buildClaimPatch,
   buildUnclaimPatch,
@@ -17,8 +18,8 @@ import {
   retiredBy,
   stateOf,
 } from '../../core/claims/claim.ts';
-import { formatClaimKey as keyOf } from '../../core/claims/data.ts';
-import { isJoined } from '../../core/claims/joins.ts';
+import { formatClaimKey as keyOf, type Metadata, parseMetadata } from '../../core/claims/data.ts';
+import { isJoined, labelOf } from '../../core/claims/joins.ts';
 import { buildChangePatch, listClaims, type StoredClaim } from '../../core/claims/matches.ts';
 import { OFFER_ANNOTATION } from '../../core/claims/spent.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
@@ -28,6 +29,13 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isGeneratedId } from '../agones-protocol/ids.ts';
 
 type GameState = 'Scheduled' | 'Ready' | 'Reserved' | 'Allocated' | 'Unhealthy' | 'Shutdown';
+
+/** A claim, or a join under the ID of its claim, with its own metadata. */
+export interface Match extends Pick<StoredClaim, 'id' | 'atMs'> {
+  metadata: Metadata;
+  counts?: Record<string, number>;
+  isJoin?: boolean;
+}
 
 interface OwnClaim {
   kind: keyof typeof OWN_CLAIM_PREFIXES;
@@ -46,6 +54,8 @@ export class Game {
   #own: OwnClaim | undefined;
   /** The matches that the game has ended, and the pod still has. The time tells a join, or a later claim with the same ID, apart. */
   readonly #ended = new Set<string>();
+  /** The matches that `observe` has returned, and the pod may still have. */
+  #shown = new Set<string>();
   #stop: { cause: RetiredBy; atMs: number } | undefined;
   /** Whether the pod is known to have been offered or claimed. */
   #hasServed = false;
@@ -53,7 +63,6 @@ export class Game {
 
   constructor(pod: Pod) {
     this.#pod = pod;
-    this.observe(pod);
   }
 
   get pod(): Pod {
@@ -61,8 +70,7 @@ export class Game {
   }
 
   /** `pod` must not be older than the last one. Returns the matches that are new in it, oldest first. */
-  observe(pod: Pod): StoredClaim[] {
-    const before = new Set(this.listMatches().map(keyOf));
+  observe(pod: Pod): Match[] {
     this.#pod = pod;
     this.#hasServed ||= isOffered(pod) || isClaimed(pod) || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
     if (!this.#hasCalled) this.#restore();
@@ -71,7 +79,16 @@ export class Game {
     const matches = this.listMatches();
     // A matchmaker's claim came first, and the reservation's end must not release it.
     if (matches.length > 0 && this.#own?.kind === 'reserved') this.#own = undefined;
-    return matches.filter((claim) => !before.has(keyOf(claim)));
+    const joins = listUnshownJoins(pod).map((join) => ({
+      ...join,
+      id: labelOf(pod),
+      isJoin: join.id !== labelOf(pod),
+    }));
+    const all = [...joins, ...matches.map((claim) => ({ ...claim, metadata: parseMetadata(claim) }))];
+    const added = all.filter((match) => !this.#shown.has(keyOf(match)) && this.#shown.add(keyOf(match)));
+    // The files may be older than a response, so only a response proves that a match is gone.
+    if (pod.metadata.resourceVersion !== undefined) this.#shown = new Set(all.map(keyOf));
+    return added;
   }
 
   /** If the sidecar has restarted, only the pod tells what the game had asked for. */

@@ -2,23 +2,27 @@
 
 import { COPIED_CLAIMS_ANNOTATION, formatClaimKey, type Metadata, parseMetadata } from '../../core/claims/data.ts';
 import { isJoined } from '../../core/claims/joins.ts';
-import { listClaims, type StoredClaim } from '../../core/claims/matches.ts';
+import { listClaims } from '../../core/claims/matches.ts';
 import { isLabelKey } from '../../core/util/label-syntax.ts';
 import { AGONES_SDK_PREFIX } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { invalid, quote, requireLabel } from '../agones-protocol/refusals.ts';
+import type { Match } from './game.ts';
 
 /** For the keys and values of each field. A pod that is too large could no longer be claimed or retired. */
 const MAX_METADATA_BYTES = 32_768;
 
 const FIELDS = ['labels', 'annotations'] as const;
 
+const listSdkKeys = (metadata: Metadata): { field: keyof Metadata; key: string; value: string }[] =>
+  FIELDS.flatMap((field) => Object.entries(metadata[field]).map(([key, value]) => ({ field, key, value }))).filter(
+    ({ key }) => key.startsWith(AGONES_SDK_PREFIX),
+  );
+
 export class PendingMetadata implements Metadata {
   labels: Record<string, string> = {};
   annotations: Record<string, string> = {};
   #sentAtVersion: string | undefined;
-  /** The latest match that was copied, and the pod's record of copies at that time. */
-  #lastCopy: { id: string; metadata: Metadata; onPod: string | undefined } | undefined;
 
   /** @throws ConnectError */
   set(pod: Pod, field: keyof Metadata, name: string, value: string): void {
@@ -39,31 +43,27 @@ export class PendingMetadata implements Metadata {
     if (key in this[field] || pod.metadata[field]?.[key] !== value) this[field][key] = value;
   }
 
-  /** Takes over the keys of a new match that the game can set too, so that the later write wins. */
-  copyFrom(pod: Pod, match: StoredClaim): void {
-    const onPod = pod.metadata.annotations?.[COPIED_CLAIMS_ANNOTATION];
-    const copied = (this.annotations[COPIED_CLAIMS_ANNOTATION] ?? onPod)?.split(' ') ?? [];
-    const metadata = parseMetadata(match);
-    const entries = FIELDS.flatMap((field) =>
-      Object.entries(metadata[field]).map(([key, value]) => ({ field, key, value })),
-    ).filter(({ key }) => key.startsWith(AGONES_SDK_PREFIX));
-    if (entries.length === 0 || copied.includes(formatClaimKey(match))) return;
-    // Until a copy is written, each join carries its keys along. They must not undo what the game has set since.
-    const last = this.#lastCopy;
-    const carried = isJoined(pod) && last?.id === match.id && last.onPod === onPod ? last.metadata : undefined;
-    try {
-      for (const { field, key, value } of entries)
-        if (carried?.[field][key] !== value) this.set(pod, field, key.slice(AGONES_SDK_PREFIX.length), value);
-    } catch {
-      // A value that the pod cannot take stays in the claim.
-      return;
-    }
-    this.#lastCopy = { id: match.id, metadata, onPod };
-    const held = listClaims(pod).map(formatClaimKey);
-    this.annotations[COPIED_CLAIMS_ANNOTATION] = [
-      ...copied.filter((key) => held.includes(key)),
-      formatClaimKey(match),
-    ].join(' ');
+  /** Takes over the keys of new matches that the game can set too, so that the later write wins. */
+  copyFrom(pod: Pod, matches: readonly Match[]): void {
+    const record = this.annotations[COPIED_CLAIMS_ANNOTATION] ?? pod.metadata.annotations?.[COPIED_CLAIMS_ANNOTATION];
+    const copied = new Set(record?.split(' '));
+    // The record of a joined claim names only the latest join that was copied.
+    const from = isJoined(pod) ? matches.findLastIndex((match) => copied.has(formatClaimKey(match))) + 1 : 0;
+    const added = matches.slice(from).filter((match) => !copied.has(formatClaimKey(match)));
+    for (const match of added)
+      try {
+        for (const { field, key, value } of listSdkKeys(match.metadata))
+          this.set(pod, field, key.slice(AGONES_SDK_PREFIX.length), value);
+        copied.add(formatClaimKey(match));
+      } catch {
+        // A value that the pod cannot take stays in the claim.
+      }
+    // A join carries the keys of earlier ones along until their copy is written, even if it has none of its own.
+    const held = listClaims(pod)
+      .filter((claim) => listSdkKeys(parseMetadata(claim)).length > 0)
+      .map(formatClaimKey);
+    if (added.some((match) => held.includes(formatClaimKey(match))))
+      this.annotations[COPIED_CLAIMS_ANNOTATION] = held.filter((key) => copied.has(key)).join(' ');
   }
 
   /** The fields for a patch of this version. */

@@ -23,6 +23,13 @@ const formatChange = (server: GameServer): string => `{"result":${format(GameSer
 
 const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0] ?? '';
 
+/** The parameter has two spellings. Without it, the keys of the body are the mask. */
+function readMask({ url = '' }: IncomingMessage, body: string): string[] {
+  const query = new URLSearchParams(url.replace(/^[^?]*/, ''));
+  const mask = query.get('updateMask') || query.get('update_mask');
+  return mask ? mask.split(',') : Object.keys(parseObject(body) ?? {});
+}
+
 /** Some HTTP clients offer an upgrade to HTTP/2 with every request, and expect it to be ignored. */
 const shouldUpgradeCallback = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket';
 
@@ -71,17 +78,16 @@ async function answer(sidecar: Sidecar, request: IncomingMessage, body: string):
     'PUT /metadata/annotation': () => set('annotations'),
     'GET /gameserver': () => format(GameServerSchema, sidecar.get()),
     'GET counters': () => format(CounterSchema, sidecar.getCounter(name)),
-    'PATCH counters': () =>
-      format(CounterSchema, sidecar.updateCounter({ ...parseMessage(CounterUpdateSchema, body), name })),
+    'PATCH counters': async () =>
+      format(CounterSchema, await sidecar.updateCounter({ ...parseMessage(CounterUpdateSchema, body), name })),
     'GET lists': () => format(ListSchema, sidecar.getList(name)),
-    // The keys of the body are the mask.
-    'PATCH lists': () =>
+    'PATCH lists': async () =>
       format(
         ListSchema,
-        sidecar.updateList({ ...parseMessage(ListSchema, body), name }, Object.keys(parseObject(body) ?? {})),
+        await sidecar.updateList({ ...parseMessage(ListSchema, body), name }, readMask(request, body)),
       ),
-    'POST lists:addValue': () => format(ListSchema, sidecar.addListValue(name, value())),
-    'POST lists:removeValue': () => format(ListSchema, sidecar.removeListValue(name, value())),
+    'POST lists:addValue': async () => format(ListSchema, await sidecar.addListValue(name, value())),
+    'POST lists:removeValue': async () => format(ListSchema, await sidecar.removeListValue(name, value())),
   };
   const call = calls[`${request.method} ${path.replace(NAMED_PATH, '$1')}`];
   if (call === undefined)

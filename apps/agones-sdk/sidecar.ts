@@ -1,23 +1,25 @@
 /** The SDK's calls, whichever protocol has carried them, and the loop that writes them to the pod. */
 import { Code, ConnectError } from '@connectrpc/connect';
+import { buildShownPatch, listUnshownJoins } from '../../core/claims/allocation-log.ts';
 import { isJoined } from '../../core/claims/joins.ts';
-import { listClaims, type StoredClaim } from '../../core/claims/matches.ts';
+import { listClaims } from '../../core/claims/matches.ts';
+import type { Values } from '../../core/claims/values.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { SdkSettings } from '../../core/pods/agones-sdk.ts';
-import { CONNECTED_ANNOTATION, hasConnected } from '../../core/pods/cut-off-sidecar.ts';
+import { CONNECTED_ANNOTATION, hasConnected, READS_JOINS } from '../../core/pods/cut-off-sidecar.ts';
 import { awaitsAddress, getHostPorts, readAddress } from '../../core/pods/host-ports.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { toClaimId } from '../agones-protocol/ids.ts';
 import { invalid, quote, unsupported } from '../agones-protocol/refusals.ts';
-import { Game } from './game.ts';
+import { Game, type Match } from './game.ts';
 import type { GameServer } from './generated/sdk_pb.ts';
 import type { Counter, CounterUpdate, List } from './generated/values_pb.ts';
 import { HealthCheck } from './health.ts';
 import { PendingMetadata } from './metadata.ts';
 import type { PatchOwnPod } from './own-pod.ts';
-import { GameValues, toCounter, toList } from './values.ts';
+import { GameValues, getCounter, getList, toCounter, toList } from './values.ts';
 import { View } from './view.ts';
 
 interface SidecarPorts {
@@ -28,10 +30,10 @@ interface SidecarPorts {
 
 export const TICK_MS = 100;
 const READ_TICKS = 10;
-/** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. */
+/** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. A call that waits for its patch pauses for one tick. */
 const METADATA_TICKS = 5;
 const RETRY_MS = { first: 200, max: 5_000 };
-const FIRST_PATCH = { metadata: { annotations: { [CONNECTED_ANNOTATION]: 'true' } } };
+const FIRST_PATCH = { metadata: { annotations: { [CONNECTED_ANNOTATION]: READS_JOINS } } };
 const MAX_RESERVE_SECONDS = 2n ** 31n;
 
 const formatFields = ({ metadata: { labels = {}, annotations = {} } }: Pod): string =>
@@ -51,7 +53,7 @@ export class Sidecar {
   #hasStarted = false;
   #needsRead = true;
   #ticks = 0;
-  #metadataDueAtTick = 0;
+  #metadataWrittenAtTick = -METADATA_TICKS;
   #isSyncing = false;
   #isViewStale = false;
   #retry = { afterTicks: 0, delayMs: 0 };
@@ -67,7 +69,7 @@ export class Sidecar {
     this.#health = new HealthCheck(settings.health, this.#game);
     this.#values = new GameValues(pod, ports.nowMs());
     this.#view = new View(settings, this.#game, this.#metadata, this.#values);
-    this.#publish(this.#game.listMatches());
+    this.#publish(this.#game.observe(pod));
   }
 
   /** A game reads its address as it starts. That needs no API server, which a mesh may hide until the game runs. */
@@ -133,29 +135,29 @@ export class Sidecar {
   }
 
   getCounter(name: string): Counter {
-    return toCounter(name, this.#values.getCounter(name));
+    return toCounter(name, getCounter(this.#values.current, name));
   }
 
-  updateCounter(update: CounterUpdate): Counter {
-    this.#changeValues(() => this.#values.updateCounter(update));
-    return this.getCounter(update.name);
+  async updateCounter(update: CounterUpdate): Promise<Counter> {
+    const values = await this.#changeValues(this.#values.updateCounter(update));
+    return toCounter(update.name, getCounter(values, update.name));
   }
 
   getList(name: string): List {
-    return toList(name, name === this.#listName ? this.#view.matches : this.#values.getList(name));
+    return toList(name, name === this.#listName ? this.#view.matches : getList(this.#values.current, name));
   }
 
   /** `fields` are those of `list` to take. */
-  updateList(list: List, fields: readonly string[]): List {
+  updateList(list: List, fields: readonly string[]): Promise<List> {
     return this.#changeList(list.name, () => this.#values.updateList(list, fields));
   }
 
-  addListValue(name: string, value: string): List {
+  addListValue(name: string, value: string): Promise<List> {
     return this.#changeList(name, () => this.#values.addListValue(name, value));
   }
 
-  removeListValue(name: string, value: string): List {
-    if (name !== this.#listName) return this.#changeList(name, () => this.#values.removeListValue(name, value));
+  async removeListValue(name: string, value: string): Promise<List> {
+    if (name !== this.#listName) return await this.#changeList(name, () => this.#values.removeListValue(name, value));
     this.#change(() => {
       if (isJoined(this.#game.pod) && this.#view.matches.values.map(toClaimId).includes(toClaimId(value)))
         throw new ConnectError(
@@ -168,20 +170,20 @@ export class Sidecar {
     return this.getList(name);
   }
 
-  #changeList(name: string, apply: () => void): List {
+  async #changeList(name: string, apply: () => Promise<Values>): Promise<List> {
     if (name === this.#listName)
       throw unsupported(
         `Changing the list ${quote(name)}`,
         "it shows this server's claims. Rename it with allocator.listName",
       );
-    this.#changeValues(apply);
-    return this.getList(name);
+    return toList(name, getList(await this.#changeValues(apply()), name));
   }
 
-  /** A game may do this in every frame, and each change of the watch has all lists. So a later tick publishes and writes it. */
-  #changeValues(apply: () => void): void {
-    apply();
+  /** A game may do this in every frame, and each change of the watch has all lists. So a later tick publishes it. */
+  #changeValues(call: Promise<Values>): Promise<Values> {
     this.#isViewStale = true;
+    if (this.#values.isAwaited) void this.#sync();
+    return call;
   }
 
   /** Must be called every `TICK_MS`, with the downward API's pod if that has changed. */
@@ -223,7 +225,7 @@ export class Sidecar {
     this.#publish(this.#game.observe(pod));
   }
 
-  #publish(newMatches: readonly StoredClaim[] = []): void {
+  #publish(newMatches: readonly Match[] = []): void {
     const before = this.#view.current.status?.state;
     this.#latestClaimMs = Math.max(this.#latestClaimMs, ...listClaims(this.#game.pod).map(({ atMs }) => atMs));
     this.#view.publish(newMatches);
@@ -250,6 +252,8 @@ export class Sidecar {
       }
       this.#retry.delayMs = 0;
     } catch (error) {
+      this.#values.refuseWaiting(formatErrorLine(error));
+      this.#isViewStale = true;
       this.#needsRead = true;
       const delayMs = Math.min(RETRY_MS.max, this.#retry.delayMs * 2 || RETRY_MS.first);
       this.#retry = { delayMs, afterTicks: delayMs / TICK_MS };
@@ -266,15 +270,18 @@ export class Sidecar {
   /** One patch has the labels and the values, so that no allocation sees only a part of what the game has done. */
   async #writeMetadata(): Promise<void> {
     const { pod } = this.#game;
-    if ((this.#metadata.isWrittenTo(pod) && this.#values.isWritten) || pod.metadata.resourceVersion === undefined)
-      return;
-    if (this.#ticks < this.#metadataDueAtTick && !this.#isStateDue) return;
+    // While a watch has joins to read, they stay in the log, whose limit then holds further ones back.
+    const hasShown = !this.#view.hasUnreadJoins && listUnshownJoins(pod).length > 0;
+    const isWritten = this.#metadata.isWrittenTo(pod) && this.#values.isWritten && !hasShown;
+    if (isWritten || pod.metadata.resourceVersion === undefined) return;
+    const pauseTicks = this.#values.isAwaited ? 1 : METADATA_TICKS;
+    if (this.#ticks < this.#metadataWrittenAtTick + pauseTicks && !this.#isStateDue) return;
     const { labels, annotations } = this.#metadata.planWrite(pod);
-    Object.assign(annotations, this.#values.planWrite(pod));
+    Object.assign(annotations, this.#values.planWrite(pod), hasShown && buildShownPatch(pod));
     // The precondition also keeps a late patch from restoring an old value.
     await this.#send({ metadata: { ...preconditions(pod), labels, annotations } });
     // After a conflict, a wait would only let the next join come first again.
-    if (!this.#needsRead) this.#metadataDueAtTick = this.#ticks + METADATA_TICKS;
+    if (!this.#needsRead) this.#metadataWrittenAtTick = this.#ticks;
   }
 
   /** Without a version, as from the files, the patch would have no precondition. */

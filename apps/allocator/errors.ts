@@ -1,6 +1,6 @@
 /** Gives a failed claim its code. docs/reference/allocator.md lists them. */
 import { Code, ConnectError } from '@connectrpc/connect';
-import { OversizeError } from '../../core/claims/pick.ts';
+import { BusyError, OversizeError } from '../../core/claims/pick.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { ClaimError } from '../client/claims/claimant.ts';
@@ -19,6 +19,7 @@ export function toConnectError(error: unknown): ConnectError {
   const problem = formatErrorLine(error);
   if (error instanceof ClaimError) return build(CLAIM_CODES[error.reason], problem);
   if (error instanceof OversizeError) return build(Code.InvalidArgument, problem);
+  if (error instanceof BusyError) return build(Code.ResourceExhausted, problem);
   if (error instanceof OutcomeUnknownError)
     return build(Code.Unavailable, `${problem}. Repeat the request with the same ID`);
   // The Leases' namespace is the only object whose absence is an error.

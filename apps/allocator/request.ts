@@ -4,7 +4,7 @@ import { formatMetadata } from '../../core/claims/data.ts';
 import type { NewClaim } from '../../core/claims/matches.ts';
 import type { Preferences } from '../../core/claims/pick.ts';
 import { entryOf } from '../../core/claims/values.ts';
-import { isLabelKey } from '../../core/util/label-syntax.ts';
+import { isAnnotationKey } from '../../core/util/label-syntax.ts';
 import { MAX_CLAIM_DATA_BYTES } from '../../crds/api.ts';
 import { generateClaimId, toClaimId } from '../agones-protocol/ids.ts';
 import { invalid, quote, requireLabels, unsupported } from '../agones-protocol/refusals.ts';
@@ -48,7 +48,7 @@ export function readAllocation(
 
 function readData(metadata: Metadata, field: string, hashedId: string | undefined): string | undefined {
   requireLabels(metadata.labels, `${field}.labels`);
-  const key = Object.keys(metadata.annotations).find((each) => !isLabelKey(each));
+  const key = Object.keys(metadata.annotations).find((each) => !isAnnotationKey(each));
   if (key !== undefined) throw invalid(`${field}.annotations`, `${quote(key)} is not a valid key`);
   const data = formatMetadata(metadata, hashedId);
   if (data !== undefined && Buffer.byteLength(data) > MAX_CLAIM_DATA_BYTES)

@@ -57,8 +57,8 @@ export class AllocatorService {
       const world = allocation.worldLabels && namespace.openIntent(allocation.worldLabels);
       if (allocation.actions !== undefined) requireDeclared(allocation.actions, namespace.claimant.listPods());
       try {
-        const { pod } = await namespace.claimant.claim({ ...allocation, intent, world, signal });
-        return buildResponse(pod, allocation, this.#config.listName);
+        const grant = await namespace.claimant.claim({ ...allocation, intent, world, signal });
+        return buildResponse(grant, allocation, this.#config.listName);
       } catch (error) {
         throw error instanceof ClaimError && error.reason === 'noRoom' ? explainNoRoom(namespace, allocation) : error;
       }

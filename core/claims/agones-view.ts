@@ -1,6 +1,11 @@
 /** The metadata and the address that an Agones client expects a server to have. A request's own metadata is the data of its claim. */
 
-import { CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION, VALUES_ANNOTATION } from '../../crds/api.ts';
+import {
+  ALLOCATION_LOG_ANNOTATION,
+  CLAIM_DATA_ANNOTATION,
+  JOINS_ANNOTATION,
+  VALUES_ANNOTATION,
+} from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { listPodAddresses, readAddress } from '../pods/host-ports.ts';
 import { listNamedPorts, type NamedPort } from '../pods/named-ports.ts';
@@ -14,7 +19,13 @@ import { isSharedClaimKey, listClaims, type NewClaim } from './matches.ts';
 export const FLEET_LABEL = 'agones.dev/fleet';
 export const LAST_ALLOCATED_ANNOTATION = 'agones.dev/last-allocated';
 
-const HIDDEN_KEYS = [CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION, VALUES_ANNOTATION, DECLARED_VALUES_ANNOTATION];
+const HIDDEN_KEYS = [
+  ALLOCATION_LOG_ANNOTATION,
+  CLAIM_DATA_ANNOTATION,
+  JOINS_ANNOTATION,
+  VALUES_ANNOTATION,
+  DECLARED_VALUES_ANNOTATION,
+];
 
 const withoutClaims = (all: Strings = {}): Strings =>
   Object.fromEntries(Object.entries(all).filter(([key]) => !HIDDEN_KEYS.includes(key) && !isSharedClaimKey(key)));

@@ -1,5 +1,6 @@
 /** Reads and writes the claim of a pod. See docs/adr/0044-claims.md. */
 import {
+  ALLOCATION_LOG_ANNOTATION,
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
@@ -110,6 +111,7 @@ export const buildClaimPatch = (
       [CLAIMED_AT_ANNOTATION]: new Date(nowMs).toISOString(),
       [CLAIM_DATA_ANNOTATION]: data ?? null,
       [JOINS_ANNOTATION]: null,
+      [ALLOCATION_LOG_ANNOTATION]: null,
     },
   },
 });
@@ -118,7 +120,7 @@ export const buildUnclaimPatch = (pod: Pod): PodPatch => ({
   metadata: {
     ...preconditions(pod),
     labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null },
-    annotations: { [CLAIM_DATA_ANNOTATION]: null, [JOINS_ANNOTATION]: null },
+    annotations: { [CLAIM_DATA_ANNOTATION]: null, [JOINS_ANNOTATION]: null, [ALLOCATION_LOG_ANNOTATION]: null },
   },
 });
 

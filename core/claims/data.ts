@@ -2,7 +2,7 @@
 import { AGONES_SDK_PREFIX } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
-import { fieldsOf, isFields, parseObject } from '../util/plain-json.ts';
+import { type Fields, fieldsOf, isFields, parseObject } from '../util/plain-json.ts';
 
 export interface ClaimData {
   id: string;
@@ -18,6 +18,10 @@ export const COPIED_CLAIMS_ANNOTATION = `${AGONES_SDK_PREFIX}holdfast.copied`;
 
 /** A join changes the time, and so the key. */
 export const formatClaimKey = ({ id, atMs }: ClaimData): string => `${id}/${atMs}`;
+
+const encoder = new TextEncoder();
+
+export const byteLengthOf = (text: string): number => encoder.encode(text).length;
 
 export type Strings = Record<string, string>;
 
@@ -40,6 +44,11 @@ const stringsOf = (value: unknown): Strings =>
     Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
   );
 
+export const toMetadata = ({ labels, annotations }: Fields): Metadata => ({
+  labels: stringsOf(labels),
+  annotations: stringsOf(annotations),
+});
+
 /** Each join that waits for a pod reads the data of all before it. */
 const parsed = new WeakMap<object, Metadata>();
 
@@ -47,8 +56,7 @@ const parsed = new WeakMap<object, Metadata>();
 export function parseMetadata(claim: Pick<ClaimData, 'data'>): Metadata {
   const known = parsed.get(claim);
   if (known !== undefined) return known;
-  const { labels, annotations } = parseObject(claim.data) ?? {};
-  const metadata = { labels: stringsOf(labels), annotations: stringsOf(annotations) };
+  const metadata = toMetadata(parseObject(claim.data) ?? {});
   parsed.set(claim, metadata);
   return metadata;
 }

@@ -26,11 +26,11 @@ import { type ClaimData, mergeData } from './data.ts';
 import { joinsOf } from './old-formats.ts';
 
 /** Each update of the pod carries them. */
-export const MAX_JOIN_IDS = 256;
+const MAX_JOIN_IDS = 256;
 /** Stands for the joins whose IDs no longer fit. It is no ID, so no unclaim removes it. */
 const EARLIER = '...';
 
-const labelOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
+export const labelOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
 
 export const isJoined = (pod: Pod): boolean => isClaimed(pod) && !isShared(pod) && joinsOf(pod) !== undefined;
 
@@ -58,6 +58,9 @@ export function hasHolder(pod: Pod, id: string): boolean {
   const mayHave = labelOf(pod) === id || joins?.includes(id) === true;
   return mayHave && listHolderIds(pod).includes(id);
 }
+
+/** Whether the pod may have holders that only its log still names. */
+export const hasEarlierJoins = (pod: Pod): boolean => hasHolder(pod, EARLIER);
 
 /** The pod's data after these requests, of which the first claims a free pod. Null if it cannot take their metadata. */
 export function findJoinedData(pod: Pod, requests: readonly ClaimData[]): string | undefined | null {
@@ -87,12 +90,13 @@ export function buildWholePatch(
   const claim =
     first && !isClaimed(pod) ? buildClaimPatch(pod, first.id, nowMs, first.data, autoscalerKeys) : undefined;
   if (claim !== undefined && claims.length === 1) return claim;
+  // The sidecar tells a join by its time, so each has its own millisecond, even if the clocks of two replicas differ.
+  const lastMs = (claim ? nowMs : Math.max(nowMs, claimedAtMs(pod) + 1)) + claims.length - 1;
   const annotations = {
     ...claim?.metadata.annotations,
     [JOINS_ANNOTATION]: formatHolders(ids, claim ? ids[0]! : labelOf(pod)),
     ...(first && {
-      // The sidecar tells a join by its time, so that must grow even if the clocks of two replicas differ.
-      [CLAIMED_AT_ANNOTATION]: new Date(claim ? nowMs : Math.max(nowMs, claimedAtMs(pod) + 1)).toISOString(),
+      [CLAIMED_AT_ANNOTATION]: new Date(lastMs).toISOString(),
       [CLAIM_DATA_ANNOTATION]: findJoinedData(pod, claims) ?? claimDataOf(pod) ?? null,
     }),
   };

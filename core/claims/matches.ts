@@ -2,6 +2,7 @@
 import {
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
+  JOINS_ANNOTATION,
   OPEN_LABEL,
   SHARED_CLAIM,
   SHARED_CLAIM_PREFIX,
@@ -14,9 +15,11 @@ import { hasGameExited } from '../pods/game-containers.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { buildLogPatch, findLogEntry } from './allocation-log.ts';
 import { claimDataOf, claimedAtMs, isClaimed, isFree, isShared, type PodPatch } from './claim.ts';
-import { buildWholePatch, hasHolder } from './joins.ts';
-import { type Actions, applyActions, buildValuesPatch, readValues, type Values } from './values.ts';
+import { byteLengthOf } from './data.ts';
+import { buildWholePatch, hasEarlierJoins, hasHolder } from './joins.ts';
+import { type Actions, applyActions, buildValuesPatch, entryOf, readValues, type Values } from './values.ts';
 
 export interface NewClaim {
   /** A label value. */
@@ -35,7 +38,7 @@ export interface StoredClaim extends NewClaim {
 export interface ClaimChange {
   /** On a pod that is not shared, each claim after the pod's first is a join. */
   claims: readonly NewClaim[];
-  /** IDs that the pod has. */
+  /** An ID that a joined pod lacks only ends its epoch. */
   unclaims: readonly string[];
 }
 
@@ -71,7 +74,9 @@ export const listClaims = (pod: Pod): StoredClaim[] =>
 /** Finds a join too. Undefined also if the match cannot be going on any more. A pod never comes back from that. */
 export function findOpenClaim(pod: Pod, id: string): StoredClaim | undefined {
   const { labels = {} } = pod.metadata;
-  const hasClaim = isShared(pod) ? keyOf(id) in labels : hasHolder(pod, id);
+  const hasClaim = isShared(pod)
+    ? keyOf(id) in labels
+    : hasHolder(pod, id) || (hasEarlierJoins(pod) && findLogEntry(pod, id));
   return hasClaim && isActive(pod) && !hasGameExited(pod, undefined) ? readClaim(pod, id) : undefined;
 }
 
@@ -94,10 +99,6 @@ export function countRoom(pod: Pod): number {
   return Math.max(0, (placesOf(pod) ?? 0) - listClaimIds(pod).length);
 }
 
-const encoder = new TextEncoder();
-
-export const byteLengthOf = (text: string): number => encoder.encode(text).length;
-
 /** What these claims count toward `MAX_SHARED_CLAIM_BYTES`, at most. */
 export const countBytes = (claims: readonly NewClaim[]): number =>
   claims.reduce((sum, { data = '' }) => sum + TIME_AND_SPACE_BYTES + byteLengthOf(data), 0);
@@ -116,6 +117,28 @@ function applyOnce(values: Values, { actions }: NewClaim): Values {
 export const findValuesAfter = (pod: Pod, claims: readonly NewClaim[]): Values =>
   claims.reduce(applyOnce, readValues(pod));
 
+export const changesCounters = ({ actions }: NewClaim): boolean => Object.keys(actions?.counters ?? {}).length > 0;
+
+/** `annotations` are the other ones of the patch. A plain claim needs no log. */
+function planLog(
+  pod: Pod,
+  { claims, unclaims }: ClaimChange,
+  { annotations }: PodPatch['metadata'],
+  nowMs: number,
+): object {
+  const isJoined = typeof annotations[JOINS_ANNOTATION] === 'string';
+  if (!isJoined && !claims.some(changesCounters)) return {};
+  const lastMs = parseTimestampMs(annotations[CLAIMED_AT_ANNOTATION] ?? undefined);
+  let values = readValues(pod);
+  const added = claims.map((claim, index) => {
+    values = applyOnce(values, claim);
+    const changed = Object.entries(values.counters).filter(([key]) => entryOf(claim.actions?.counters ?? {}, key));
+    const counts = Object.fromEntries(changed.map(([key, { count }]) => [key, count]));
+    return { ...claim, counts, atMs: isJoined ? lastMs - (claims.length - 1 - index) : lastMs };
+  });
+  return buildLogPatch(pod, { added, unclaims, isJoined }, nowMs);
+}
+
 /** Whether a claim on this pod takes a place, instead of all of it. */
 export const sharesPlaces = (pod: Pod): boolean => (isClaimed(pod) ? isShared(pod) : placesOf(pod) !== undefined);
 
@@ -129,6 +152,7 @@ export function buildChangePatch(
   const { metadata } = (sharesPlaces(pod) ? buildSharedPatch : buildWholePatch)(pod, change, nowMs, autoscalerKeys);
   if (change.claims.some(({ actions }) => actions) && pod.metadata.annotations?.[VALUES_ANNOTATION] !== undefined)
     Object.assign(metadata.annotations, buildValuesPatch(pod, findValuesAfter(pod, change.claims)));
+  Object.assign(metadata.annotations, planLog(pod, change, metadata, nowMs));
   return { metadata };
 }
 

@@ -1,6 +1,7 @@
 /** Decides what the leader writes on a running pod: its address, its offer, the end of its claim and what autoscalers read. */
 
 import {
+  ALLOCATION_LOG_ANNOTATION,
   AUTOSCALER_ANNOTATIONS,
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
@@ -181,7 +182,9 @@ function planState(input: OfferInput): Changes | undefined {
 function planClaimData(pod: Pod, state: Changes | undefined): Keys | undefined {
   const staysClaimed = isClaimed(pod) && state === undefined;
   if (staysClaimed && isJoined(pod)) return undefined;
-  const ended = staysClaimed ? [JOINS_ANNOTATION] : [CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION];
+  const ended = staysClaimed
+    ? [JOINS_ANNOTATION]
+    : [CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION, ALLOCATION_LOG_ANNOTATION];
   const left = ended.filter((key) => pod.metadata.annotations?.[key] !== undefined);
   return Object.fromEntries(left.map((key) => [key, null]));
 }

@@ -11,10 +11,12 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { UserFacingError } from '../errors.ts';
 import { hasGameExited } from '../pods/game-containers.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
+import { hasLogRoom } from './allocation-log.ts';
 import { claimDataOf, claimedAtMs, isClaimed, isReserved } from './claim.ts';
+import { byteLengthOf } from './data.ts';
 import { findJoinedData, takesJoins } from './joins.ts';
 import {
-  byteLengthOf,
+  changesCounters,
   countBytes,
   countRoom,
   findValuesAfter,
@@ -27,6 +29,9 @@ import { formatValues } from './values.ts';
 
 /** The request would grow a free server beyond a limit, or the server that it names, so waiting for room would not help. */
 export class OversizeError extends UserFacingError {}
+
+/** Only servers whose logs are full could take the request, so it may succeed soon. */
+export class BusyError extends UserFacingError {}
 
 /** A pod that can take a claim or a join. The numbers include the claims that are under way. A join needs no room. */
 export interface Candidate {
@@ -54,6 +59,8 @@ export interface Preferences {
   spreadsNodes?: boolean;
   /** Prefers the pod with the most room to the one with the most claims. */
   spreadsPods?: boolean;
+  /** Without it, no entry of a pod's log counts as expired. */
+  nowMs?: number;
 }
 
 export interface PickInput extends Preferences {
@@ -147,6 +154,9 @@ export const findNamedServer = (request: Preferences, pods: readonly Pod[]): Pod
 const hasRoomForData = ({ pod, reserved }: Match, claim: NewClaim): boolean =>
   !sharesPlaces(pod) || countBytes([...listClaims(pod), ...reserved, claim]) <= MAX_SHARED_CLAIM_BYTES;
 
+const isBusy = ({ pod, reserved, isJoin }: Match, claim: NewClaim, { nowMs = 0 }: Preferences): boolean =>
+  (isJoin || changesCounters(claim)) && !hasLogRoom(pod, [...reserved, claim], nowMs);
+
 function findOversize({ pod, reserved, isJoin }: Match, claim: NewClaim): string | undefined {
   const [claims, server] = [[...reserved, claim], `server ${pod.metadata.name}`];
   const data = isJoin ? findJoinedData(pod, claims) : undefined;
@@ -162,7 +172,8 @@ function findOversize({ pod, reserved, isJoin }: Match, claim: NewClaim): string
 /** Whether one patch can give the pod the claim after exactly these others. */
 export const canTake = (request: Preferences, claim: NewClaim, pod: Pod, earlier: readonly NewClaim[]): boolean =>
   survey({ ...request, pods: [pod], reservedOn: () => earlier }).matches.some(
-    (match) => hasRoomForData(match, claim) && findOversize(match, claim) === undefined,
+    (match) =>
+      hasRoomForData(match, claim) && findOversize(match, claim) === undefined && !isBusy(match, claim, request),
   );
 
 type Rank = (match: Match) => number;
@@ -191,7 +202,7 @@ const MAX_OVERSIZED = 100;
 const sizeOf = ({ pod, reserved }: Match): number =>
   (claimDataOf(pod)?.length ?? 0) + (pod.metadata.annotations?.[VALUES_ANNOTATION]?.length ?? 0) + countBytes(reserved);
 
-/** @throws OversizeError */
+/** @throws OversizeError or BusyError */
 export function pickPod(input: PickInput): Pod | undefined {
   const { claim, spreadsNodes, spreadsPods, mayJoin, priorities = [], isAvoided, random } = input;
   const ranks: Rank[] = [
@@ -202,16 +213,22 @@ export function pickPod(input: PickInput): Pod | undefined {
     ...(spreadsNodes ? priorities : [...BY_NODE, ...priorities, ...(mayJoin ? BY_LATEST_JOIN : [])]),
   ];
   let [oversized, refusal]: [number, string | undefined] = [0, undefined];
+  let busy: Pod | undefined;
   // Reading the data of all candidates would cost more than the rest.
   for (let left = survey(input).matches; left.length > 0;) {
     const best = ranks.reduce(keepLowest, left);
     const chosen = best[Math.floor(random * best.length)]!;
     const problem = findOversize(chosen, claim);
-    if (problem === undefined && hasRoomForData(chosen, claim)) return chosen.pod;
+    if (problem === undefined && hasRoomForData(chosen, claim)) {
+      if (!isBusy(chosen, claim, input)) return chosen.pod;
+      busy ??= chosen.pod;
+    }
     if (chosen.isNamed || chosen.claims === 0) refusal ??= problem;
     const isHurried = problem !== undefined && ++oversized >= MAX_OVERSIZED;
     left = left.filter((each) => (isHurried ? sizeOf(each) < sizeOf(chosen) : each !== chosen));
   }
+  if (busy !== undefined)
+    throw new BusyError(`Server ${busy.metadata.name} has had too many joins lately, or its game has not got them yet`);
   if (refusal !== undefined) throw new OversizeError(refusal);
   return undefined;
 }

@@ -36,7 +36,7 @@ export const entryOf = <T>(entries: Record<string, T>, key: string): T | undefin
 export const mapEntries = <T, U>(entries: Record<string, T>, change: (entry: T, key: string) => U): Record<string, U> =>
   Object.fromEntries(Object.entries(entries).map(([key, entry]) => [key, change(entry, key)]));
 
-const toAmount = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, Number(value)) : 0);
+export const toAmount = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, Number(value)) : 0);
 
 const readEntries = <T>(entries: unknown, read: (fields: Fields) => T): Record<string, T> =>
   mapEntries(fieldsOf(entries), (entry) => read(fieldsOf(entry)));
@@ -91,6 +91,14 @@ export function applyActions(values: Values, actions: Actions | undefined): Valu
   });
   return { ...values, counters, lists };
 }
+
+export const withCounts = (values: Values, counts: Record<string, number> = {}): Values => ({
+  ...values,
+  counters: mapEntries(values.counters, ({ count, capacity }, key) => ({
+    count: entryOf(counts, key) ?? count,
+    capacity,
+  })),
+});
 
 /** How many more the counter or the list can take. */
 export const countAvailable = (entry: Counter | List): number =>

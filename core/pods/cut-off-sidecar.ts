@@ -12,10 +12,15 @@ import { conditionOf, isActive } from './predicates.ts';
 /** The sidecar's first write. With this prefix, the admission policy allows it. */
 export const CONNECTED_ANNOTATION = `${AGONES_SDK_PREFIX}holdfast.connected`;
 
+/** Its value, by which a sidecar asks for each join's metadata. One that does not would never clear that from the pod. */
+export const READS_JOINS = 'joins';
+
 /** Twice the time in which the sidecar finds that a path has opened. */
 export const SIDECAR_CUT_OFF_MS = 30_000;
 
 export const hasConnected = ({ metadata }: Pod): boolean => metadata.annotations?.[CONNECTED_ANNOTATION] !== undefined;
+
+export const readsJoins = ({ metadata }: Pod): boolean => metadata.annotations?.[CONNECTED_ANNOTATION] === READS_JOINS;
 
 /** Undefined unless all run. A mesh may give the sidecar no network until its proxy runs, which can be the last container. */
 function findLastStartMs(pod: Pod): number | undefined {

@@ -10,6 +10,9 @@ const OBJECT_NAME = new RegExp(DNS_NAME_PATTERN);
 
 export const isLabelKey = (key: string): boolean => KEY.test(key) && key.indexOf('/') <= MAX_DNS_NAME;
 
+/** Unlike a label's, its prefix may have capital letters. */
+export const isAnnotationKey = (key: string): boolean => isLabelKey(key.toLowerCase());
+
 /** Takes `unknown` because a less strict CRD may have allowed values that are not strings. */
 export const isLabelValue = (value: unknown): value is string => typeof value === 'string' && VALUE.test(value);
 

@@ -1,6 +1,7 @@
 /** The admission policy that checks claims, and the role that it limits. See docs/adr/0044-claims.md. */
 import { KEEP_NODE } from '../../core/pods/autoscaler-annotations.ts';
 import {
+  ALLOCATION_LOG_ANNOTATION,
   API_GROUP,
   AUTOSCALER_ANNOTATIONS,
   CLAIM_DATA_ANNOTATION,
@@ -102,6 +103,7 @@ const VARIABLES = {
     CLAIMED_AT_ANNOTATION,
     CLAIM_DATA_ANNOTATION,
     JOINS_ANNOTATION,
+    ALLOCATION_LOG_ANNOTATION,
     VALUES_ANNOTATION,
     ...Object.keys(KEEP_NODE),
   ]),
@@ -225,9 +227,11 @@ const CLAIMANT_VALIDATIONS = [
     `variables.changedAnnotations.all(key, !${IS_SHARED_KEY} || key in variables.newShares || !(key in variables.shares || key in ${mapOf('object', 'annotations')}))`,
     `"an annotation ${SHARED_CLAIM_PREFIX}ID without its label"`,
   ),
-  forClaimants(
-    `variables.isClaimed || ${isUnchanged(joins)} || ${isAbsent(joins)}`,
-    `"${JOINS_ANNOTATION} of a pod that is not claimed"`,
+  ...[JOINS_ANNOTATION, ALLOCATION_LOG_ANNOTATION].map((key) =>
+    forClaimants(
+      `variables.isClaimed || ${isUnchanged(annotation(key))} || ${isAbsent(annotation(key))}`,
+      `"${key} of a pod that is not claimed"`,
+    ),
   ),
   forClaimants(
     `!variables.isJoin || !(${id('object')}.orValue("") in ["${SHARED_CLAIM}", "${PLAYERS_CLAIM}", "${OWN_CLAIM_PREFIXES.reserved}" + object.metadata.uid])`,

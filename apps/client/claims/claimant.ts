@@ -2,8 +2,9 @@
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { comparableDataOf } from '../../../core/claims/data.ts';
 import { isJoined } from '../../../core/claims/joins.ts';
-import { type ClaimChange, findOpenClaim, type NewClaim } from '../../../core/claims/matches.ts';
-import { canTake, findNamedServer, type Preferences, pickPod } from '../../../core/claims/pick.ts';
+import { type ClaimChange, findOpenClaim, findValuesAfter, type NewClaim } from '../../../core/claims/matches.ts';
+import { BusyError, canTake, findNamedServer, type Preferences, pickPod } from '../../../core/claims/pick.ts';
+import type { Values } from '../../../core/claims/values.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { versionOf } from '../../../kubernetes/object-identity.ts';
@@ -33,6 +34,8 @@ interface ClaimRequest extends NewClaim, Preferences {
 export interface Grant {
   pod: Pod;
   isNew: boolean;
+  /** Those after the claim's own actions, if the patch that has made it was answered. */
+  values?: Values;
 }
 
 export class ClaimError extends UserFacingError {
@@ -49,11 +52,16 @@ const MAX_ATTEMPTS = 100;
 /** A claimant that keeps writing to one shared pod would otherwise starve the others. */
 const LOSSES_BEFORE_AVOIDING = 3;
 const MAX_REFUSALS = 30;
+/** The kubelet needs about a second to tell a sidecar of its joins. All waits end before the allocator's deadline. */
+const BUSY = { waitMs: 500, maxWaits: 14 };
 
 /** What a request has met, by the UIDs of pods. */
 interface History {
   losses: Map<string | undefined, number>;
   refusals: Map<string | undefined, unknown>;
+  waits: number;
+  /** Why the latest attempt has found no pod, if all that match were busy. */
+  busy?: BusyError;
   /** Set once the request has tried to start its world. `pod` is a consistent read of the one that the world's Lease names. */
   start?: { pod?: Pod };
 }
@@ -70,24 +78,25 @@ export class Claimant {
     this.#ports = ports;
   }
 
-  /** Returns the pod that has the claim, and claims one if there is none. @throws ClaimError, OutcomeUnknownError or ApiError. */
-  async claim(request: ClaimRequest): Promise<Grant> {
+  /** Returns the pod that has the claim, and claims one if there is none. @throws what `pickPod` does, ClaimError, OutcomeUnknownError or ApiError. */
+  async claim(given: ClaimRequest): Promise<Grant> {
+    const request = { ...given, nowMs: this.#ports.nowMs() };
     const { id, intent } = request;
     for (const known of this.#listHolders(id)) {
       const pod = await readPod(this.#ports.client, known.metadata);
       if (holds(pod, request)) return { pod, isNew: false };
     }
-    const history: History = { losses: new Map(), refusals: new Map() };
+    const history: History = { losses: new Map(), refusals: new Map(), waits: 0 };
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
       const result = await this.#tryPod(request, history);
       if (result === undefined) continue;
       // Another request with this ID may have taken the last place.
       const pod = result.kind === 'sent' ? result.after : intent && (await this.#finish(intent, request));
-      if (holds(pod, request)) return { pod, isNew: result.kind === 'sent' };
+      if (holds(pod, request)) return { pod, isNew: result.kind === 'sent', values: findOwnValues(result, id) };
       intent?.recordMiss(pod);
       if (request.world && history.start) history.start.pod = await this.#readStart(request.world);
       if (result.kind === 'noPod')
-        throw [...history.refusals.values()].pop() ?? new ClaimError('noRoom', 'no pod is free');
+        throw history.busy ?? [...history.refusals.values()].pop() ?? new ClaimError('noRoom', 'no pod is free');
       const uid = result.kind === 'sent' ? result.before.metadata.uid : undefined;
       history.losses.set(uid, (history.losses.get(uid) ?? 0) + 1);
     }
@@ -140,6 +149,10 @@ export class Claimant {
   /** While another request may still start the world on a pod, this one competes for that pod, and the loser joins. */
   #listChoices(request: ClaimRequest, { refusals, start }: History): Pod[] {
     let pods = this.listPods();
+    const bound = pods.find((pod) => request.intent?.binds(pod) && !refusals.has(pod.metadata.uid));
+    // To go elsewhere, it would have to end the epoch, and with it the Leases of all that wait for this pod.
+    if (bound !== undefined && canTake(request, request, bound, []))
+      return [this.#queue.versionInFlight(bound) ?? bound];
     const read = start?.pod;
     if (read !== undefined) {
       const listed = pods.find(({ metadata }) => metadata.uid === read.metadata.uid);
@@ -159,7 +172,7 @@ export class Claimant {
     return other !== undefined && versionOf(other) > versionOf(pod) ? other : pod;
   }
 
-  /** Undefined if the pod has refused the claim, and another should be tried. */
+  /** Undefined if it should be repeated: the pod has refused the claim, or all were busy. */
   async #tryPod(request: ClaimRequest, history: History): Promise<WriteResult | undefined> {
     const { id, data, actions, intent, world, signal } = request;
     const { losses, refusals } = history;
@@ -178,16 +191,24 @@ export class Claimant {
       return chosen;
     };
     const prepare = async (pod: Pod): Promise<boolean> => {
+      // Another request with this ID may have joined within the epoch.
+      if (intent !== undefined && findOpenClaim(pod, id)) return false;
       if (world !== undefined && !isClaimed(pod)) {
         history.start ??= {};
         if (!world.isAt(pod) && !(await world.moveTo(pod))) return false;
       }
       return intent === undefined || (await intent.moveTo(pod));
     };
-    const fits = (pod: Pod, earlier: readonly NewClaim[]): boolean => canTake(request, claim, pod, earlier);
+    const fits = (pod: Pod, earlier: readonly NewClaim[]): boolean =>
+      !earlier.some((other) => other.id === id) && canTake(request, claim, pod, earlier);
     try {
       return await this.#queue.add({ choose, change: { claim }, fits, prepare });
     } catch (error) {
+      if (error instanceof BusyError) {
+        if (++history.waits <= BUSY.maxWaits) return void (await this.#ports.sleep(BUSY.waitMs));
+        history.busy = error;
+        return { kind: 'noPod' };
+      }
       const { onRefusal } = this.#ports;
       if (!isRefusal(error) || onRefusal === undefined || refusals.size === MAX_REFUSALS) throw error;
       await onRefusal(error);
@@ -213,14 +234,26 @@ export class Claimant {
     throw new ClaimError('contended', `pod/${holder.metadata.name} was changed first, ${MAX_ATTEMPTS} times`);
   }
 
-  /** Completes the attempt that the Lease records, whoever began it. Returns its pod. */
-  async #finish(intent: Intent, { id, data, actions, signal }: ClaimRequest): Promise<Pod | undefined> {
+  /** Completes the attempt that the Lease records, whoever began it, or makes sure that nobody can. Returns its pod. */
+  async #finish(intent: Intent, request: ClaimRequest): Promise<Pod | undefined> {
+    const { id, data, actions, signal } = request;
     const target = await intent.read();
     if (target === undefined) return undefined;
-    const pod = await readPod(this.#ports.client, target);
-    if (!isAtTarget(pod, target)) return pod;
-    signal?.throwIfAborted();
-    return (await this.#send(pod, { claims: [{ id, data, actions }], unclaims: [] })).after;
+    for (let pod = await readPod(this.#ports.client, target), attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+      if (pod === undefined || !isAtTarget(pod, target) || findOpenClaim(pod, id)) return pod;
+      signal?.throwIfAborted();
+      if (pod.metadata.resourceVersion === target.resourceVersion || canTake(request, request, pod, []))
+        return (await this.#send(pod, { claims: [{ id, data, actions }], unclaims: [] })).after;
+      pod = await this.#endEpoch(pod, id);
+    }
+    throw new ClaimError('contended', `pod/${target.name} was changed first, ${MAX_ATTEMPTS} times`);
+  }
+
+  /** Unclaims an ID that the pod lacks, unless the pod has changed. Requests that have lost the last seats share that patch. */
+  async #endEpoch(pod: Pod, id: string): Promise<Pod | undefined> {
+    const choose = (): Pod | undefined => (this.#latest(pod) === pod ? pod : undefined);
+    const result = await this.#queue.add({ choose, change: { unclaim: id } });
+    return result.kind === 'sent' ? result.after : this.#latest(pod);
   }
 
   async #send(pod: Pod, change: ClaimChange): Promise<Sent> {
@@ -233,6 +266,12 @@ export class Claimant {
       throw error;
     }
   }
+}
+
+function findOwnValues(result: WriteResult, id: string): Values | undefined {
+  if (result.kind !== 'sent' || !result.isConfirmed) return undefined;
+  const { before, claims } = result;
+  return findValuesAfter(before, claims.slice(0, claims.findIndex((claim) => claim.id === id) + 1));
 }
 
 /** Without the error, a claimant that reuses an ID would send its players to a server that is set up for another match. */

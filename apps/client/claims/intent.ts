@@ -1,8 +1,9 @@
 /**
- * A Lease that names the only version of a pod on which an ID may be claimed. It keeps an ID off a second pod, which no
- * precondition of a pod can. A Lease without an ID does the same for the start of a world. See docs/adr/0059-allocator.md.
+ * A Lease that names the only version of a pod on which an ID may be claimed, or the only epoch of a joined pod. It keeps an ID
+ * off a second pod, which no precondition of a pod can. A Lease without an ID does the same for the start of a world. See docs/adr/0059-allocator.md.
  */
 import { createHash } from 'node:crypto';
+import { epochOf } from '../../../core/claims/allocation-log.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { findOpenClaim } from '../../../core/claims/matches.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
@@ -24,23 +25,25 @@ interface Target {
   name: string;
   uid: string;
   resourceVersion: string;
+  epoch?: string;
 }
 
 const INTENT_LABEL = 'holdfast.dev/claim-intent';
-/** `namespace/name/uid/resourceVersion`. The ID is the Lease's holder. */
+/** `namespace/name/uid/resourceVersion`, and `/epoch` if the pod has one. The ID is the Lease's holder. */
 const TARGET_ANNOTATION = 'holdfast.dev/claim-target';
 const MAX_UNANSWERED = 4;
 const SWEEP_REQUESTS = 4;
 
 function targetOf({ metadata }: Lease): Target {
-  const [namespace = '', name = '', uid = '', resourceVersion = ''] =
+  const [namespace = '', name = '', uid = '', resourceVersion = '', epoch] =
     metadata.annotations?.[TARGET_ANNOTATION]?.split('/') ?? [];
-  return { namespace, name, uid, resourceVersion };
+  return { namespace, name, uid, resourceVersion, epoch };
 }
 
 /** Whether a patch for the target could still apply. `pod` must not be older than the target. */
-export const isAtTarget = (pod: Pod | undefined, { uid, resourceVersion }: Target): pod is Pod =>
-  pod?.metadata.uid === uid && pod.metadata.resourceVersion === resourceVersion;
+export const isAtTarget = (pod: Pod | undefined, { uid, resourceVersion, epoch }: Target): boolean =>
+  pod?.metadata.uid === uid &&
+  (pod.metadata.resourceVersion === resourceVersion || (epoch !== undefined && epochOf(pod) === epoch));
 
 /** What one request knows about the Lease of its ID. */
 export class Intent {
@@ -68,7 +71,7 @@ export class Intent {
     return this.#lease && targetOf(this.#lease);
   }
 
-  /** Takes the target's pod, which lacks the claim. Once that has changed, it can never get the claim by this Lease. */
+  /** Takes the target's pod, which lacks the claim. Once that has left the target, it can never get the claim by this Lease. */
   recordMiss(pod: Pod | undefined): void {
     this.#isBinding = this.#lease !== undefined && isAtTarget(pod, targetOf(this.#lease));
   }
@@ -77,10 +80,18 @@ export class Intent {
     return this.#lease !== undefined && isAtTarget(pod, targetOf(this.#lease));
   }
 
+  /** Whether the ID may join this pod, and no other. The Lease outlasts a conflict then, and is written only once. */
+  binds(pod: Pod): boolean {
+    return this.#isBinding && epochOf(pod) !== undefined && this.isAt(pod);
+  }
+
   /** Returns true if the claim may be sent for this version. Otherwise `read` tells what to do. */
-  async moveTo({ metadata: { namespace, name, uid, resourceVersion } }: Pod): Promise<boolean> {
-    if (this.#isBinding) return false;
-    const annotations = { [TARGET_ANNOTATION]: [namespace, name, uid, resourceVersion].join('/') };
+  async moveTo(pod: Pod): Promise<boolean> {
+    if (this.#isBinding) return this.binds(pod);
+    const { namespace, name, uid, resourceVersion } = pod.metadata;
+    const annotations = {
+      [TARGET_ANNOTATION]: [namespace, name, uid, resourceVersion, epochOf(pod) ?? []].flat().join('/'),
+    };
     try {
       this.#lease = await (this.#lease === undefined
         ? this.#create(annotations)
@@ -112,14 +123,16 @@ export class Intent {
 
 type PodCache = { in(namespace: string): Pick<NamespaceReader<Pod>, 'getByUid' | 'hasReached'> };
 
-/** The cache may lag: a pod that lacks the claim in any later version than the target cannot get it by this Lease. */
+/** The cache may lag: a pod that lacks the claim once it has left the target cannot get it by this Lease. */
 function isSpent(lease: Lease, cacheOf: (namespace: string) => PodCache | undefined): boolean {
   const { namespace, uid, resourceVersion } = targetOf(lease);
   const cache = cacheOf(namespace)?.in(namespace);
   if (cache === undefined || !/^\d+$/.test(resourceVersion) || !cache.hasReached(resourceVersion)) return false;
   const pod = cache.getByUid(uid);
   if (pod === undefined) return true;
-  const hasChanged = compareResourceVersions(pod.metadata.resourceVersion ?? '0', resourceVersion) > 0;
+  const hasChanged =
+    compareResourceVersions(pod.metadata.resourceVersion ?? '0', resourceVersion) > 0 &&
+    !isAtTarget(pod, targetOf(lease));
   const id = lease.spec?.holderIdentity;
   return hasChanged && !(id ? findOpenClaim(pod, id) : isClaimed(pod));
 }

@@ -2,7 +2,6 @@
  * Orders the writes of one claimant. A pod has one patch in flight, and the changes that wait for it share the next. A
  * claim gets its pod only when it can be sent, so that the choice uses what the earlier patches have found out.
  */
-import { MAX_JOIN_IDS } from '../../../core/claims/joins.ts';
 import type { ClaimChange, NewClaim } from '../../../core/claims/matches.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isSameVersion } from '../../../kubernetes/object-identity.ts';
@@ -21,7 +20,8 @@ interface Write {
   prepare?(pod: Pod): Promise<boolean>;
 }
 
-export type WriteResult = { kind: 'noPod' | 'notPrepared' } | ({ kind: 'sent'; before: Pod } & Sent);
+export type WriteResult =
+  { kind: 'noPod' | 'notPrepared' } | ({ kind: 'sent'; before: Pod; claims: readonly NewClaim[] } & Sent);
 
 type Send = (pod: Pod, change: ClaimChange) => Promise<Sent>;
 
@@ -37,8 +37,8 @@ interface PodQueue {
 /** Keeps an API server busy. More would only choose from older knowledge, and so collide with other claimants. */
 const MAX_PODS_IN_FLIGHT = 16;
 
-/** A join knows of its success by its ID on the pod, and would be repeated if its own patch, or the next, pushed that out. */
-const MAX_BATCH = MAX_JOIN_IDS / 4;
+/** Each may write its Lease at the same moment. */
+const MAX_BATCH = 128;
 
 const NONE: readonly NewClaim[] = [];
 
@@ -115,8 +115,9 @@ export class WriteQueue {
     }
     try {
       const unclaims = ready.flatMap(({ change }) => ('unclaim' in change ? [change.unclaim] : []));
-      const sent = ready.length > 0 && (await this.#send(pod, { claims: claimsOf(ready), unclaims }));
-      if (sent) for (const entry of ready) entry.resolve({ kind: 'sent', before: pod, ...sent });
+      const claims = claimsOf(ready);
+      const sent = ready.length > 0 && (await this.#send(pod, { claims, unclaims }));
+      if (sent) for (const entry of ready) entry.resolve({ kind: 'sent', before: pod, claims, ...sent });
     } catch (error) {
       for (const entry of ready) entry.reject(error);
     }
