@@ -3,7 +3,7 @@
  * at once, so that the game does not wait for the API server. This reads no clock and sends nothing.
  */
 
-import { listUnshownJoins } from '../../core/claims/allocation-log.ts';
+import { findLogEntry, listUnshownJoins } from '../../core/claims/allocation-log.ts';
 import {
   buildClaimPatch,
   buildUnclaimPatch,
@@ -54,7 +54,7 @@ export class Game {
   #own: OwnClaim | undefined;
   /** The matches that the game has ended, and the pod still has. The time tells a join, or a later claim with the same ID, apart. */
   readonly #ended = new Set<string>();
-  /** The matches that `observe` has returned, and the pod may still have. */
+  /** The matches that `takeNewMatches` has returned, and the pod may still have. */
   #shown = new Set<string>();
   #stop: { cause: RetiredBy; atMs: number } | undefined;
   /** Whether the pod is known to have been offered or claimed. */
@@ -63,31 +63,40 @@ export class Game {
 
   constructor(pod: Pod) {
     this.#pod = pod;
+    this.observe(pod);
   }
 
   get pod(): Pod {
     return this.#pod;
   }
 
-  /** `pod` must not be older than the last one. Returns the matches that are new in it, oldest first. */
-  observe(pod: Pod): Match[] {
+  /** `pod` must not be older than the last one. */
+  observe(pod: Pod): void {
     this.#pod = pod;
     this.#hasServed ||= isOffered(pod) || isClaimed(pod) || pod.metadata.annotations?.[OFFER_ANNOTATION] !== undefined;
     if (!this.#hasCalled) this.#restore();
     const held = new Set(listClaims(pod).map(keyOf));
     for (const key of this.#ended) if (!held.has(key)) this.#ended.delete(key);
-    const matches = this.listMatches();
     // A matchmaker's claim came first, and the reservation's end must not release it.
-    if (matches.length > 0 && this.#own?.kind === 'reserved') this.#own = undefined;
+    if (this.listMatches().length > 0 && this.#own?.kind === 'reserved') this.#own = undefined;
+  }
+
+  /** Returns each match and join once, oldest first. */
+  takeNewMatches(): Match[] {
+    const pod = this.#pod;
     const joins = listUnshownJoins(pod).map((join) => ({
       ...join,
       id: labelOf(pod),
       isJoin: join.id !== labelOf(pod),
     }));
-    const all = [...joins, ...matches.map((claim) => ({ ...claim, metadata: parseMetadata(claim) }))];
+    const claims = this.listMatches().map((claim) => {
+      const entry = findLogEntry(pod, claim.id);
+      return { ...claim, metadata: parseMetadata(claim), counts: entry?.atMs === claim.atMs ? entry.counts : undefined };
+    });
+    const all = [...joins, ...claims];
     const added = all.filter((match) => !this.#shown.has(keyOf(match)) && this.#shown.add(keyOf(match)));
     // The files may be older than a response, so only a response proves that a match is gone.
-    if (pod.metadata.resourceVersion !== undefined) this.#shown = new Set(all.map(keyOf));
+    if (pod.metadata.resourceVersion !== undefined) this.#shown = new Set([...joins, ...listClaims(pod)].map(keyOf));
     return added;
   }
 

@@ -50,7 +50,7 @@ it('answers all but Allocate from the first call, and writes every call once the
 });
 
 it("sends a burst of changes to a list as one change of the watch, and answers a read with the game's latest", async () => {
-  const annotations = { [VALUES_ANNOTATION]: '{"lists":{"players":{"capacity":9,"values":[]}}}' };
+  const annotations = { [VALUES_ANNOTATION]: '{"lists":{"players":{"capacity":9,"values":["ada","bob","cy","dee"]}}}' };
   const health = { disabled: true, periodSeconds: 1, failureThreshold: 1, initialDelaySeconds: 0 };
   const sidecar = new Sidecar(
     { fleet: 'arena', listName: 'matches', claimsPerPod: 1, ports: SDK_PORTS, directory: '', health },
@@ -59,11 +59,11 @@ it("sends a burst of changes to a list as one change of the watch, and answers a
   );
   const watch = sidecar.watch(new AbortController().signal)[Symbol.asyncIterator]();
   const readNext = async () => (await watch.next()).value.status.lists.players.values;
-  expect(await readNext()).toEqual([]);
-  for (const player of ['ada', 'bob']) sidecar.addListValue('players', player);
+  expect(await readNext()).toHaveLength(4);
+  for (const player of ['cy', 'dee']) await sidecar.removeListValue('players', player);
   for (let ms = 0; ms < 1000; ms += TICK_MS) sidecar.tick(undefined);
   expect(await readNext()).toEqual(['ada', 'bob']);
-  sidecar.removeListValue('players', 'ada');
+  await sidecar.removeListValue('players', 'ada');
   expect(sidecar.get().status?.lists.players?.values).toEqual(['bob']);
 });
 

@@ -69,7 +69,7 @@ export class Sidecar {
     this.#health = new HealthCheck(settings.health, this.#game);
     this.#values = new GameValues(pod, ports.nowMs());
     this.#view = new View(settings, this.#game, this.#metadata, this.#values);
-    this.#publish(this.#game.observe(pod));
+    this.#publish(this.#game.takeNewMatches());
   }
 
   /** A game reads its address as it starts. That needs no API server, which a mesh may hide until the game runs. */
@@ -222,7 +222,8 @@ export class Sidecar {
 
   #observe(pod: Pod): void {
     this.#values.observe(pod);
-    this.#publish(this.#game.observe(pod));
+    this.#game.observe(pod);
+    this.#publish(this.#game.takeNewMatches());
   }
 
   #publish(newMatches: readonly Match[] = []): void {

@@ -247,13 +247,14 @@ export class GameValues {
 
   /** `refusal` takes the place of a wait. */
   #start(call: Call, refusal?: ConnectError): void {
-    if (this.#waiting.some(({ field, name }) => field === call.field && name === call.name))
-      return void this.#waiting.push(call);
-    const result = applyCall(this.#current, call);
-    if (result instanceof ConnectError) return call.reject(result);
-    if (takesRoom(this.#current, result, call)) return refusal ? call.reject(refusal) : void this.#waiting.push(call);
-    this.#take(result);
-    call.resolve(result);
+    const isBehind = this.#waiting.some(({ field, name }) => field === call.field && name === call.name);
+    const result = isBehind ? undefined : applyCall(this.#current, call);
+    if (result instanceof ConnectError) call.reject(result);
+    else if (result !== undefined && !takesRoom(this.#current, result, call)) {
+      this.#take(result);
+      call.resolve(result);
+    } else if (refusal !== undefined) call.reject(refusal);
+    else this.#waiting.push(call);
   }
 
   #take(values: Values): void {

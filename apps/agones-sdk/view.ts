@@ -107,7 +107,8 @@ export class View {
     }
     if (equals(GameServerSchema, server, this.#current)) return;
     this.#current = server;
-    if (matches.length === 0 || isJoined(pod)) this.#send({ server });
+    // Otherwise the last match has shown all of it.
+    if (matches.length === 0 || matches.some(({ counts }) => counts)) this.#send({ server });
   }
 
   /** The claim's data has that of all joins merged, so the changes must not start from it. */

@@ -8,10 +8,9 @@ import { readsJoins } from '../pods/cut-off-sidecar.ts';
 import { isActive } from '../pods/predicates.ts';
 import { fieldsOf, isFields, itemsOf, parseObject } from '../util/plain-json.ts';
 import { claimDataOf, claimedAtMs, isClaimed, isClaimedByGame, isShared } from './claim.ts';
-import { byteLengthOf, type Metadata, readMetadata, toMetadata } from './data.ts';
+import { byteLengthOf, type ClaimData, type Metadata, readMetadata, toMetadata } from './data.ts';
 import { isJoined, labelOf } from './joins.ts';
-import type { NewClaim } from './matches.ts';
-import { mapEntries, toAmount } from './values.ts';
+import { type Actions, mapEntries, toAmount } from './values.ts';
 
 /** The manual promises two minutes. The rest allows for replicas whose clocks differ. */
 const KEEP_MS = 130_000;
@@ -131,7 +130,7 @@ function measure(item: object, toText: () => string): number {
 const ROW_BYTES = 52;
 
 /** Whether the log can take these claims as well. Room comes back as the game gets its joins, and as entries age. */
-export function hasLogRoom(pod: Pod, claims: readonly NewClaim[], nowMs: number): boolean {
+export function hasLogRoom(pod: Pod, claims: readonly (ClaimData & { actions?: Actions })[], nowMs: number): boolean {
   let bytes = 0;
   for (const entry of readLog(pod).entries)
     if (isNeeded(entry, nowMs)) bytes += measure(entry, () => `${JSON.stringify(toRow(entry))},`);

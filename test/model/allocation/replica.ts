@@ -5,7 +5,7 @@ import { readHolders } from '../../../apps/client/claims/holders.ts';
 import { Intent, type IntentPorts, sweepIntents } from '../../../apps/client/claims/intent.ts';
 import { OutcomeUnknownError } from '../../../apps/client/claims/send.ts';
 import type { NewClaim } from '../../../core/claims/matches.ts';
-import { OversizeError } from '../../../core/claims/pick.ts';
+import { BusyError, OversizeError } from '../../../core/claims/pick.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
@@ -27,6 +27,7 @@ const ABORTED = new Error('aborted');
 function describeFailure(error: unknown): string {
   if (error instanceof ClaimError) return error.reason;
   if (error instanceof OversizeError) return 'oversize';
+  if (error instanceof BusyError) return 'busy';
   if (error === ABORTED) return 'aborted';
   if (error instanceof OutcomeUnknownError) return 'unknown';
   if (isApiError(error, 'network', 'timeout', 'tooManyRequests')) return 'unavailable';

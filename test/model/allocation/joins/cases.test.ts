@@ -50,10 +50,10 @@ test('files with a claim that has ended long ago do not take back what the game 
   const { pod, sidecar, play, change } = await startSidecar();
   const old = change([{ id: 'match' }]);
   change([], ['match']);
-  sidecar.updateCounter(create(CounterUpdateSchema, { name: 'score', count: 1n }));
+  void sidecar.updateCounter(create(CounterUpdateSchema, { name: 'score', count: 1n }));
   await play();
   sidecar.tick(old);
-  sidecar.updateCounter(create(CounterUpdateSchema, { name: 'score', count: 2n }));
+  void sidecar.updateCounter(create(CounterUpdateSchema, { name: 'score', count: 2n }));
   await play();
   expect(valuesOf(pod()).counters.score.count).toBe(2);
 });

@@ -1,5 +1,6 @@
 /** The invariants of joins and worlds. ledger.ts has those of what a game writes. */
 import { hash } from 'node:crypto';
+import type { AllocationResponse } from '../../../../apps/allocator/generated/allocation_pb.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { Lease } from '../../../../kubernetes/resource-types.ts';
 import type { ModelApi } from '../../api-server.ts';
@@ -7,10 +8,12 @@ import { isRunning, roomOf, stateOf } from '../invariants.ts';
 import type { Checker } from '../network.ts';
 import { excuses } from './excuses.ts';
 import { Ledger } from './ledger.ts';
-import { idsOf, isShared, labelOf, runsWorld, subtract, WORLDS } from './pods.ts';
+import { epochOf, idsOf, isShared, labelOf, runsWorld, subtract, valuesOf, WORLDS } from './pods.ts';
 import type { Request } from './requests.ts';
+import { Watch } from './watch.ts';
 
 const REMEMBERED_JOINS = 256;
+const REMEMBERED_MS = 120_000;
 
 /** A claim or a join. */
 interface Holder {
@@ -18,6 +21,9 @@ interface Holder {
   request: Request;
   pod: string;
   version: number;
+  atMs: number;
+  /** The count that it has left. */
+  seats: number;
   endVersion?: number;
   isReleased: boolean;
   /** The game has seen it, and then called Ready. */
@@ -28,6 +34,7 @@ export class JoinChecker implements Checker {
   readonly violations: string[] = [];
   readonly seen = new Set<string>();
   readonly ledgers = new Map<string, Ledger>();
+  readonly watches = new Map<string, Watch>();
   readonly #api: ModelApi;
   readonly #requests = new Map<string, Request>();
   readonly #holders: Holder[] = [];
@@ -47,13 +54,21 @@ export class JoinChecker implements Checker {
     return ledger;
   }
 
-  /** Returns the function to call with the granted pod. */
-  beginRequest(id: string, request: Request): (pod: Pod) => void {
+  addWatch(name: string): Watch {
+    return this.watches.set(name, new Watch(name, this)).get(name)!;
+  }
+
+  /** Returns the function to call with the answer. */
+  beginRequest(id: string, request: Request): (answer: AllocationResponse) => void {
     const { version } = this.#api;
     this.#requests.set(id, request);
-    return ({ metadata: { name } }) => {
-      if (!this.#holders.some((each) => each.id === id && each.pod === name && (each.endVersion ?? Infinity) > version))
-        this.report(`${request.name} is sent to ${name}, which has not had it during the request`);
+    return ({ gameServerName: name, metadata, counters }) => {
+      const held = this.#holders.filter((each) => each.id === id && each.pod === name && (each.endVersion ?? Infinity) > version);
+      const seats = Number(counters.seats!.count);
+      if (held.length === 0) this.report(`${request.name} is sent to ${name}, which has not had it during the request`);
+      else if (request.seats && !held.some((each) => each.seats === seats))
+        this.report(`${request.name} has left ${held[0]!.seats} seats, and is told ${seats}`);
+      if (metadata!.annotations.request !== request.name) this.report(`${request.name} gets the metadata of another`);
     };
   }
 
@@ -92,14 +107,23 @@ export class JoinChecker implements Checker {
     const added = subtract(idsOf(after), idsOf(before));
     if (added.length > 0) this.#checkAdmission(before, after, added.length);
     const requests = added.map((id) => this.#requests.get(id)!);
+    let seats = valuesOf(before).counters.seats.count;
     for (const [index, id] of added.entries()) {
       const earlier = this.#holders.findLast((each) => each.id === id);
       const endedClaim = earlier && !this.#isOpen(earlier);
-      if (earlier && !excuses.apply({ endedClaim, forgottenId: this.#isForgotten(earlier) }))
+      const forgottenId = earlier && this.#isUnlisted(earlier) && this.#api.nowMs > earlier.atMs + REMEMBERED_MS;
+      if (earlier && !excuses.apply({ endedClaim, forgottenId }))
         this.report(`${requests[index]!.name} counts twice, on ${earlier.pod} and ${name}`);
       const isReleased = this.#isReleasing(id);
-      this.#holders.push({ id, request: requests[index]!, pod: name, version: this.#api.version, isReleased });
+      const [request, { version, nowMs: atMs }] = [requests[index]!, this.#api];
+      seats += request.seats ?? 0;
+      this.#holders.push({ id, request, pod: name, version, atMs, seats, isReleased });
+      const isJoin = !isShared(after) && (index > 0 || stateOf(before) === 'claimed');
+      this.watches.get(name)!.recordAllocation({ id, request, seats, isJoin });
     }
+    this.watches.get(name)!.recordReleases(after, subtract(idsOf(before), idsOf(after)));
+    if (idsOf(after).join() === idsOf(before).join() && epochOf(after) !== epochOf(before))
+      this.seen.add('a join that has lost ends the epoch');
     for (const world of new Set(requests.flatMap((request) => request.world ?? []))) {
       const copies = [...this.#api.pods.values()].filter((pod) => runsWorld(pod, world));
       if (runsWorld(before, world)) this.seen.add('a world is joined');
@@ -140,12 +164,14 @@ export class JoinChecker implements Checker {
 
   /** Only the hash in its name tells the world of a Lease. */
   #readLease({ metadata, spec }: Lease) {
-    const [, name = '', , version] = metadata.annotations!['holdfast.dev/claim-target']!.split('/');
+    const [, name = '', , version, epoch] = metadata.annotations!['holdfast.dev/claim-target']!.split('/');
     const pod = this.#api.pods.get(name);
     const world = WORLDS.find((each) =>
       `claim-${hash('sha256', `default/{"world":"${each}"}`)}`.startsWith(metadata.name),
     );
-    return { key: world ?? spec!.holderIdentity!, pod, world, isAtTarget: pod?.metadata.resourceVersion === version };
+    const isInEpoch = epoch !== undefined && pod !== undefined && isRunning(pod) && stateOf(pod) === 'claimed' && epochOf(pod) === epoch;
+    const isAtTarget = pod?.metadata.resourceVersion === version || isInEpoch;
+    return { key: world ?? spec!.holderIdentity!, pod, world, isAtTarget };
   }
 
   #checkAdmission(before: Pod, after: Pod, count: number): void {
@@ -168,7 +194,7 @@ export class JoinChecker implements Checker {
   #checkEnds(after: Pod, writer: string, mayEnd: (holder: Holder) => boolean): void {
     const ids = idsOf(after);
     for (const holder of this.#listOn(after.metadata.name)) {
-      const isCut = stateOf(after) === 'claimed' && !holder.isReleased && this.#isForgotten(holder);
+      const isCut = stateOf(after) === 'claimed' && !holder.isReleased && this.#isUnlisted(holder);
       if (isCut || ids.includes(holder.id)) continue;
       holder.endVersion = this.#api.version;
       if (!mayEnd(holder)) this.report(`${writer} ends ${holder.request.name}, who still plays on ${holder.pod}`);
@@ -184,7 +210,7 @@ export class JoinChecker implements Checker {
     return endVersion === undefined && pod !== undefined && isRunning(pod);
   }
 
-  #isForgotten(holder: Holder): boolean {
+  #isUnlisted(holder: Holder): boolean {
     return (
       this.#holders.slice(this.#holders.indexOf(holder)).filter(({ pod }) => pod === holder.pod).length >
       REMEMBERED_JOINS

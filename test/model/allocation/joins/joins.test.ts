@@ -11,6 +11,10 @@ const EXPECTED_EVENTS = [
   'a claim and a join share a patch',
   "a game's own claim is joined",
   'the last seat is given',
+  'the game loses the last seat',
+  'the game gets no seat without the API server',
+  'the game sees a join that another has followed',
+  'a join that has lost ends the epoch',
   'an unlock admits a join',
   'a world is joined',
   ...['fit', 'leaving or outdated', 'not Ready', 'full'].map((state) => `a world is ${state}`),
@@ -48,9 +52,10 @@ test('100 callers at two replicas take every seat of a server whose game keeps w
 });
 
 if (IS_FULL)
-  test('more joins at once than a server remembers each count once, and its claim outlasts the releases', async () => {
+  test('more joins at once than a server lists each count once, also if retried, and its claim outlasts the releases', async () => {
     const run = new JoinRun(1);
     await run.fillServer(330, 1);
+    await run.retryAll();
     await run.releaseAll();
     expect(run.checker.violations).toEqual([]);
   });

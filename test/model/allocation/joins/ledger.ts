@@ -25,8 +25,6 @@ export class Ledger {
   readonly #name: string;
   readonly #checker: Checker;
   #pod: Pod;
-  /** Whether the game and the allocations have ever wanted more than the capacity together. */
-  readonly #isContested = { seats: false, players: false };
   /** A patch of a killed sidecar has landed, which the next one could not know of. */
   #hasLatePatch = false;
   #unlocks = 0;
@@ -41,18 +39,30 @@ export class Ledger {
     this.#checker = checker;
   }
 
-  recordCount(key: 'seats' | 'score', from: number, to: number): void {
-    const sums = this.calls.sums[key];
+  /** Returns the function to call with the answer. A seat is on the pod by then, and a refused call is undone. */
+  beginCount(key: 'seats' | 'score', from: number, to: number): (isDone: boolean) => void {
+    const { calls } = this;
+    const sums = calls.sums[key];
     sums.push(sums.at(-1)! + to - from);
-    if (key === 'score') this.calls.score = to;
-    this.#noteContest();
+    if (key === 'score') calls.score = undefined;
+    return (isDone) => {
+      if (key === 'score') calls.score = isDone ? to : from;
+      if (!isDone) sums.push(sums.at(-1)! + from - to);
+      else if (to > from && calls.written[key] !== sums.at(-1) && !this.#excuse())
+        this.#report(`the game is given ${key} that the pod has not stored`);
+    };
   }
 
-  recordPlayers(from: readonly string[], to: readonly string[]): void {
+  /** The same for one value that is added or removed. */
+  beginPlayer(value: string, isAdded: boolean): (isDone: boolean) => void {
     const { added, removed, players } = this.calls;
-    for (const value of subtract(to, from)) players.set(value, true) && added.add(value);
-    for (const value of subtract(from, to)) players.set(value, false) && removed.add(value);
-    this.#noteContest();
+    (isAdded ? added : removed).add(value);
+    players.delete(value);
+    return (isDone) => {
+      if (isDone) players.set(value, isAdded);
+      else removed.add(value);
+      if (isDone && isAdded && added.has(value)) this.#report(`the game is given ${value}, which the pod has not stored`);
+    };
   }
 
   /** A lock that the game has not seen yet may replace the unlock. */
@@ -87,7 +97,7 @@ export class Ledger {
     for (const key of ['seats', 'score'] as const) {
       const change = has.counters[key].count - had.counters[key].count;
       calls.written[key] += change;
-      if (change !== 0 && !calls.sums[key].includes(calls.written[key]) && !this.#excuse(key))
+      if (change !== 0 && !calls.sums[key].includes(calls.written[key]) && !this.#excuse())
         this.#report(`the sidecar changes ${key} by ${calls.written[key]}, and the game by ${calls.sums[key].join()}`);
     }
     const [from, to] = [had.lists.players.values, has.lists.players.values];
@@ -103,12 +113,12 @@ export class Ledger {
   /** The game reads its own writes. */
   checkView({ counters, lists }: Values): void {
     const { score = counters.score.count, players } = this.calls;
-    if (score !== counters.score.count && !this.#excuse('score'))
+    if (score !== counters.score.count && !this.#excuse())
       this.#report(`the game has set the score ${score}, and reads ${counters.score.count}`);
     for (const [value, isIn] of players) {
       if (lists.players.values.includes(value) === isIn) continue;
       players.delete(value);
-      if (!isIn || !this.#excuse('players'))
+      if (!isIn || !this.#excuse())
         this.#report(`the game's ${isIn ? 'addition' : 'removal'} of ${value} is undone`);
     }
   }
@@ -118,7 +128,7 @@ export class Ledger {
     if (!isDeepStrictEqual(view, { counters, lists }))
       this.#report(`the game sees ${JSON.stringify(view)}, and the pod has ${JSON.stringify({ counters, lists })}`);
     for (const key of ['seats', 'score'] as const)
-      if (this.#countUnwritten(key) !== 0 && !this.#excuse(key))
+      if (this.#countUnwritten(key) !== 0 && !this.#excuse())
         this.#report(`a change of ${key} by ${this.#countUnwritten(key)} is never written`);
     if (lock !== labelOf(pod, LOCK)) this.#report(`the game sees the lock as ${lock}, unlike the pod`);
     if (this.#expectsUnlock && lock !== 'true' && !excuses.apply({ killedSidecar: this.#expectsUnlock !== this.calls }))
@@ -143,22 +153,11 @@ export class Ledger {
     const hasClaim = isShared(this.#pod) ? ids.includes(lock?.id ?? '') : stateOf(pod) === 'claimed';
     if (lock !== undefined && !hasClaim) lock.hasEnded = true;
     this.#pod = pod;
-    this.#noteContest();
-  }
-
-  #noteContest(): void {
-    const { counters, lists } = valuesOf(this.#pod);
-    const { added, removed } = this.calls;
-    const wanted = new Set([...lists.players.values, ...added].filter((value) => !removed.has(value)));
-    this.#isContested.seats ||= counters.seats.count + this.#countUnwritten('seats') > counters.seats.capacity;
-    this.#isContested.players ||= wanted.size > lists.players.capacity;
   }
 
   #countUnwritten = (key: 'seats' | 'score') => this.calls.sums[key].at(-1)! - this.calls.written[key];
 
-  #excuse(key: 'seats' | 'score' | 'players'): boolean {
-    return excuses.apply({ lastSeat: key !== 'score' && this.#isContested[key], lateWrite: this.#hasLatePatch });
-  }
+  #excuse = () => excuses.apply({ lateWrite: this.#hasLatePatch });
 
   #report(violation: string): void {
     this.#checker.report(`${this.#name}: ${violation}`);

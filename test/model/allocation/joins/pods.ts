@@ -24,6 +24,9 @@ export function idsOf(pod: Pod): string[] {
   return joins ? joins.split(' ').filter((id) => id !== '...') : [...claimsOf(pod).keys()];
 }
 
+export const epochOf = ({ metadata }: Pod): string | undefined =>
+  JSON.parse(metadata.annotations?.['holdfast.dev/allocation-log'] ?? '{}').epoch?.id;
+
 export const runsWorld = (pod: Pod, world: string) =>
   !pod.metadata.deletionTimestamp && [...claimsOf(pod).values()].some((data) => data?.includes(`"world":"${world}"`));
 

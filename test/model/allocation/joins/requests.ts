@@ -2,6 +2,7 @@
 import { fromJson, type JsonObject } from '@bufbuild/protobuf';
 import { AllocationRequestSchema } from '../../../../apps/allocator/generated/allocation_pb.ts';
 import { type Allocation, readAllocation } from '../../../../apps/allocator/request.ts';
+import { buildResponse } from '../../../../apps/allocator/response.ts';
 import { AllocatorProcess } from '../replica.ts';
 import { TICKET } from './choices.ts';
 import type { JoinChecker } from './invariants.ts';
@@ -27,7 +28,7 @@ function toJson({ name, seats, isPlayer, locks, world, hasTicket }: Request): Js
   const joins = (seats ?? isPlayer ?? locks ?? world) !== undefined;
   return {
     gameServerSelectors: joins ? [{ gameServerState: 'ALLOCATED', matchLabels: labels('true'), ...room }, room] : [],
-    metadata: { labels: labels('false'), annotations: { [name]: hasTicket ? TICKET : '' } },
+    metadata: { labels: labels('false'), annotations: { [name]: hasTicket ? TICKET : '', request: name } },
     ...(seats && { counters: { seats: { action: 'Increment', amount: seats } } }),
     ...(isPlayer && { lists: { players: { addValues: [name] } } }),
   };
@@ -46,9 +47,10 @@ export class JoinReplica extends AllocatorProcess<JoinChecker> {
     const intent = allocation.givenId === undefined ? undefined : this.openIntent(allocation.id);
     const world = allocation.worldLabels && this.openIntent(allocation.worldLabels);
     const checkGrant = checker.beginRequest(allocation.id, request);
-    return this.serve('allocate', abortsAfterMs, async (signal) =>
-      checkGrant((await this.claimant.claim({ ...allocation, intent, world, signal })).pod),
-    );
+    return this.serve('allocate', abortsAfterMs, async (signal) => {
+      const grant = await this.claimant.claim({ ...allocation, intent, world, signal });
+      checkGrant(buildResponse(grant, allocation, 'matches'));
+    });
   }
 
   async release(id: string): Promise<void> {

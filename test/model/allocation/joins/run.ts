@@ -113,6 +113,11 @@ export class JoinRun implements Surroundings<JoinChecker> {
     await this.#allocateAll(requests, () => this.#servers[0]!.count('score'));
   }
 
+  /** As if all answers had been lost. */
+  retryAll(): Promise<void> {
+    return this.#allocateAll(this.#requests.filter(({ hasId }) => hasId));
+  }
+
   async releaseAll(): Promise<void> {
     for (const id of [...this.api.pods.values()].flatMap(idsOf)) void this.#pickReplica().release(id);
     await this.#passWhile(this.#hasOpenCalls);

@@ -1,5 +1,6 @@
 /** One pod: the real sidecar, a game that calls it at random, and the kubelet's files and readiness probe. */
 import { create } from '@bufbuild/protobuf';
+import { Code, ConnectError } from '@connectrpc/connect';
 import { CounterUpdateSchema, ListSchema } from '../../../../apps/agones-sdk/generated/values_pb.ts';
 import { Sidecar } from '../../../../apps/agones-sdk/sidecar.ts';
 import { SDK_PORTS } from '../../../../core/pods/agones-sdk.ts';
@@ -9,6 +10,7 @@ import type { Surroundings } from '../replica.ts';
 import type { JoinChecker } from './invariants.ts';
 import { Calls, type Ledger } from './ledger.ts';
 import { LOCK, type Values } from './pods.ts';
+import { timeOf, type Watch } from './watch.ts';
 
 const MAX_FILE_LAG_MS = 1_500;
 export const SETTINGS = {
@@ -21,6 +23,9 @@ export class Server {
   failsProbe = false;
   readonly #world: Surroundings<JoinChecker>;
   readonly #ledger: Ledger;
+  readonly #watch: Watch;
+  /** The keys whose latest call has no answer yet. The game waits for that. */
+  #awaited = new Set<string>();
   #process = { hasCrashed: false };
   #sidecar: Sidecar | undefined;
   #restartsAtMs = 0;
@@ -35,6 +40,7 @@ export class Server {
     this.name = name;
     this.#world = world;
     this.#ledger = world.checker.addLedger(this.#pod);
+    this.#watch = world.checker.addWatch(name);
     this.#start(this.#pod);
   }
 
@@ -46,6 +52,7 @@ export class Server {
   kill(): void {
     this.#process.hasCrashed = true;
     this.#sidecar = undefined;
+    this.#watch.close();
     this.#restartsAtMs = this.#world.api.nowMs + MAX_FILE_LAG_MS;
   }
 
@@ -76,7 +83,7 @@ export class Server {
     else if (roll < 0.6) this.#changePlayers(sidecar);
     else if (roll < 0.8) this.#unlock(sidecar);
     else if (roll < 0.91) this.ready();
-    else if (roll < 0.95) void sidecar.allocate();
+    else if (roll < 0.95) this.#allocate(sidecar);
     else if (roll < 0.99) void sidecar.reserve(BigInt(random.below(3)));
     else {
       this.#hasShutDown = true;
@@ -98,13 +105,16 @@ export class Server {
     const { count, capacity } = readView(sidecar).counters[key];
     const next = random.chance(key === 'score' ? 0.7 : 0.2) ? Math.min(capacity, count + 1) : random.below(count);
     const update = random.chance(0.5) ? { count: BigInt(next) } : { countDiff: BigInt(next - count) };
-    this.#ledger.recordCount(key, count, next);
-    sidecar.updateCounter(create(CounterUpdateSchema, { name: key, ...update }));
+    if (this.#awaited.has(key)) return;
+    const end = this.#ledger.beginCount(key, count, next);
+    void this.#await(key, sidecar.updateCounter(create(CounterUpdateSchema, { name: key, ...update })), end);
   }
 
   checkQuiet(): void {
     const sidecar = this.#sidecar!;
     this.#ledger.checkQuiet(readView(sidecar), sidecar.get().objectMeta!.labels[LOCK], this.#pod);
+    this.#watch.checkQuiet();
+    if (this.#awaited.size > 0) this.#world.checker.report(`a call of ${this.name} is never answered`);
     if (this.#lastReady) this.#world.checker.checkEnded(this.#lastReady.ended, this.#lastReady.by !== sidecar);
   }
 
@@ -113,12 +123,42 @@ export class Server {
     const { values, capacity } = readView(sidecar).lists.players;
     const adds = values.length < capacity && random.chance(0.3);
     const value = adds ? `guest-${++this.#guests}` : random.pick(values);
-    if (value === undefined) return;
+    if (value === undefined || this.#awaited.has('players')) return;
     const next = adds ? [...values, value] : values.filter((each) => each !== value);
-    this.#ledger.recordPlayers(values, next);
-    if (random.chance(0.5)) sidecar.updateList(create(ListSchema, { name: 'players', values: next }), ['values']);
-    else if (adds) sidecar.addListValue('players', value);
-    else sidecar.removeListValue('players', value);
+    const end = this.#ledger.beginPlayer(value, adds);
+    const call = random.chance(0.5)
+      ? sidecar.updateList(create(ListSchema, { name: 'players', values: next }), ['values'])
+      : sidecar[adds ? 'addListValue' : 'removeListValue']('players', value);
+    void this.#await('players', call, end);
+  }
+
+  async #await(key: string, call: Promise<unknown>, end: (isDone: boolean) => void): Promise<void> {
+    const { checker } = this.#world;
+    const awaited = this.#awaited.add(key);
+    const code = await call.then(() => undefined, (error) => ConnectError.from(error).code);
+    awaited.delete(key);
+    if (code === Code.OutOfRange) checker.seen.add('the game loses the last seat');
+    else if (code === Code.Unavailable) checker.seen.add('the game gets no seat without the API server');
+    else if (code !== undefined) checker.report(`a change of ${key} gets code ${code}`);
+    end(code === undefined);
+  }
+
+  #allocate(sidecar: Sidecar): void {
+    const before = timeOf(sidecar.get());
+    void sidecar.allocate();
+    if (timeOf(sidecar.get()) !== before) this.#watch.own.add(timeOf(sidecar.get()));
+  }
+
+  /** The game is slow now and then. */
+  async #readWatch(sidecar: Sidecar): Promise<void> {
+    const { network, random } = this.#world;
+    this.#watch.open(sidecar.get());
+    for await (const server of sidecar.watch(new AbortController().signal)) {
+      if (sidecar !== this.#sidecar) return;
+      this.#watch.checkChange(server);
+      if (network.faultChance > 0 && random.chance(0.05))
+        await new Promise<void>((resolve) => network.after(random.below(1_000), resolve));
+    }
   }
 
   #unlock(sidecar: Sidecar): void {
@@ -133,6 +173,7 @@ export class Server {
     const calls = new Calls();
     this.#ledger.calls = calls;
     this.#process = { hasCrashed: false };
+    this.#awaited = new Set();
     const send = network.connectSidecar(this.#process, this.name, (before, after) => {
       this.#ledger.checkSidecarPatch(calls, before, after);
       checker.checkSidecarPatch(after, this.#hasShutDown);
@@ -144,6 +185,7 @@ export class Server {
     };
     const first = { ...this.#toFiles(pod), status: { podIPs: [{ ip: '192.0.2.1' }] } };
     this.#sidecar = new Sidecar(SETTINGS, first, { patch, nowMs: () => api.nowMs, log: () => {} });
+    void this.#readWatch(this.#sidecar);
   }
 
   #toFiles({ metadata: { name, namespace, uid, labels, annotations, resourceVersion } }: Pod): Pod {
