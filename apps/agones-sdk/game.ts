@@ -48,13 +48,16 @@ interface OwnClaim {
  */
 const FAILED_START_MS = 30_000;
 
+/** More than a pod's log holds. */
+const MAX_SHOWN = 2_048;
+
 export class Game {
   #pod: Pod;
   #isReady = false;
   #own: OwnClaim | undefined;
   /** The matches that the game has ended, and the pod still has. The time tells a join, or a later claim with the same ID, apart. */
   readonly #ended = new Set<string>();
-  /** The matches that `takeNewMatches` has returned, and the pod may still have. */
+  /** The matches that `takeNewMatches` has returned. Files that are older than a response can bring back one that has ended. */
   #shown = new Set<string>();
   #stop: { cause: RetiredBy; atMs: number } | undefined;
   /** Whether the pod is known to have been offered or claimed. */
@@ -91,12 +94,15 @@ export class Game {
     }));
     const claims = this.listMatches().map((claim) => {
       const entry = findLogEntry(pod, claim.id);
-      return { ...claim, metadata: parseMetadata(claim), counts: entry?.atMs === claim.atMs ? entry.counts : undefined };
+      return {
+        ...claim,
+        metadata: parseMetadata(claim),
+        counts: entry?.atMs === claim.atMs ? entry.counts : undefined,
+      };
     });
     const all = [...joins, ...claims];
     const added = all.filter((match) => !this.#shown.has(keyOf(match)) && this.#shown.add(keyOf(match)));
-    // The files may be older than a response, so only a response proves that a match is gone.
-    if (pod.metadata.resourceVersion !== undefined) this.#shown = new Set([...joins, ...listClaims(pod)].map(keyOf));
+    this.#shown = new Set([...[...this.#shown].slice(-MAX_SHOWN), ...all.map(keyOf)]);
     return added;
   }
 

@@ -8,6 +8,7 @@ import { SDK_CONTAINER } from '../../core/pods/agones-sdk.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { AGONES_SDK_ACCOUNT } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Server } from '../../examples/arena/matchmaker.ts';
 import { connectApi } from '../../tools/devstack/api.ts';
 import { readCredentials } from '../../tools/devstack/credentials.ts';
 import { pushImage } from '../../tools/devstack/images/build.ts';
@@ -18,6 +19,7 @@ import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { SKIRMISH_IMAGE } from './agones-sdk/image.ts';
 import {
+  buildAllocation,
   createAllocation,
   fleetOf,
   type Game,
@@ -27,6 +29,7 @@ import {
   printFigure,
   readGuideFleet,
   readPrivateMemory,
+  watchGameServers,
 } from './agones-sdk/steps.ts';
 import { type ChartFixture, RELEASE, SYSTEM } from './chart.ts';
 import { podsOf } from './fixture.ts';
@@ -38,6 +41,9 @@ const [V1, V2] = [SKIRMISH_IMAGE.name, 'example/skirmish:2'];
 const REMATCHES = 11;
 /** The fleet whose server is joined. Its game uses the official SDK. */
 const LOBBY = 'lobby';
+/** The fleet whose server hosts many matches. */
+const ROOMS = 'rooms';
+const ALLOCATIONS = '/apis/allocation.agones.dev/v1/namespaces/default/gameserverallocations';
 const FLEETS = [...PROTOCOLS.map(fleetOf), LOBBY];
 
 describeWith(VM_PREREQUISITES, 'a game with the Agones SDK', () => {
@@ -115,6 +121,49 @@ describeWith(VM_PREREQUISITES, 'a game with the Agones SDK', () => {
       console.log(await kubectl('logs', '--selector=app', '--all-containers', '--prefix', '--ignore-errors'));
     }),
   );
+
+  test('a game opens a room for each of 50 simultaneous allocations, and kubectl follows it through a rollout', async () => {
+    const fleet = readGuideFleet('gRPC', ROOMS);
+    fleet.spec.fleet!.counters = { seats: { capacity: 2_000 } };
+    await developer.apply(fleet);
+    const pod = (await waitForOffers(developer, ROOMS, [V1]))[0]!.metadata.name;
+    await expect.poll(() => developer.kubectl('get', `gameserver/${pod}`)).toContain('Ready');
+    using watch = watchGameServers(cluster.stack, ROOMS);
+    await expect.poll(() => watch.listStates(pod)).toEqual(['Ready']);
+    /** The matches, in the order of the counts in their answers. */
+    const rooms: string[] = [];
+    async function allocateFifty(round: number): Promise<Server> {
+      const servers = Array.from({ length: 50 }, async (_, index) => {
+        const match = `match-${round}-${index}`;
+        const { body } = await cluster.stack.api('POST', ALLOCATIONS, buildAllocation(ROOMS, match));
+        const answer = { state: 'Allocated', gameServerName: pod, metadata: { annotations: { data: match } } };
+        expect(body).toMatchObject({ status: answer });
+        const { counters, address, ports } = (body as { status: Awaited<ReturnType<typeof createAllocation>> }).status;
+        rooms[counters.seats.count - 1] = match;
+        return { pod, host: address, port: ports[0].port };
+      });
+      return (await Promise.all(servers))[0]!;
+    }
+    const game = await join(cluster.stack, await allocateFifty(0));
+    expect(rooms).toHaveLength(50);
+    await expect.poll(() => game.call('rooms')).toEqual(rooms);
+    for (let round = 1; round < 20; round += 1) await allocateFifty(round);
+    await expect.poll(() => game.call('rooms')).toEqual(rooms);
+    const megabytes = await readPrivateMemory(cluster.admin, await getPod(pod));
+    printFigure(`the sidecar has ${megabytes.toFixed(1)} MB of private memory after ${rooms.length} joins`);
+
+    await pushAs(SKIRMISH_IMAGE, V2);
+    await patchSpec(ROOMS, { fleet: { maxPods: 3 } });
+    await developer.setImage(`gd/${ROOMS}`, V2);
+    const next = (await waitForOffers(developer, ROOMS, [V2]))[0]!.metadata.name;
+    await expect.poll(() => watch.listStates(next).at(-1)).toBe('Ready');
+    expect(await game.call('rooms')).toEqual(rooms);
+    expect(watch.listStates(pod)).toEqual(['Ready', 'Allocated']);
+    await game.call('shutdown');
+    await expect.poll(() => watch.listStates(pod)).toEqual(['Ready', 'Allocated', 'Shutdown', 'DELETED']);
+    await developer.kubectl('delete', `gd/${ROOMS}`);
+    await expect.poll(() => watch.listStates(next).at(-1)).toBe('DELETED');
+  });
 
   test.each(PROTOCOLS)('over %s, it gets ready, is allocated, and reads its match and address', async (protocol) => {
     await waitForOffers(developer, fleetOf(protocol), [V1]);
@@ -279,11 +328,13 @@ describeWith(VM_PREREQUISITES, 'a game with the Agones SDK', () => {
       const { pod, call } = games[protocol];
       await printMemory(protocol, 'after all its matches');
       const values = Array.from({ length: 1000 }, () => crypto.randomUUID());
-      for (const value of values) await call('addListValue', 'players', value);
-      for (const _ of values) await call('addToCount', 'seats', 1);
+      for (let from = 0; from < values.length; from += 10) await call('seatAll', values.slice(from, from + 10));
       await expect
         .poll(async () => readValues(await getPod(pod)))
-        .toMatchObject({ counters: { seats: { count: values.length } }, lists: { players: { values } } });
+        .toMatchObject({
+          counters: { seats: { count: values.length } },
+          lists: { players: { values: expect.arrayContaining(values) } },
+        });
       await printMemory(protocol, 'after 2,000 changes of its values');
     }));
 

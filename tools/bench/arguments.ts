@@ -21,6 +21,7 @@ export const PARTS = [
   'waiting',
   'fleet',
   'allocator',
+  'joins',
   'traffic',
   'planner',
   'placement',

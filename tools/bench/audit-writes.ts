@@ -21,18 +21,18 @@ interface AuditEvent {
 }
 
 /** Their writes are periodic, so they would count against the slower contender. */
-const PERIODIC_RESOURCES = new Set(['leases', 'nodes']);
+const PERIODIC_RESOURCES = ['leases', 'nodes'];
 const CONTENDER_CLIENTS = ['holdfast', ARGO_PROCESS, ...NATIVE_CONTROLLERS];
 
 const CONFLICT = ' (conflict)';
 
 /** Reads the log from the byte offset `start`. */
-export async function readWrites(path: string, start: number): Promise<Writes> {
+export async function readWrites(path: string, start: number, ignored = PERIODIC_RESOURCES): Promise<Writes> {
   const writes: Writes = {};
   for await (const line of createInterface({ input: createReadStream(path, { start }) })) {
     const event = parseEvent(line);
     const { resource = '', subresource } = event?.objectRef ?? {};
-    if (event === undefined || PERIODIC_RESOURCES.has(resource)) continue;
+    if (event === undefined || ignored.includes(resource)) continue;
     const dryRun = event.requestURI.includes('dryRun=') ? ' (dry run)' : '';
     const conflict = event.responseStatus?.code === 409 ? CONFLICT : '';
     const request = `${event.verb} ${subresource ? `${resource}/${subresource}` : resource}${dryRun}${conflict}`;

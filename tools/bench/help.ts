@@ -18,6 +18,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        waiting    Temporal Cloud's Actions while nothing changes           50 minutes
                        fleet      writes, latency and history of a claim                    3 minutes
                        allocator  a burst of claims, against bare patches                   3 minutes
+                       joins      1,000 simultaneous joins of one server                    1 minute
                        traffic    time from an abort until the route has weight 0           2 minutes
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
@@ -31,7 +32,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        real-nodes  a real game's rollouts, against native; needs root       3 minutes
                        installation  memory of the chart's pods at rest; needs root        25 minutes
   --contenders A,B   speed: native, rolling, in-place, argo-rollouts (default: all)
-  --rounds N         speed, fairness, capacity, allocator, backup, real-nodes: rounds; the report has their median and range (default 3)
+  --rounds N         speed, fairness, capacity, allocator, joins, backup, real-nodes: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload

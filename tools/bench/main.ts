@@ -20,6 +20,7 @@ import { formatDowntimeReport } from './downtime/report.ts';
 import { measureFairness } from './fairness/measure.ts';
 import { formatFairnessReport } from './fairness/report.ts';
 import { formatBurstReport, measureBursts } from './fleet/burst.ts';
+import { formatJoinsReport, measureJoins } from './fleet/joins.ts';
 import { measureFleet } from './fleet/measure.ts';
 import { formatFleetReport } from './fleet/report.ts';
 import { measureGuards } from './guards/measure.ts';
@@ -66,7 +67,9 @@ async function runFleetParts(options: BenchArguments, run: RunOptions, print: Pr
   if (fleet) print(formatFleetReport(fleet));
   const allocator = parts.includes('allocator') ? await measureBursts(rounds, run) : undefined;
   if (allocator) print(formatBurstReport(allocator));
-  return { fleet, allocator };
+  const joins = parts.includes('joins') ? await measureJoins(rounds, run) : undefined;
+  if (joins) print(formatJoinsReport(joins));
+  return { fleet, allocator, joins };
 }
 
 async function runGuardsPart(options: BenchArguments, run: RunOptions, print: Print): Promise<object | undefined> {

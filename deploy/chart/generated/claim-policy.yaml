@@ -46,7 +46,7 @@ spec:
     - name: labels
       expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]) && !key.startsWith("claims.holdfast.dev/"))
     - name: annotations
-      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/values","holdfast.dev/restart-requested","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
+      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/allocation-log","holdfast.dev/values","holdfast.dev/restart-requested","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
   validations:
     - expression: "!variables.isClaimant || object.spec == oldObject.spec"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "spec" + "."'
@@ -89,6 +89,9 @@ spec:
       reason: Forbidden
     - expression: '!variables.isClaimant || variables.isClaimed || object.metadata.?annotations[?"holdfast.dev/joins"] == oldObject.metadata.?annotations[?"holdfast.dev/joins"] || !object.metadata.?annotations[?"holdfast.dev/joins"].hasValue()'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/joins of a pod that is not claimed" + "."'
+      reason: Forbidden
+    - expression: '!variables.isClaimant || variables.isClaimed || object.metadata.?annotations[?"holdfast.dev/allocation-log"] == oldObject.metadata.?annotations[?"holdfast.dev/allocation-log"] || !object.metadata.?annotations[?"holdfast.dev/allocation-log"].hasValue()'
+      messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/allocation-log of a pod that is not claimed" + "."'
       reason: Forbidden
     - expression: '!variables.isClaimant || !variables.isJoin || !(object.metadata.?labels[?"holdfast.dev/claim"].orValue("") in ["holdfast.shared", "holdfast.players", "reserved." + object.metadata.uid])'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "a pod that is shared, reserved or claimed for its players by joining it" + "."'

@@ -1,6 +1,8 @@
 /** The fleet of the guide, a matchmaker and a player of its game, and two measurements. */
+import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
+import { createInterface } from 'node:readline';
 import { LAST_ALLOCATED_ANNOTATION } from '../../../core/claims/agones-view.ts';
 import { SDK_CONTAINER } from '../../../core/pods/agones-sdk.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
@@ -31,21 +33,44 @@ export function readGuideFleet(protocol: Protocol, name = fleetOf(protocol)): Ga
   return workload;
 }
 
-/** Seats a player with `kubectl create`, on a server in use if one has room. Returns the allocation's status. */
-export function createAllocation({ exec }: Commands, fleet: string, player: string) {
+/** Seats a player, on a server in use if one has room. */
+export function buildAllocation(fleet: string, player: string, more: object = {}): object {
   const selector = { matchLabels: { 'agones.dev/fleet': fleet }, counters: { seats: { minAvailable: 1 } } };
   const spec = {
     selectors: ['Allocated', 'Ready'].map((gameServerState) => ({ ...selector, gameServerState })),
     counters: { seats: { action: 'Increment', amount: 1 } },
-    lists: { players: { addValues: [player] } },
     metadata: { annotations: { data: player } },
+    ...more,
   };
-  const object = { apiVersion: 'allocation.agones.dev/v1', kind: 'GameServerAllocation', spec };
+  return { apiVersion: 'allocation.agones.dev/v1', kind: 'GameServerAllocation', spec };
+}
+
+/** With `kubectl create`. Returns the allocation's status. */
+export function createAllocation({ exec }: Commands, fleet: string, player: string) {
+  const object = buildAllocation(fleet, player, { lists: { players: { addValues: [player] } } });
   // The allocator does not wait for a free server, and its watch may be behind the test's read.
   return eventually(`${player} gets a server`, async () => {
     const { status } = JSON.parse(await exec('kubectl', ['create', '--filename=-', '--output=json'], object));
     return status.state === 'Allocated' && status;
   });
+}
+
+/** Runs `kubectl get gameservers --watch`. */
+export function watchGameServers({ binaries, kubeconfig }: Devstack, fleet: string) {
+  const flags = [`--kubeconfig=${kubeconfig}`, `--selector=agones.dev/fleet=${fleet}`, '--output-watch-events'];
+  const child = spawn(binaries.kubectl, ['get', 'gameservers', '--watch', ...flags], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const rows: string[][] = [];
+  createInterface(child.stdout).on('line', (line) => rows.push(line.split(/ +/)));
+  return {
+    /** The states that it has printed for this server, without repeats, and then `DELETED`. */
+    listStates: (server: string) =>
+      rows
+        .flatMap(([event, name, state]) => (name === server ? [event === 'DELETED' ? event : state] : []))
+        .filter((state, index, all) => state !== all[index - 1]),
+    [Symbol.dispose]: () => void child.kill(),
+  };
 }
 
 /** One connection, so each answer proves that the game has run since `join`. */

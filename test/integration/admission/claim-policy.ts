@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { claimDataOf, isClaimed } from '../../../core/claims/claim.ts';
 import {
+  ALLOCATION_LOG_ANNOTATION,
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
@@ -206,6 +207,7 @@ const FORBIDDEN_CHANGES: [string, Shape, Patch, string][] = [
   ['what it is asked for', 'free', claimAnd({ ...KEEP_NODE, [RECORD]: JSON.stringify(KEEP_NODE) }), RECORD],
   ['the data with a release', 'claimed with data', releaseWith('new'), CLAIM_DATA_ANNOTATION],
   ['the joins of a free pod', 'free', annotate({ [JOINS_ANNOTATION]: 'b' }), JOINS_ANNOTATION],
+  ['the log of a free pod', 'free', annotate({ [ALLOCATION_LOG_ANNOTATION]: '{}' }), ALLOCATION_LOG_ANNOTATION],
   ['a closed pod by joining it', 'closed', joinWith(), 'by joining it'],
   ['a reservation by joining it', 'reserved', joinWith({ [CLAIM_DATA_ANNOTATION]: TIME }), 'by joining it'],
   ["the players' claim by joining it", 'claimed for players', joinWith(), 'by joining it'],

@@ -57,7 +57,7 @@ export type BurstResult = Burst[][];
 
 type Connection = ReturnType<typeof connectTo>;
 
-interface Testbed {
+export interface Testbed {
   operator: Operator;
   claimant: KubernetesClient;
   allocators: Connection[];
@@ -66,17 +66,23 @@ interface Testbed {
 const FLEET = buildFleet('match', PODS, PODS);
 
 export const measureBursts = (rounds: number, options: ClusterOptions): Promise<BurstResult> =>
-  withSimulatedCluster({ pods: PODS, nodes: NODES }, options, (operator) => runRounds(operator, rounds, options.log));
+  withSimulatedCluster({ pods: PODS, nodes: NODES }, options, (operator) =>
+    withTestbed(operator, (testbed) => runRounds(testbed, rounds, options.log)),
+  );
 
-async function runRounds(operator: Operator, rounds: number, log: Log): Promise<BurstResult> {
+/** Runs two replicas of the allocator during `use`. */
+export async function withTestbed<T>(operator: Operator, use: (testbed: Testbed) => Promise<T>): Promise<T> {
   const claimant = await connectAs(operator, 'claimant', 'holdfast-claimant');
   await kubectl(operator, 'create', 'role', 'leases', '--resource=leases', '--verb=get,list,create,patch,delete');
   await kubectl(operator, 'create', 'rolebinding', 'leases', '--role=leases', `--serviceaccount=${NAMESPACE}:claimant`);
-  await operator.cluster.create(gameDeployments, FLEET);
   const clientsDir = writeCertificates(operator.stack.dir);
   await using first = await startReplica(operator, 'allocator-1', clientsDir);
   await using second = await startReplica(operator, 'allocator-2', clientsDir);
-  const testbed = { operator, claimant, allocators: [first, second] };
+  return await use({ operator, claimant, allocators: [first, second] }).finally(() => claimant.close());
+}
+
+async function runRounds(testbed: Testbed, rounds: number, log: Log): Promise<BurstResult> {
+  await testbed.operator.cluster.create(gameDeployments, FLEET);
   const result: BurstResult = [];
   // The first round warms up the processes, and is not reported.
   for (let round = 0; round <= rounds; round += 1) {
@@ -84,7 +90,6 @@ async function runRounds(operator: Operator, rounds: number, log: Log): Promise<
     result.push([]);
     for (const contender of CONTENDERS) result[round]!.push(await runBurst(testbed, contender));
   }
-  await claimant.close();
   return result.slice(1);
 }
 

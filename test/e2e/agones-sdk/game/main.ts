@@ -18,9 +18,13 @@ process.on('SIGTERM', () => process.exit(0));
 const sdk = process.env.SDK_PROTOCOL === 'HTTP' ? connectOverHttp(exit) : await connectOverGrpc(exit);
 const atStart = await sdk.calls.get();
 const seen: (View & { atMs: number })[] = [];
+/** The data of each match. */
+const rooms: (string | undefined)[] = [];
+const timeOf = (view?: View) => view?.annotations['agones.dev/last-allocated'];
 // Ready must not overtake the watch, or that would miss the first state.
 await new Promise<void>((resolve) =>
   sdk.watch((view) => {
+    if (timeOf(view) !== timeOf(seen.at(-1))) rooms.push(view.annotations.data);
     seen.push({ ...view, atMs: Date.now() });
     resolve();
   }),
@@ -31,6 +35,10 @@ const commands = {
   ...sdk.calls,
   atStart: () => atStart,
   seen: () => seen,
+  rooms: () => rooms,
+  /** Each call that takes room waits for a write, which calls that are made together share. */
+  seatAll: (players: string[]) =>
+    Promise.all(players.flatMap((each) => [sdk.calls.addListValue('players', each), sdk.calls.addToCount('seats', 1)])),
   stopPings: () => clearInterval(pings),
   findTokens: () => globSync('/{run,var}/**/token'),
 };

@@ -63,7 +63,9 @@ export class JoinChecker implements Checker {
     const { version } = this.#api;
     this.#requests.set(id, request);
     return ({ gameServerName: name, metadata, counters }) => {
-      const held = this.#holders.filter((each) => each.id === id && each.pod === name && (each.endVersion ?? Infinity) > version);
+      const held = this.#holders.filter(
+        (each) => each.id === id && each.pod === name && (each.endVersion ?? Infinity) > version,
+      );
       const seats = Number(counters.seats!.count);
       if (held.length === 0) this.report(`${request.name} is sent to ${name}, which has not had it during the request`);
       else if (request.seats && !held.some((each) => each.seats === seats))
@@ -169,7 +171,12 @@ export class JoinChecker implements Checker {
     const world = WORLDS.find((each) =>
       `claim-${hash('sha256', `default/{"world":"${each}"}`)}`.startsWith(metadata.name),
     );
-    const isInEpoch = epoch !== undefined && pod !== undefined && isRunning(pod) && stateOf(pod) === 'claimed' && epochOf(pod) === epoch;
+    const isInEpoch =
+      epoch !== undefined &&
+      pod !== undefined &&
+      isRunning(pod) &&
+      stateOf(pod) === 'claimed' &&
+      epochOf(pod) === epoch;
     const isAtTarget = pod?.metadata.resourceVersion === version || isInEpoch;
     return { key: world ?? spec!.holderIdentity!, pod, world, isAtTarget };
   }

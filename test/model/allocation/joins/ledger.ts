@@ -61,7 +61,8 @@ export class Ledger {
     return (isDone) => {
       if (isDone) players.set(value, isAdded);
       else removed.add(value);
-      if (isDone && isAdded && added.has(value)) this.#report(`the game is given ${value}, which the pod has not stored`);
+      if (isDone && isAdded && added.has(value))
+        this.#report(`the game is given ${value}, which the pod has not stored`);
     };
   }
 
@@ -118,8 +119,7 @@ export class Ledger {
     for (const [value, isIn] of players) {
       if (lists.players.values.includes(value) === isIn) continue;
       players.delete(value);
-      if (!isIn || !this.#excuse())
-        this.#report(`the game's ${isIn ? 'addition' : 'removal'} of ${value} is undone`);
+      if (!isIn || !this.#excuse()) this.#report(`the game's ${isIn ? 'addition' : 'removal'} of ${value} is undone`);
     }
   }
 

@@ -135,7 +135,10 @@ export class Server {
   async #await(key: string, call: Promise<unknown>, end: (isDone: boolean) => void): Promise<void> {
     const { checker } = this.#world;
     const awaited = this.#awaited.add(key);
-    const code = await call.then(() => undefined, (error) => ConnectError.from(error).code);
+    const code = await call.then(
+      () => undefined,
+      (error) => ConnectError.from(error).code,
+    );
     awaited.delete(key);
     if (code === Code.OutOfRange) checker.seen.add('the game loses the last seat');
     else if (code === Code.Unavailable) checker.seen.add('the game gets no seat without the API server');

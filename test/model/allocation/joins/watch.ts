@@ -67,7 +67,9 @@ export class Watch {
     this.#last = { time };
     if (this.own.has(time)) return;
     const { annotations } = server.objectMeta!;
-    const waiting = this.#claims.flat().filter(({ request, isShown }) => request.name === annotations.request && !isShown);
+    const waiting = this.#claims
+      .flat()
+      .filter(({ request, isShown }) => request.name === annotations.request && !isShown);
     // An ID can return after its release.
     const entry = waiting.find((each) => !each.isReleased && !each.wasClosed) ?? waiting.at(-1);
     if (entry === undefined) return void this.#report(`${annotations.request} again, or without an allocation`);
