@@ -30,7 +30,7 @@ interface SidecarPorts {
 
 export const TICK_MS = 100;
 const READ_TICKS = 10;
-/** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. A call that waits for its patch pauses for one tick. */
+/** Each patch makes the claims that are under way conflict, and a game may set a label in every frame. */
 const METADATA_TICKS = 5;
 const RETRY_MS = { first: 200, max: 5_000 };
 const FIRST_PATCH = { metadata: { annotations: { [CONNECTED_ANNOTATION]: READS_JOINS } } };
@@ -275,6 +275,7 @@ export class Sidecar {
     const hasShown = !this.#view.hasUnreadJoins && listUnshownJoins(pod).length > 0;
     const isWritten = this.#metadata.isWrittenTo(pod) && this.#values.isWritten && !hasShown;
     if (isWritten || pod.metadata.resourceVersion === undefined) return;
+    // Even for a call that waits, or a game that keeps counting would let no join through.
     const pauseTicks = this.#values.isAwaited ? 1 : METADATA_TICKS;
     if (this.#ticks < this.#metadataWrittenAtTick + pauseTicks && !this.#isStateDue) return;
     const { labels, annotations } = this.#metadata.planWrite(pod);

@@ -78,7 +78,10 @@ export class Claimant {
     this.#ports = ports;
   }
 
-  /** Returns the pod that has the claim, and claims one if there is none. @throws what `pickPod` does, ClaimError, OutcomeUnknownError or ApiError. */
+  /**
+   * Returns the pod that has the claim, and claims one if there is none.
+   * @throws ClaimError, OversizeError, BusyError, OutcomeUnknownError or ApiError.
+   */
   async claim(given: ClaimRequest): Promise<Grant> {
     const request = { ...given, nowMs: this.#ports.nowMs() };
     const { id, intent } = request;
