@@ -1,6 +1,7 @@
 /** Decides what the leader writes on a running pod: its address, its offer, the end of its claim and what autoscalers read. */
 
 import {
+  ALLOCATION_LOG_ANNOTATION,
   AUTOSCALER_ANNOTATIONS,
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
@@ -181,7 +182,9 @@ function planState(input: OfferInput): Changes | undefined {
 function planClaimData(pod: Pod, state: Changes | undefined): Keys | undefined {
   const staysClaimed = isClaimed(pod) && state === undefined;
   if (staysClaimed && isJoined(pod)) return undefined;
-  const ended = staysClaimed ? [JOINS_ANNOTATION] : [CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION];
+  const ended = staysClaimed
+    ? [JOINS_ANNOTATION]
+    : [CLAIM_DATA_ANNOTATION, JOINS_ANNOTATION, ALLOCATION_LOG_ANNOTATION];
   const left = ended.filter((key) => pod.metadata.annotations?.[key] !== undefined);
   return Object.fromEntries(left.map((key) => [key, null]));
 }
@@ -200,8 +203,8 @@ function planSharedClaims(input: OfferInput, state: Changes | undefined): Change
 }
 
 /** The value of `OPEN_LABEL` after the change `state`. A free pod needs one in any case, because it sets the form of its claim. */
-function countPlaces(input: OfferInput, state: Changes | undefined): number | undefined {
-  const { pod, workload, node, nowMs, siblings = () => [] } = input;
+function countPlaces(input: OfferInput, state: Changes | undefined, isTold: boolean): number | undefined {
+  const { pod, workload, node, nowMs } = input;
   if (!isFleet(workload) || node === undefined) return undefined;
   const { claimsPerPod } = workload.spec.fleet ?? {};
   // A claim that has one place, and fills it, takes no join.
@@ -215,21 +218,19 @@ function countPlaces(input: OfferInput, state: Changes | undefined): number | un
   if (claimsPerPod === undefined || isTerminating(workload)) return undefined;
   if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
     return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
-  if (state !== undefined || !isShared(pod) || makesRoom(pod, workload, siblings)) return undefined;
+  if (state !== undefined || !isShared(pod) || isTold) return undefined;
   return mayStayOpen(pod, workload, node, nowMs) && !lacksAddress(input) ? claimsPerPod : undefined;
 }
 
 function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
-  const { pod, workload, node } = input;
+  const { pod, workload, node, siblings = () => [] } = input;
   if (!isActive(pod)) return {};
   const staysClaimed = isClaimed(pod) && state === undefined;
-  const isTold = staysClaimed && isFleet(workload) && isOutdated(pod, workload);
+  const isTold = staysClaimed && isFleet(workload) && (isOutdated(pod, workload) || makesRoom(pod, workload, siblings));
   const wanted = {
-    [OPEN_LABEL]: countPlaces(input, state)?.toString() ?? null,
+    [OPEN_LABEL]: countPlaces(input, state, isTold)?.toString() ?? null,
     [OUTDATED_LABEL]: isTold ? 'true' : null,
-    ...(staysClaimed &&
-      !isShared(pod) &&
-      node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
+    ...(staysClaimed && node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
   };
   return Object.fromEntries(
     Object.entries(wanted).filter(([key, value]) => (pod.metadata.labels?.[key] ?? null) !== value),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import { LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
@@ -46,7 +46,6 @@ it.each<[string, string, Partial<OfferInput>]>([
 });
 
 it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
-  ['its node is cordoned', shared(), CORDONED],
   ['its sidecar waits for a ping', shared().annotated({ [SILENT_ANNOTATION]: 'restarted' }), {}],
   ['its node is not Ready', shared(), { node: { ...node, status: {} } }],
   ['its oldest claim has expired', aSharedPod('r2', { a: 100_000, b: 0 }), {}],
@@ -60,6 +59,12 @@ it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
   ['claimsPerPod is removed', shared(), fleet({}, { fleet: { maxPods: 9 } })],
 ])('a shared pod is closed, and keeps its claims, if %s', (_, pod, changes) => {
   expect(planFor(pod, changes)?.labels).toEqual({ [OPEN_LABEL]: null });
+});
+
+it('a shared pod is closed and labeled for as long as its node is cordoned', () => {
+  expect(planFor(shared(), CORDONED)?.labels).toEqual({ [OPEN_LABEL]: null, [LEAVING_LABEL]: 'true' });
+  const labeled = shared().with(({ metadata }) => Object.assign(metadata.labels!, { [LEAVING_LABEL]: 'true' }));
+  expect(planFor(labeled)?.labels).toEqual({ [LEAVING_LABEL]: null });
 });
 
 it('a free pod has all places, or one if it would then have to empty', () => {
@@ -82,16 +87,23 @@ it('a move closes a shared pod in the same write', () => {
   expect(withoutOffer({}, shared().build())).toEqual({ metadata: { labels: { [OPEN_LABEL]: null }, annotations: {} } });
 });
 
-it('one pod of a full fleet is closed, to make room for a rollout', () => {
-  const [first, second] = ['a', 'b'].map((name) =>
-    shared('r1').with(({ metadata }) => Object.assign(metadata, { name })),
-  );
-  const siblings = () => [second!.build(), first!.build()];
-  const full = (more = {}) => ({ ...fleet({ fleet: { free: 0, claimed: 9, ...more } }), siblings });
-  expect(planFor(first!, full())?.labels).toEqual({ [OPEN_LABEL]: null });
-  expect(planFor(second!, full())).toBeUndefined();
-  expect(planFor(first!, full({ halted: true }))).toBeUndefined();
-  expect(planFor(first!, full({ claimed: 8 }))).toBeUndefined();
+it.each([
+  ['shared', () => shared('r1'), 4, { [OPEN_LABEL]: null }],
+  ['claimed', () => aClaimedPod('r1'), undefined, {}],
+])('one %s pod of a full fleet is outdated, to make room for a rollout', (_, aBase, claimsPerPod, closing) => {
+  const named = (name: string, base = aBase()) => base.with(({ metadata }) => Object.assign(metadata, { name }));
+  const [first, second] = [named('a'), named('b')];
+  const full = (more = {}, other = first) => ({
+    ...fleet({ fleet: { free: 0, claimed: 2, ...more } }, { fleet: { maxPods: 2, claimsPerPod } }),
+    siblings: () => [second.build(), other.build()],
+  });
+  expect(planFor(first, full())?.labels).toEqual({ ...closing, [OUTDATED_LABEL]: 'true' });
+  expect(planFor(second, full())).toBeUndefined();
+  expect(planFor(first, full({ halted: true }))).toBeUndefined();
+  expect(planFor(first, full({ claimed: 1 }))).toBeUndefined();
+  // The first has made room, and the status does not say so yet.
+  for (const other of [named('a', aFreePod('r1')), named('c', aClaimedPod('r2'))])
+    expect(planFor(second, full({}, other))).toBeUndefined();
 });
 
 it('a restart ends the claims from before the exit, and not one that has landed since', () => {

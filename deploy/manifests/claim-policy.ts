@@ -3,6 +3,7 @@ import { GAME_SERVER_API } from '../../core/installation/allocator.ts';
 import { KEEP_NODE } from '../../core/pods/autoscaler-annotations.ts';
 import { GAME_SERVER_LABEL } from '../../core/well-known-keys.ts';
 import {
+  ALLOCATION_LOG_ANNOTATION,
   API_GROUP,
   AUTOSCALER_ANNOTATIONS,
   CLAIM_DATA_ANNOTATION,
@@ -110,6 +111,7 @@ const VARIABLES = {
     CLAIMED_AT_ANNOTATION,
     CLAIM_DATA_ANNOTATION,
     JOINS_ANNOTATION,
+    ALLOCATION_LOG_ANNOTATION,
     VALUES_ANNOTATION,
     RESTART_REQUESTED_ANNOTATION,
     ...Object.keys(KEEP_NODE),
@@ -238,9 +240,11 @@ const CLAIMANT_VALIDATIONS = [
     `variables.changedAnnotations.all(key, !${IS_SHARED_KEY} || key in variables.newShares || !(key in variables.shares || key in ${mapOf('object', 'annotations')}))`,
     `"an annotation ${SHARED_CLAIM_PREFIX}ID without its label"`,
   ),
-  forClaimants(
-    `variables.isClaimed || ${isUnchanged(joins)} || ${isAbsent(joins)}`,
-    `"${JOINS_ANNOTATION} of a pod that is not claimed"`,
+  ...[JOINS_ANNOTATION, ALLOCATION_LOG_ANNOTATION].map((key) =>
+    forClaimants(
+      `variables.isClaimed || ${isUnchanged(annotation(key))} || ${isAbsent(annotation(key))}`,
+      `"${key} of a pod that is not claimed"`,
+    ),
   ),
   forClaimants(
     `!variables.isJoin || !(${id('object')}.orValue("") in ["${SHARED_CLAIM}", "${PLAYERS_CLAIM}", "${OWN_CLAIM_PREFIXES.reserved}" + object.metadata.uid])`,

@@ -11,8 +11,14 @@ const EXPECTED_EVENTS = [
   'a claim and a join share a patch',
   "a game's own claim is joined",
   'the last seat is given',
+  'the game loses the last seat',
+  'the game gets no seat without the API server',
+  'the game sees a join that another has followed',
+  'a join that has lost ends the epoch',
   'an unlock admits a join',
   'a world is joined',
+  ...['fit', 'leaving or outdated', 'not Ready', 'full'].map((state) => `a world is ${state}`),
+  ...['leaving or outdated', 'not Ready', 'too much metadata'].map((state) => `passed over: ${state}`),
   'the Lease of a world ends',
   'Ready ends a whole claim',
   'Ready ends a counted claim',
@@ -29,6 +35,7 @@ test('no seat is given twice, each change counts once, and a server stays claime
     const run = new JoinRun(seed);
     await run.playWithFaults();
     await run.retryLatest();
+    await run.checkChoices();
     expect(run.checker.violations, describeSeed(seed)).toEqual([]);
     for (const event of run.checker.seen) events.add(event);
   }
@@ -45,9 +52,10 @@ test('100 callers at two replicas take every seat of a server whose game keeps w
 });
 
 if (IS_FULL)
-  test('more joins at once than a server remembers each count once, and its claim outlasts the releases', async () => {
+  test('more joins at once than a server lists each count once, also if retried, and its claim outlasts the releases', async () => {
     const run = new JoinRun(1);
     await run.fillServer(330, 1);
+    await run.retryAll();
     await run.releaseAll();
     expect(run.checker.violations).toEqual([]);
   });
