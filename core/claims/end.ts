@@ -1,5 +1,5 @@
 /** Decides when a claim has ended, and how. The Warning `MatchFailed` and the metrics share this. */
-import { CLAIM_LABEL } from '../../crds/api.ts';
+import { CLAIM_LABEL, RESTART_REQUESTED_ANNOTATION } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes.ts';
@@ -138,6 +138,9 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
   if (after === undefined) return { reason: 'unknown' };
   if (retiredBy(after) === 'shutdown') return { reason: 'completed' };
   if (retiredBy(after) === 'unhealthy') return { reason: 'failed', cause: WHY_RETIRED.unhealthy };
+  // Only the deletion of a GameServer retires a pod and requests its stop in one write.
+  const [asked, asks] = [before, after].map(({ metadata }) => metadata.annotations?.[RESTART_REQUESTED_ANNOTATION]);
+  if (isRetired(after) && asks !== asked) return { reason: 'canceled' };
   // The admission server retires a pod whose expired claim it lets go.
   if (!isSameClaim(before, after)) return { reason: isRetired(after) ? 'expired' : 'released' };
   if (isListedForDeletion(before, context.workload)) return { reason: 'canceled' };

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { removalRunName } from '../../core/admission/removal-run.ts';
 import { OFFER_ANNOTATION } from '../../core/claims/spent.ts';
+import { RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import {
   backOff,
   CLAIMED_AT,
@@ -199,6 +200,15 @@ describe('the deletion of a claimed pod', () => {
     const spec = { ...match.workload.spec, scaleStrategy: { podsToDelete: ['lobby-a'] } };
     match.cluster.put('gamedeployments', { ...match.workload, spec });
     match.write(terminate);
+    expect(await settle()).toEqual(['claim', 'canceled']);
+  });
+
+  test('is no expiry if its GameServer is deleted', async () => {
+    const { match, settle } = startMatch();
+    match.write(unclaim, ({ metadata }) => {
+      metadata.labels![STATE_LABEL] = 'retired';
+      metadata.annotations![RESTART_REQUESTED_ANNOTATION] = metadata.uid!;
+    });
     expect(await settle()).toEqual(['claim', 'canceled']);
   });
 
