@@ -6,7 +6,6 @@ import { API_VERSION, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { fleetOf } from '../claims/claim.ts';
 import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import {
@@ -104,8 +103,9 @@ const identityLabels = (set: GameStatefulSet, podName: string): Record<string, s
 
 /** The labels by which tools find the pod of a StatefulSet, or a server of Agones. */
 function standardLabelsOf(workload: WorkloadOrGuard, podName: string): Record<string, string> {
-  if (workload.kind !== 'GameStatefulSet')
-    return fleetOf(workload) ? { [GAME_SERVER_LABEL]: truncatePodName(podName) } : {};
+  if (workload.kind === 'GameDeployment' && workload.spec.fleet)
+    return { [GAME_SERVER_LABEL]: truncatePodName(podName) };
+  if (workload.kind !== 'GameStatefulSet') return {};
   return {
     [STANDARD_NAME_LABEL]: truncatePodName(podName),
     [STANDARD_INDEX_LABEL]: String(ordinalOf(workload.metadata.name, podName) ?? ''),

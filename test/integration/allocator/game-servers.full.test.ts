@@ -1,10 +1,12 @@
 /** GameServers through a real API server, with the controller and two namespaces. The tests depend on their order. */
+import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { buildDeletionPatch } from '../../../core/admission/requests.ts';
 import { GAME_SERVER_API } from '../../../core/installation/allocator.ts';
 import { GAME_SERVER_LABEL, INSTANCE_ID_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { TestAllocator } from '../../support/allocator.ts';
+import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { gameDeployment, hookTemplate } from '../game-deployment/manifests.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
@@ -175,8 +177,24 @@ test.each(['', '/namespaces/eu'])('a resumed watch of "%s" knows which servers h
     ['ADDED', 'eu-c', match],
   ]);
   const from = events[0].object.metadata.resourceVersion;
-  const again = await watch(`${path}&resourceVersion=${from}&allowWatchBookmarks=true`);
-  expect(again.filter(({ type }) => type !== 'BOOKMARK')).toEqual(events.slice(1));
+  expect(await watch(`${path}&resourceVersion=${from}`)).toEqual(events.slice(1));
+
+  await setMatch('eu', 'eu-a', 'unseen');
+  const readLast = async () => (await watch(`${path}&resourceVersion=${from}&allowWatchBookmarks=true`)).at(-1);
+  const { object } = await eventually('a bookmark comes', readLast, { until: ({ type }) => type === 'BOOKMARK' });
+  expect(await watch(`${path}&resourceVersion=${object.metadata.resourceVersion}`)).toEqual([]);
+});
+
+test('kubectl prints a row for each change', async () => {
+  const kubectl = spawn(cluster.stack.binaries.kubectl, ['get', 'gs', '-A', '--watch', '-L', 'match'], {
+    env: { KUBECONFIG: cluster.stack.kubeconfig, KUBECACHEDIR: `${cluster.stack.dir}/kubectl-cache` },
+  });
+  onTestFinished(() => void kubectl.kill());
+  let text = '';
+  kubectl.stdout.on('data', (chunk) => (text += chunk));
+  await expect.poll(() => text).toMatch(/^us +us-b +Ready/m);
+  await setMatch('us', 'us-b', 'printed');
+  await expect.poll(() => text).toMatch(/^us +us-b +Allocated .* printed$/m);
 });
 
 test.each([
@@ -204,6 +222,19 @@ test.each([
   await expect.poll(() => listChanges().slice(2).sort()).toEqual(changes);
   const fresh = informer.calls.filter(({ call, object }) => call === 'list' || object.sendInitialEvents);
   expect(fresh.map(({ call }) => call)).toEqual([lists ? 'list' : 'watch']);
+});
+
+test("a list goes on beyond the API server's own page", async () => {
+  const names = Array.from({ length: 520 }, (_, index) => `many-${1000 + index}`);
+  const path = '/api/v1/namespaces/default/pods';
+  const spec = { schedulingGates: [{ name: 'test' }], containers: [{ name: 'game', image: 'game:1' }] };
+  for (const name of names)
+    await cluster.stack.api('POST', path, {
+      metadata: { name, labels: { [GAME_SERVER_LABEL]: name, [INSTANCE_ID_LABEL]: name } },
+      spec,
+    });
+  for (const size of [0, 255]) expect(namesOf(await cluster.get('gameservers', `--chunk-size=${size}`))).toEqual(names);
+  await cluster.stack.api('DELETE', path);
 });
 
 test('a namespace that is not served is empty, and kubectl says why', async () => {

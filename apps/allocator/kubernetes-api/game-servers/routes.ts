@@ -1,4 +1,4 @@
-/** Serves `gameservers.agones.dev`. The API server has checked the caller's RBAC, and the allocator's own reach the pods. */
+/** Serves `gameservers.agones.dev`. The API server has checked the caller's RBAC, and the allocator uses its own for the pods. */
 import { buildDeletionPatch } from '../../../../core/admission/requests.ts';
 import { GAME_SERVER_API } from '../../../../core/installation/allocator.ts';
 import { isTerminating } from '../../../../core/pods/predicates.ts';
@@ -15,7 +15,7 @@ import { type Request, type Response, readBody } from '../../../agones-protocol/
 import { decode } from '../../../agones-protocol/json.ts';
 import type { AllocatorConfig } from '../../config.ts';
 import { type Answer, fail, StatusError } from '../status.ts';
-import { chooseFormat } from './formats.ts';
+import { chooseFormat, type Format } from './formats.ts';
 import { listServers, SERVER_LABELS } from './list.ts';
 import { TYPE_META, toGameServer } from './object.ts';
 import { readFilter } from './selectors.ts';
@@ -51,12 +51,10 @@ export async function routeGameServers(ports: GameServerPorts, exchange: Exchang
   const [isKnown, namespace, name] = PATH.exec(path) ?? [];
   if (!isKnown) return fail(404, 'NotFound', `Holdfast serves only ${plural} of the group ${group}`);
   const ref = namespace !== undefined && name !== undefined && { namespace, name };
-  if (request.method === 'GET' && name === undefined) return await readCollection(ports, namespace, exchange);
+  const format = chooseFormat(request.headers.accept, query);
+  if (request.method === 'GET' && name === undefined) return await readCollection(ports, namespace, format, exchange);
   if (request.method === 'GET' && ref)
-    return [
-      200,
-      chooseFormat(request.headers.accept, query).one(toGameServer(await readPod(ports, ref), ports.listName)),
-    ];
+    return [200, format.one(toGameServer(await readPod(ports, ref), ports.listName))];
   if (request.method === 'DELETE' && ref) return await deleteServer(ports, ref, exchange);
   const message =
     `A ${kind} only shows a fleet's pod. It can be read, and deleted by name, but not created or edited. ` +
@@ -68,9 +66,10 @@ export async function routeGameServers(ports: GameServerPorts, exchange: Exchang
 async function readCollection(
   { client, listName, namespaces: served, stopping }: GameServerPorts,
   namespace: string | undefined,
-  { request, response, query, signal }: Exchange,
+  format: Format,
+  { response, query, signal }: Exchange,
 ): Promise<Answer | undefined> {
-  const [filter, format] = [readFilter(query), chooseFormat(request.headers.accept, query)];
+  const filter = readFilter(query);
   const wanted = served.filter((each) => each === (namespace ?? each)).sort();
   if (wanted.length === 0) response.setHeader('warning', `299 - "${NOT_SERVED}"`);
   // The allocator's permissions go with a namespace. Any other refusal is an error: its servers may still run.
