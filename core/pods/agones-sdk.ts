@@ -57,13 +57,12 @@ interface SdkOptions extends SdkProgram, Pick<SdkSettings, 'fleet'> {
 }
 
 /**
- * Every pod pays for this process's memory, and it is mostly idle: no optimizing compilers, and a small young generation.
+ * Every pod pays for this process's memory, and it is mostly idle: no optimizing compilers, and the smallest young generation.
  * Each collection is a full one, because a busy game's garbage would otherwise double the process, which then does not shrink.
  */
 export const SDK_NODE_FLAGS = [
   '--gc-global',
-  '--min-semi-space-size=2',
-  '--max-semi-space-size=2',
+  '--optimize-for-size',
   '--no-opt',
   '--no-maglev',
   '--no-sparkplug',
