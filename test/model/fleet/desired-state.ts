@@ -76,7 +76,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       updateStrategy: { inPlaceUpdateStrategy: this.randomInPlaceStrategy() },
     };
     const metadata = { name: 'match', uid: 'match' };
-    this.workload = { kind: 'GameDeployment', metadata, spec } as unknown as GameDeployment;
+    this.workload = { kind: 'GameDeployment', metadata, spec: { ...spec, selector: {} } } as unknown as GameDeployment;
     this.edit();
   }
 
