@@ -94,7 +94,8 @@ export class JoinRun implements Surroundings<JoinChecker> {
     for (let round = 0; round < 4; round += 1) {
       if (random.chance(0.2)) this.#revision = `r${round + 2}`;
       if (random.chance(0.5)) this.#changeFitness();
-      await this.#pass(1_000);
+      // The leader acts in a third of the ticks, and must have had its turn.
+      await this.#pass(5_000);
       await this.#addFreeServers(random.below(2), 4);
       const request = this.#addRequest({ ...pattern, hasId: true, hasTicket: random.chance(0.5) });
       const fleet = { pods: [...api.pods.values()], nodes: this.#nodes, revision: this.#revision };
