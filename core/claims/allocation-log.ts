@@ -55,7 +55,8 @@ function parseLog(text: string | undefined): Log {
 
 /** A writer that knows no log may have left that of an earlier claim. */
 function readLog(pod: Pod): Log {
-  const log = known.get(pod) ?? parseLog(isClaimed(pod) ? pod.metadata.annotations?.[ALLOCATION_LOG_ANNOTATION] : '');
+  const log =
+    known.get(pod) ?? parseLog(isClaimed(pod) ? pod.metadata.annotations?.[ALLOCATION_LOG_ANNOTATION] : undefined);
   known.set(pod, log);
   return isJoined(pod) || isShared(pod) ? log : { entries: log.entries.filter(({ id }) => id === labelOf(pod)) };
 }

@@ -150,9 +150,10 @@ export class Claimant {
   }
 
   /** While another request may still start the world on a pod, this one competes for that pod, and the loser joins. */
-  #listChoices(request: ClaimRequest, { refusals, start }: History): Pod[] {
+  #listChoices(request: ClaimRequest, { losses, refusals, start }: History): Pod[] {
     let pods = this.listPods();
-    const bound = pods.find((pod) => request.intent?.binds(pod) && !refusals.has(pod.metadata.uid));
+    const isBound = (pod: Pod): boolean => request.intent?.binds(pod) === true && !refusals.has(pod.metadata.uid);
+    const bound = losses.size === 0 ? undefined : pods.find(isBound);
     // To go elsewhere, it would have to end the epoch, and with it the Leases of all that wait for this pod.
     if (bound !== undefined && canTake(request, request, bound, []))
       return [this.#queue.versionInFlight(bound) ?? bound];
