@@ -47,7 +47,7 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   const { mark, revision, pod } = moved.view;
   const guard = mark ?? (isStoppingMove(move) ? move.ifSilent?.mark : undefined);
   const isGuarded =
-    guard !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod) || affectsPlayers(move));
+    guard !== undefined && (move.act === 'delete' || change.action === 'restart' || affectsPlayers(move));
   const wait = workload.spec.players && WAIT_HOOK;
   const before = isGuarded
     ? (getHookForCause(workload, getHookTypeForMark(guard), causeOfMark(guard)) ?? wait)

@@ -160,6 +160,14 @@ test.for([1, 2, 5, 9])('an update in place with maxSurge %i disrupts each pod on
   }
 });
 
+test('names the hook before a hot patch without the loader', () => {
+  const spec = {
+    updateStrategy: { type: 'HotPatchUpdate' },
+    preDeleteUpdateStrategy: { hook: { templateName: 'save' } },
+  };
+  expect(preview({ spec }).steps).toMatchObject([{ pods: [{ action: 'restart', count: 4, hookBefore: 'save' }] }]);
+});
+
 test('the return of a member waits for its Release, unless it finishes an abort', () => {
   const metadata = { labels: { 'holdfast.dev/release': 'shards' } };
   const [stable, edited] = [
