@@ -38,7 +38,7 @@ test('a new hook provider', () => {
 });
 
 test('a new step field', () => {
-  const schema: Edit = ['crds/canary-step.ts', '  ordinals: ordinalList', 'mirror: count.optional(),'];
+  const schema: Edit = ['crds/canary-step.ts', 'weight: count.max', 'mirror: count.optional(),'];
   expect(compileWith(schema)).toContain('core/rollout/types.ts');
   const files = compileWith(schema, ['core/rollout/types.ts', '  weight?: number', 'mirror?: number;']);
   expect(files).toEqual(listFilesOf('Add a field'));
