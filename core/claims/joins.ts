@@ -60,7 +60,7 @@ export function hasHolder(pod: Pod, id: string): boolean {
 }
 
 /** Whether the pod may have holders that only its log still names. */
-export const hasEarlierJoins = (pod: Pod): boolean => hasHolder(pod, EARLIER);
+export const hasEarlierJoins = (pod: Pod): boolean => joinsOf(pod) !== undefined && hasHolder(pod, EARLIER);
 
 /** The pod's data after these requests, of which the first claims a free pod. Null if it cannot take their metadata. */
 export function findJoinedData(pod: Pod, requests: readonly ClaimData[]): string | undefined | null {

@@ -117,6 +117,10 @@ function mayBeJoined(pod: Pod, summary: Summary, reserved: readonly NewClaim[]):
   return summary.takesJoins || (summary.room > 0 && reserved.length > 0 && !sharesPlaces(pod));
 }
 
+// A closure in the loop of `survey` would cost an allocation for every pod.
+const findNaming = (all: readonly Selector[], match: Match): number => all.findIndex(({ names }) => names?.(match));
+const findMatching = (all: readonly Selector[], match: Match): number => all.findIndex((each) => each.matches(match));
+
 type Survey = Preferences & Pick<PickInput, 'pods' | 'reservedOn'>;
 
 /** `named` is the server that the earliest selector names. */
@@ -129,19 +133,21 @@ function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): 
     const summary = summarize(pod);
     const { isLoad, fitness } = summary;
     const reserved = reservedOn(pod);
-    const node = nodes.get(pod.spec.nodeName) ?? { claimed: 0, free: 0 };
-    nodes.set(pod.spec.nodeName, node);
+    const known = nodes.get(pod.spec.nodeName);
+    const node = known ?? { claimed: 0, free: 0 };
+    if (known === undefined) nodes.set(pod.spec.nodeName, node);
     const isUsed = isLoad || reserved.length > 0;
     if (isUsed) node.claimed += 1;
     else if (summary.room > 0) node.free += 1;
     const isJoin = mayJoin && mayBeJoined(pod, summary, reserved);
-    const [room, claims] = isJoin ? [0, 1] : [summary.room - reserved.length, summary.claims + reserved.length];
+    const room = isJoin ? 0 : summary.room - reserved.length;
     if (room <= 0 && !isJoin && !mayName) continue;
+    const claims = isJoin ? 1 : summary.claims + reserved.length;
     const match = { pod, reserved, node, isJoin, room, claims, fitness, selector: 0, isNamed: false };
-    const selector = mayName && isUsed ? selectors.findIndex(({ names }) => names?.(match)) : -1;
+    const selector = mayName && isUsed ? findNaming(selectors, match) : -1;
     match.isNamed = selector !== -1 && !isReserved(pod) && !hasGameExited(pod, undefined);
     if (match.isNamed && selector < (named?.selector ?? selectors.length)) named = { pod, selector };
-    if (selectors.length > 0) match.selector = selectors.findIndex((each) => each.matches(match));
+    if (selectors.length > 0) match.selector = findMatching(selectors, match);
     if (match.selector !== -1 && (room > 0 || isJoin)) matches.push(match);
   }
   return { matches: named ? matches.filter(({ selector }) => selector <= named.selector) : matches, named: named?.pod };
