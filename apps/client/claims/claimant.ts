@@ -83,7 +83,7 @@ export class Claimant {
    * @throws ClaimError, OversizeError, BusyError, OutcomeUnknownError or ApiError.
    */
   async claim(given: ClaimRequest): Promise<Grant> {
-    const request = { ...given, nowMs: this.#ports.nowMs() };
+    const request = { ...given, nowMs: 0 };
     const { id, intent } = request;
     for (const known of this.#listHolders(id)) {
       const pod = await readPod(this.#ports.client, known.metadata);
@@ -91,6 +91,7 @@ export class Claimant {
     }
     const history: History = { losses: new Map(), refusals: new Map(), waits: 0 };
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+      request.nowMs = this.#ports.nowMs();
       const result = await this.#tryPod(request, history);
       if (result === undefined) continue;
       // Another request with this ID may have taken the last place.
