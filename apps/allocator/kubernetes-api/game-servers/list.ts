@@ -1,9 +1,11 @@
 /** Lists GameServers from the API server's pods, so that every replica gives the same answer. */
 import { z } from 'zod';
+import { isTerminating } from '../../../../core/pods/predicates.ts';
 import { parseObject } from '../../../../core/util/plain-json.ts';
 import { GAME_SERVER_LABEL, INSTANCE_ID_LABEL } from '../../../../core/well-known-keys.ts';
 import type { KubernetesClient, Selection } from '../../../../kubernetes/client.ts';
-import { pods } from '../../../../kubernetes/resource-types.ts';
+import { findObject } from '../../../../kubernetes/find-object.ts';
+import { namespaces as namespaceType, pods } from '../../../../kubernetes/resource-types.ts';
 import { invalid } from '../../../agones-protocol/refusals.ts';
 import type { Format } from './formats.ts';
 import { type GameServer, toGameServer } from './object.ts';
@@ -34,6 +36,12 @@ export const selectPods = ({ filter: { name } }: Read, namespace: string): Selec
 const PLACE = z.object({ namespace: z.string(), page: z.string().optional(), index: z.int().min(0) });
 const TOKEN = z.object({ version: z.string(), place: PLACE });
 type Place = z.infer<typeof PLACE>;
+
+/** The allocator's permissions go with a namespace. Any other refusal is an error: its servers may still run. */
+export async function listExisting(client: KubernetesClient, names: string[], signal: AbortSignal): Promise<string[]> {
+  const found = await Promise.all(names.map((name) => findObject(client, namespaceType, { name }, { signal })));
+  return found.flatMap((each) => (each === undefined || isTerminating(each) ? [] : each.metadata.name));
+}
 
 /** A snapshot: one consistent read gives the version at which all namespaces are listed. */
 export async function readLatestVersions({ client, namespaces, signal }: Read): Promise<Versions> {

@@ -1,7 +1,6 @@
 /** Serves `gameservers.agones.dev`. The API server has checked the caller's RBAC, and the allocator uses its own for the pods. */
 import { buildDeletionPatch } from '../../../../core/admission/requests.ts';
 import { GAME_SERVER_API } from '../../../../core/installation/allocator.ts';
-import { isTerminating } from '../../../../core/pods/predicates.ts';
 import { controllerOf } from '../../../../core/util/ownership.ts';
 import { fieldsOf, itemsOf } from '../../../../core/util/plain-json.ts';
 import { GAME_DEPLOYMENT } from '../../../../crds/api.ts';
@@ -10,13 +9,13 @@ import type { KubernetesClient } from '../../../../kubernetes/client.ts';
 import { isApiError } from '../../../../kubernetes/errors.ts';
 import { findObject } from '../../../../kubernetes/find-object.ts';
 import type { PatchBody } from '../../../../kubernetes/patches.ts';
-import { namespaces as namespaceType, pods } from '../../../../kubernetes/resource-types.ts';
+import { pods } from '../../../../kubernetes/resource-types.ts';
 import { type Request, type Response, readBody } from '../../../agones-protocol/http.ts';
 import { decode } from '../../../agones-protocol/json.ts';
 import type { AllocatorConfig } from '../../config.ts';
 import { type Answer, fail, StatusError } from '../status.ts';
 import { chooseFormat, type Format } from './formats.ts';
-import { listServers, SERVER_LABELS } from './list.ts';
+import { listExisting, listServers, SERVER_LABELS } from './list.ts';
 import { TYPE_META, toGameServer } from './object.ts';
 import { readFilter } from './selectors.ts';
 import { findVersionIn } from './versions.ts';
@@ -72,16 +71,14 @@ async function readCollection(
   const filter = readFilter(query);
   const wanted = served.filter((each) => each === (namespace ?? each)).sort();
   if (wanted.length === 0) response.setHeader('warning', `299 - "${NOT_SERVED}"`);
-  // The allocator's permissions go with a namespace. Any other refusal is an error: its servers may still run.
-  const found = await Promise.all(wanted.map((name) => findObject(client, namespaceType, { name }, { signal })));
-  const namespaces = found.flatMap((each) => (each === undefined || isTerminating(each) ? [] : each.metadata.name));
+  const namespaces = await listExisting(client, wanted, signal);
   const read = { client, listName, namespaces, filter, format, query, signal };
   if (!isOn(query, 'watch')) return [200, await listServers(read)];
   const watch = new ServerWatch({ ...read, signal: AbortSignal.any([signal, stopping]) }, response);
   response.setHeader('content-type', 'application/json');
   // A client waits for the headers, and the first event may be far off.
   response.write('');
-  await watch.run();
+  await watch.run(wanted.filter((name) => !namespaces.includes(name)));
   return undefined;
 }
 

@@ -1,17 +1,19 @@
 /** Serves a watch of GameServers from watches of their pods. It can be resumed at any replica. */
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
+import { pause } from '../../../../kubernetes/deadline.ts';
 import { isTransportError } from '../../../../kubernetes/errors.ts';
 import { omitManagedFields } from '../../../../kubernetes/managed-fields.ts';
 import { pods } from '../../../../kubernetes/resource-types.ts';
 import { INITIAL_EVENTS_END } from '../../../../kubernetes/watch-stream.ts';
 import { toFailure } from '../status.ts';
-import { type Read, readCount, readLatestVersions, readServers, selectPods } from './list.ts';
+import { listExisting, type Read, readCount, readLatestVersions, readServers, selectPods } from './list.ts';
 import { type GameServer, toGameServer } from './object.ts';
 import { formatVersions, parseVersions, type Versions } from './versions.ts';
 
 /** The API server's default. */
 const MAX_SECONDS = 1_800;
+const NAMESPACE_POLL_MS = 5_000;
 
 /** As the API server reads a boolean. It has authorized the request as a watch or as a list by this rule. */
 export const isOn = (query: URLSearchParams, parameter: string): boolean =>
@@ -34,13 +36,16 @@ export class ServerWatch {
   }
 
   /** Never rejects. After a broken connection the client can resume, so only other failures are sent as an error. */
-  async run(): Promise<void> {
+  async run(deletedNamespaces: string[]): Promise<void> {
     const { signal, namespaces } = this.#read;
     const timer = setTimeout(() => this.#ended.abort(), this.#seconds * 1000);
     try {
       await this.#start();
       signal.throwIfAborted();
-      await Promise.race([once(signal, 'abort'), ...namespaces.map((namespace) => this.#follow(namespace))]);
+      await Promise.race([
+        this.#waitForReturn(deletedNamespaces),
+        ...namespaces.map((namespace) => this.#follow(namespace)),
+      ]);
     } catch (error) {
       if (!signal.aborted && !isTransportError(error)) this.#write('ERROR', toFailure(error)[1]);
     }
@@ -61,6 +66,12 @@ export class ServerWatch {
       if (sendsAll) await this.#send('ADDED', format.one(server));
     }
     if (isWatchList) await this.#sendBookmark({ [INITIAL_EVENTS_END]: 'true' });
+  }
+
+  /** Also ends with the watch. Once a namespace is back, the client's version has expired, so it lists again. */
+  async #waitForReturn(deleted: string[]): Promise<void> {
+    const { client, signal } = this.#read;
+    while (await pause(NAMESPACE_POLL_MS, signal)) if ((await listExisting(client, deleted, signal)).length > 0) return;
   }
 
   async #follow(namespace: string): Promise<void> {
