@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { count } from './primitives.ts';
 
 const MAX_CONFIG_MAPS = 16;
+/** A ConfigMap that never stops changing must not hold up the template for good. */
+export const MAX_SETTLE_SECONDS = 60;
 
 const configMap = z
   .string()
@@ -26,6 +28,13 @@ const reload = z
 const sourceSchema = z.object({
   configMap,
   reload,
+  settleSeconds: count
+    .max(MAX_SETTLE_SECONDS)
+    .optional()
+    .describe(
+      'Lengthens the wait for the rest of an apply, for a tool that writes this ConfigMap and the workload far apart. ' +
+        'The longest value in the list counts.',
+    ),
   rollback: z
     .object({
       to: hash.describe('Hash of the earlier content.'),

@@ -16,8 +16,9 @@ import { listControlled, type Ports } from '../ports.ts';
 import { workloadTypeOf } from '../workload/kinds.ts';
 import { storeSnapshot } from './snapshots.ts';
 
-interface ReadConfig {
+export interface ReadConfig {
   config: ConfigStatus;
+  objects: ReadonlyMap<string, ConfigMap>;
   /** Stores the snapshots. Returns `config`, or the problem if one is refused. */
   store(): Promise<ConfigStatus>;
 }
@@ -57,7 +58,7 @@ export async function readConfig(
       );
     return resolveConfig(workload, { readings, recordedHashes });
   };
-  return { config, store };
+  return { config, objects, store };
 }
 
 /** The workload is not ready until its workflow has reported on this. @throws ApiError on a conflict. */

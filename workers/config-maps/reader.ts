@@ -2,7 +2,7 @@
  * Keeps `status.config` up to date. Everything else derives the revision from that field, so all replicas and clients
  * agree on it without reading a ConfigMap.
  */
-import { readConfig, writeConfigStatus } from '../../activities/config-maps/status.ts';
+import { type ReadConfig, readConfig, writeConfigStatus } from '../../activities/config-maps/status.ts';
 import {
   listCachedWorkloads,
   listCachedWorkloadsIn,
@@ -12,19 +12,16 @@ import {
 import { readWorkload } from '../../activities/workload/sources.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
 import { reportingUnexpected } from '../../activities/workload/unexpected-errors.ts';
+import { getSettleMs } from '../../core/config-maps/settle.ts';
 import { hasConfig, hashConfigSpec, isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
-import type { ConfigStatus } from '../../crds/config.ts';
+import { type ConfigStatus, MAX_SETTLE_SECONDS } from '../../crds/config.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { type Requeue, startLoop } from '../reconcile-loop.ts';
 import { type ConfigPorts, NamespaceWatches } from './watches.ts';
 
-/** An apply writes its objects one by one. Argo CD waits 2 s between its waves. */
-const QUIET_MS = 5_000;
-/** A ConfigMap that never stops changing must not hold up the template for good. */
-const MAX_WAIT_MS = 60_000;
 /** No event tells that a quota or a permission has been fixed. */
 const PROBLEM_RETRY_MS = 30_000;
 const RESYNC_MS = 5_000;
@@ -33,7 +30,7 @@ interface ReadState {
   /** What the caches showed before the last read. */
   fingerprint?: string;
   /** The last result, before any snapshot was refused. */
-  result?: string;
+  result?: ConfigStatus;
   wait?: { sinceMs: number; untilMs: number };
 }
 
@@ -74,7 +71,7 @@ class ConfigReader {
     state.fingerprint = this.#fingerprint(workload);
     const read = await readConfig(this.#ports, workload, signal);
     const stored = workload.status?.config;
-    const afterMs = this.#findWaitMs(workload, state, read.config);
+    const afterMs = this.#findWaitMs(workload, state, read);
     const next = afterMs > 0 ? { specHash: '', contents: [], ...stored, isChanging: true } : await read.store();
     if (canonicalJson(next) !== canonicalJson(stored ?? {}))
       await writeConfigStatus(this.#ports, workload, next, signal);
@@ -91,14 +88,17 @@ class ConfigReader {
   }
 
   /** Each new result starts the wait again. A new workload whose ConfigMaps exist has no earlier revision to wait with. */
-  #findWaitMs({ status }: GameWorkload, state: ReadState, config: ConfigStatus): number {
+  #findWaitMs(workload: GameWorkload, state: ReadState, { config, objects }: ReadConfig): number {
+    const { status } = workload;
     const nowMs = this.#ports.monotonicMs();
-    const result = canonicalJson(config);
-    if (result !== (state.result ?? canonicalJson(status?.config ?? {}))) {
+    const last = state.result ?? status?.config;
+    if (canonicalJson(config) !== canonicalJson(last ?? {})) {
+      const isOfWorkload = config.specHash !== last?.specHash;
+      const settleMs = getSettleMs(workload, { isOfWorkload, result: config, configMaps: objects });
       const { sinceMs = nowMs } = state.wait ?? {};
-      state.wait = { sinceMs, untilMs: Math.min(nowMs + QUIET_MS, sinceMs + MAX_WAIT_MS) };
+      state.wait = { sinceMs, untilMs: Math.min(nowMs + settleMs, sinceMs + MAX_SETTLE_SECONDS * 1000) };
     }
-    state.result = result;
+    state.result = config;
     const isFirst = !status?.config?.specHash && status?.updateRevision === undefined && config.problem === undefined;
     return isFirst ? 0 : (state.wait?.untilMs ?? 0) - nowMs;
   }

@@ -35,7 +35,9 @@ test.each([
 });
 
 test('spec.config stays as written if the ConfigMap has the content', () => {
-  expect(planRestoration(aWorkload('a', { reload: false }), revisionOf('a'), FORBIDDEN)).toMatchObject({
+  expect(
+    planRestoration(aWorkload('a', { reload: false, settleSeconds: 9 }), revisionOf('a'), FORBIDDEN),
+  ).toMatchObject({
     operations: [{ path: '/spec/template' }],
     notes: [],
   });

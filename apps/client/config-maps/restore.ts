@@ -43,13 +43,15 @@ export function planRestoration(
   const indexOf = (content: Content): number => before.findIndex(({ configMap }) => configMap === content.configMap);
   const { generation = 0 } = object.metadata;
   const config: ConfigSource[] = [];
-  // The user's order and `reload: false` stay, or GitOps tools would report them as drift.
+  // The user's order, `settleSeconds` and `reload: false` stay, or GitOps tools would report them as drift.
   for (const content of contentsOf(template).sort((left, right) => indexOf(left) - indexOf(right))) {
     const { configMap, hash: to = '' } = content;
     const now = findLive(object, live, configMap);
     if (now === undefined) return `you need permission to get ConfigMap ${configMap}, whose state the status lacks`;
-    const reload = content.reload || (before[indexOf(content)]?.reload === false ? false : undefined);
-    config.push({ configMap, reload, rollback: now.hash === to ? undefined : { to, from: now.hash, generation } });
+    const written = before[indexOf(content)];
+    const reload = content.reload || (written?.reload === false ? false : undefined);
+    const rollback = now.hash === to ? undefined : { to, from: now.hash, generation };
+    config.push({ ...written, configMap, reload, rollback });
   }
   const operations: JsonPatchOperation[] = [
     { op: 'replace', path: '/spec/template', value: toWrittenTemplate(template) },

@@ -890,6 +890,12 @@ spec:
                       reload:
                         description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
                         type: boolean
+                      settleSeconds:
+                        description: Lengthens the wait for the rest of an apply, for a tool that writes this ConfigMap and the workload far apart. The longest value in the list counts.
+                        type: integer
+                        minimum: 0
+                        maximum: 60
+                        format: int32
                       rollback:
                         description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
                         type: object
@@ -2699,6 +2705,12 @@ spec:
                       reload:
                         description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
                         type: boolean
+                      settleSeconds:
+                        description: Lengthens the wait for the rest of an apply, for a tool that writes this ConfigMap and the workload far apart. The longest value in the list counts.
+                        type: integer
+                        minimum: 0
+                        maximum: 60
+                        format: int32
                       rollback:
                         description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
                         type: object

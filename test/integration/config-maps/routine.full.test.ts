@@ -18,6 +18,17 @@ test.concurrent('a ConfigMap and a template are one revision, in either order', 
   expect(await world.restarts()).toEqual(['2,0', '2,0']);
 });
 
+test.concurrent('settleSeconds joins the edits of separate commands', async ({ expect }) => {
+  const world = aWorld(cluster, 'waves', { ...inPlace, config: [{ configMap: 'waves', settleSeconds: 15 }] });
+  await world.create();
+  await world.apply('game:2');
+  await world.until('ConfigChanging');
+  await world.setRules('new');
+  await world.holdfast('status');
+  expect(await world.rules()).toEqual(['new', 'new']);
+  expect((await world.get('controllerrevisions')).items).toHaveLength(2);
+});
+
 test.concurrent('a reload restarts nothing, and a return to earlier content reuses its revision', async ({
   expect,
 }) => {

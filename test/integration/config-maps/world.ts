@@ -47,10 +47,7 @@ export function aWorld(
   const apply = (image?: string, changes?: object) => cluster.apply(workload(image, changes));
   return {
     ...{ target, kubectl, get, pods, copies, configMap, workload, setRules, until, apply },
-    /**
-     * Edits count as one only within 5 s, and a busy machine takes longer to start another kubectl. On the server's side,
-     * kubectl also parses no schema between the objects.
-     */
+    /** On the server's side, kubectl parses no schema between the objects, which takes long on a busy machine. */
     applyTogether: (...items: object[]) => cluster.applyAs('kubectl', { apiVersion: 'v1', kind: 'List', items }),
     holdfast: (verb: string, ...args: string[]) => cluster.holdfast(verb, target, ...args, `--namespace=${namespace}`),
     async create(): Promise<Pod[]> {

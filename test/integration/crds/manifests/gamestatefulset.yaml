@@ -14,6 +14,7 @@ spec:
   config:
     - configMap: rules
       reload: true
+      settleSeconds: 10
       rollback: { to: 0123456789abcdef, from: fedcba9876543210, generation: 3 }
   players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}", containers: [game] }
   hostPorts:
