@@ -2,6 +2,7 @@
  * Dependencies injected into activities, which have no other access to the cluster, the clock or the log. workers/ and
  * tests construct them.
  */
+
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { listWritableClaims } from '../core/pods/volume-claims.ts';
 import { controllerOf, hasController } from '../core/util/ownership.ts';
@@ -23,6 +24,7 @@ import type { AgonesSdk } from './pods/agones-sdk.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
 import type { RolloutKey } from './rollout/types.ts';
+import type { Endpoints } from './workload/endpoints.ts';
 import type { WorkloadKey } from './workload/types.ts';
 
 /** Indexes pods, ControllerRevisions and HookRuns by the UID of their controller. */
@@ -90,6 +92,7 @@ export interface Stores {
 export interface ReaderStores {
   services: StoreReader<Service>;
   budgets: StoreReader<DisruptionBudget>;
+  endpoints: Pick<Endpoints, 'findDeparture'>;
 }
 
 export interface Logger {

@@ -50,6 +50,7 @@ const POD_HOOK = {
 export const BLOCKER_REASONS = {
   PodsNotReady: { ...RETRIED, isRoutine: true },
   PodTerminating: { ...RETRIED, isRoutine: true },
+  StillInService: { ...RETRIED, isRoutine: true },
   ClaimTerminating: { ...RETRIED, isRoutine: true },
   WaitsForIndex: { ...RETRIED, isRoutine: true },
   WaitsForVolume: { ...RETRIED, isRoutine: true },

@@ -4,6 +4,8 @@
 export const READINESS_GATE = 'InPlaceUpdateReady';
 /** The reason while an in-place update holds the readiness gate False. The message is the target revision. */
 export const GATE_CLOSED_REASON = 'StartInPlaceUpdate';
+/** The gate's reason if it was closed after the image patch, because the old container was still Ready. */
+export const GATE_LATE_REASON = 'RestartPending';
 /** The gate's reason while `spec.players.leaveServices` keeps it False. */
 export const GATE_WAITING_REASON = 'WaitingForPlayers';
 /** `"true"` on a pod that got no readiness gate because its workload had no in-place settings. */

@@ -3,11 +3,13 @@
 import {
   controllerIndex,
   ownerIndexes,
+  type Ports,
   podIndexes,
   type ReaderStores,
   type Stores,
   uidIndex,
 } from '../activities/ports.ts';
+import { Endpoints, type ReadyPods, SLICE_INDEXES, trimSlice } from '../activities/workload/endpoints.ts';
 import { isClaimed } from '../core/claims/claim.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { SERVICE_KIND_LABEL } from '../core/pods/own-service.ts';
@@ -21,6 +23,7 @@ import type { KubernetesClient, Selection } from '../kubernetes/client.ts';
 import { type RelistOptions, startRelist } from '../kubernetes/relist.ts';
 import {
   controllerRevisions,
+  endpointSlices,
   gameDeployments,
   gameStatefulSets,
   hookRuns,
@@ -178,11 +181,15 @@ export function watchSharedStores(caches: Caches): Stores {
 }
 
 /** Nothing waits for these, so a controller whose role lacks them still works. */
-export function watchReadyReaders(caches: Caches): ReaderStores {
+export function watchReadyReaders(caches: Caches, { stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): ReaderStores {
+  // Like kube-proxy, it leaves out the slices of headless Services.
+  const labelSelector = '!service.kubernetes.io/headless';
+  const slices = caches.watch<ReadyPods>(endpointSlices, { trim: trimSlice, indexes: SLICE_INDEXES, labelSelector });
   const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
   return {
     services: caches.watch(services, { trim: trimServiceToSelector, labelSelector: `!${SERVICE_KIND_LABEL}` }),
     budgets: caches.watch(budgetType, { trim: trimBudgetToSelector }),
+    endpoints: new Endpoints(slices, stores.pods, nowMs),
   };
 }
 

@@ -48,7 +48,12 @@ export const trimToIdentity = (pod: Pod): Pod => ({ metadata: ownedIdentityOf(po
 
 export const trimServiceToSelector = (service: Service): Service => ({
   metadata: identityOf(service),
-  spec: { type: service.spec?.type, selector: service.spec?.selector },
+  spec: {
+    type: service.spec?.type,
+    selector: service.spec?.selector,
+    ...(service.spec?.clusterIP === 'None' && { clusterIP: 'None' }),
+    ...(service.spec?.publishNotReadyAddresses && { publishNotReadyAddresses: true }),
+  },
 });
 
 export const trimBudgetToSelector = (budget: DisruptionBudget): DisruptionBudget => ({

@@ -24,6 +24,7 @@ import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import {
   FENCE_ANNOTATION,
   GATE_CLOSED_REASON,
+  GATE_LATE_REASON,
   READINESS_GATE,
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
@@ -100,13 +101,14 @@ function buildBasePatch(item: PatchMove, context: PatchContext): BasePatch {
 
 type BasePatch = Omit<PodPatch, 'isStillWanted'>;
 
-function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchContext): BasePatch {
+function closeGate({ revision, spends, isLate }: MoveOf<'close-gate'>, { nowMs }: PatchContext): BasePatch {
+  const reason = isLate ? GATE_LATE_REASON : GATE_CLOSED_REASON;
   return {
-    body: (pod) => buildReadinessGateOffPatch(pod, revision, nowMs()),
+    body: (pod) => buildReadinessGateOffPatch(pod, revision, nowMs(), reason),
     subresource: 'status',
     isDone: (pod) => {
       const gate = conditionOf(pod, READINESS_GATE);
-      return gate?.status === 'False' && gate.reason === GATE_CLOSED_REASON && gate.message === revision;
+      return gate?.status === 'False' && gate.reason === reason && gate.message === revision;
     },
     isDisruptive: spends,
   };

@@ -242,6 +242,7 @@ function buildObservedState(
     findVolumeClaim: createVolumeClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
     listReadyReaders: createReaderLister(ports.readers, key.namespace),
+    findDeparture: ports.readers?.endpoints.findDeparture,
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
     unresolved,

@@ -100,6 +100,8 @@ export const RULES: PolicyRule[] = [
   // A restart in place closes the readiness gate of a pod that one of these selects.
   rule('', ['services'], ['list', 'watch']),
   rule('policy', ['poddisruptionbudgets'], ['list', 'watch']),
+  // It then waits until the pod has left these.
+  rule('discovery.k8s.io', ['endpointslices'], ['list', 'watch']),
   // For `spec.serviceTemplate`. The controller writes only its own Services.
   rule('', ['services'], ['create', 'patch', 'delete']),
   // Events are read only in namespaces that have a Notifier.

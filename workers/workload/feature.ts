@@ -47,7 +47,7 @@ const WRITE_GRACE_TIME = '10 seconds';
 
 export function setUpWorkloads(context: FeatureContext): Feature {
   const { config, ports, caches, temporalHealth, isFallbackDue, isStandby } = context;
-  const readers = watchReadyReaders(caches);
+  const readers = watchReadyReaders(caches, ports);
   const services = watchServerServices(caches);
   const outageMode = new OutageMode(ports, temporalHealth, isFallbackDue);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);

@@ -1,8 +1,10 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
+
 import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK } from '../../../crds/api.ts';
-import type { KubernetesObject, ServiceRef, Webhook, WebhookConfiguration } from '../../../crds/kubernetes.ts';
+import type { EndpointSlice } from '../../../crds/gateway.ts';
+import type { ServiceRef, Webhook, WebhookConfiguration } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { pods, secrets, webhookConfigurations } from '../../../kubernetes/resource-types.ts';
+import { endpointSlices, pods, secrets, webhookConfigurations } from '../../../kubernetes/resource-types.ts';
 import { findCertificateFault } from './certificate.ts';
 import { RUN_SETUP_JOB } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
@@ -15,16 +17,6 @@ const ADMISSION_SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
 const TLS_VOLUME = 'admission-tls';
 
-interface Endpoint {
-  conditions?: { ready?: boolean };
-  targetRef?: { name: string };
-}
-
-interface EndpointSlice extends KubernetesObject {
-  endpoints?: Endpoint[] | null;
-}
-
-const endpointSlices = builtIn<EndpointSlice>('discovery.k8s.io', 'EndpointSlice', true);
 const services = builtIn('', 'Service', true);
 
 export const readConfiguration = ({
@@ -60,7 +52,10 @@ export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]):
   return [problem(`${subject} has no ready endpoint, so ${effect}`, fix)];
 }
 
-async function listEndpoints({ client }: DoctorContext, { namespace, name }: ServiceRef): Promise<Endpoint[]> {
+async function listEndpoints(
+  { client }: DoctorContext,
+  { namespace, name }: ServiceRef,
+): Promise<NonNullable<EndpointSlice['endpoints']>> {
   const { items } = await client.list(endpointSlices, {
     namespace,
     labelSelector: `kubernetes.io/service-name=${name}`,

@@ -6,7 +6,7 @@ import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '.
 import { APPLIED, appliedAtMs, KUBELET_MARGIN_MS } from './completion.ts';
 import type { ImageChange } from './next-step.ts';
 import { buildImagePatch } from './patches.ts';
-import { canOpenReadinessGate, completionDeadlineMs, inPlaceStageOf } from './state.ts';
+import { canOpenReadinessGate, completionDeadlineMs, inPlaceStageOf, isPatchPending } from './state.ts';
 
 const GRACE_SECONDS = 3_600;
 const DEADLINE_MS = NOW + GRACE_SECONDS * 1000 + KUBELET_MARGIN_MS;
@@ -93,9 +93,11 @@ function podAfter(first: Image, steps: Step[], version = '1.36'): Pod {
   return pod;
 }
 
-type Completion = 'now' | 'deadline' | 'blocked';
+/** `restarting`: the kubelet has begun to stop the container, so the gate opens although the update is not complete. */
+type Completion = 'restarting' | 'now' | 'deadline' | 'blocked';
 const TIMES = [NOW, DEADLINE_MS - 1, DEADLINE_MS, NOW + 86_400_000];
 const OPENS_AT_TIMES: Record<Completion, boolean[]> = {
+  restarting: [true, true, true, true],
   now: [true, true, true, true],
   deadline: [false, false, true, true],
   blocked: [false, false, false, false],
@@ -110,7 +112,7 @@ const legacyReplacement = legacy({ containerID: 'c0', restartCount: 0 });
 const CASES: [name: string, first: Image, steps: Step[], want: Completion, withoutObservedGeneration?: Completion][] = [
   ['new tag', V1, [patch(V2), restart(V2)], 'now'],
   ['new digest', DIGEST_1, [patch(DIGEST_2), restart(DIGEST_2)], 'now'],
-  ['old container still running', V1, [patch(V2), observe], 'blocked'],
+  ['old container still running', V1, [patch(V2), observe], 'restarting', 'blocked'],
   ['new container not ready', V1, [patch(V2), observe, restart(V2), report({ ready: false })], 'now'],
   ['crash restart on the old image', V1, [patch(V2), crash(V1), observe], 'deadline'],
   ['crash restart before the patch is observed', V1, [patch(V2), crash(V1)], 'blocked', 'deadline'],
@@ -129,7 +131,7 @@ const CASES: [name: string, first: Image, steps: Step[], want: Completion, witho
     'now',
   ],
 
-  ['same digest, not restarted yet', V1, [patch(V1_ALIAS), observe], 'blocked'],
+  ['same digest, not restarted yet', V1, [patch(V1_ALIAS), observe], 'restarting', 'blocked'],
   ['same digest, graceful stop', V1, [patch(V1_ALIAS), observe, restart(V1)], 'now'],
   ['same digest, exit code 1', V1, [patch(V1_ALIAS), observe, crash(V1)], 'deadline'],
   [
@@ -147,7 +149,7 @@ const CASES: [name: string, first: Image, steps: Step[], want: Completion, witho
   ['tag replaced by its digest, not restarted yet', V1, [patch(DIGEST_1), observe], 'deadline'],
   ['admission pins the running digest', DIGEST_1, [patch(V2, pinned)], 'now'],
   ['admission pins the running digest, rollback', DIGEST_1, [patch(V2, pinned), patch(V1, pinned)], 'now'],
-  ['admission pins another digest', DIGEST_1, [patch(V2, { stored: DIGEST_2 }), observe], 'blocked'],
+  ['admission pins another digest', DIGEST_1, [patch(V2, { stored: DIGEST_2 }), observe], 'restarting', 'blocked'],
 
   [
     'rollback from a crash loop to a digest',
@@ -216,6 +218,7 @@ describe.each(['1.29', '1.33', '1.36'])('completion on Kubernetes %s', (version)
     const pod = podAfter(first, steps, version);
     const completion = version === '1.36' ? want : withoutObservedGeneration;
     expect(TIMES.map((nowMs) => canOpenReadinessGate(pod, nowMs))).toEqual(OPENS_AT_TIMES[completion]);
+    if (completion === 'restarting') expect(TIMES.map((nowMs) => isPatchPending(pod, nowMs))).not.toContain(false);
   });
 });
 

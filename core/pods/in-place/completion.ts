@@ -135,7 +135,7 @@ function collectEvidence(pod: Pod, name: string, patch: RecordedPatch): Evidence
 }
 
 /** `podGeneration` is a prediction: the pod does not reach it if admission leaves the spec unchanged. */
-function isPatchObserved({ metadata: { generation }, status }: Pod, patch: RecordedPatch): boolean | undefined {
+export function isPatchObserved({ metadata: { generation }, status }: Pod, patch: RecordedPatch): boolean | undefined {
   if (!generation || !status?.observedGeneration) return undefined;
   return status.observedGeneration >= Math.min(generation, patch.podGeneration ?? generation);
 }

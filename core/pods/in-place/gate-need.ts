@@ -17,6 +17,11 @@ export interface ReadyReader {
   selector: LabelSelector;
   /** Names the object. */
   reason: string;
+  /**
+   * For a Service whose proxies send a pod requests until they learn that it is unready: its name. It is empty without a
+   * selector, because such a Service's EndpointSlices need not follow the pod's readiness.
+   */
+  proxied?: string;
 }
 
 /** Holdfast changes these labels during an update, so a selector may match any value of them. */
@@ -37,8 +42,14 @@ function toServiceReader(service: Service): ReadyReader[] {
   if (spec?.type === 'ExternalName' || isApiServer(service) || isOwnService(service)) return [];
   const hasSelector = Object.keys(spec?.selector ?? {}).length > 0;
   const effect = hasSelector ? 'selects the pod' : 'has no selector, and may route to any pod';
+  const isProxied = spec?.clusterIP !== 'None' && !spec?.publishNotReadyAddresses;
+  const selector = withSteadyKeys({ matchLabels: spec?.selector ?? {} });
   return [
-    { reason: `Service ${metadata.name} ${effect}`, selector: withSteadyKeys({ matchLabels: spec?.selector ?? {} }) },
+    {
+      reason: `Service ${metadata.name} ${effect}`,
+      selector,
+      ...(isProxied && { proxied: hasSelector ? metadata.name : '' }),
+    },
   ];
 }
 
@@ -52,6 +63,15 @@ export const listReadyReaders = (services: readonly Service[], budgets: readonly
   ...services.flatMap(toServiceReader),
   ...budgets.flatMap(toBudgetReader),
 ];
+
+/** Undefined if the readers are unknown. */
+export const listProxiedServices = (
+  { metadata }: Pod,
+  readers: readonly ReadyReader[] | undefined,
+): string[] | undefined =>
+  readers?.flatMap(({ selector, proxied }) =>
+    proxied !== undefined && matchesLabelSelector(selector, metadata.labels) ? proxied : [],
+  );
 
 interface Restart {
   workload: GameWorkload;

@@ -1,4 +1,5 @@
 /** Decides what one patch of an in-place update writes, and what it leaves to later ones. */
+
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -6,6 +7,7 @@ import { containerStatusOf, runningContainers } from '../containers.ts';
 import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
 import { hasLoader, loadedContainerOf } from '../hot-patch/loader-status.ts';
 import { PINS_ANNOTATION, unpin } from '../pinned-images.ts';
+import { getReadinessGateState } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
 import { advanceDelivery, isDelivering, startDelivery } from './delivery.ts';
@@ -146,6 +148,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
   const now = isDelivering(delivery) ? [] : writes.slice(0, policy === 'DisOrdered' ? undefined : 1);
   const { images, annotations } = buildImages(pod, now, isLoadOnly);
   const podGeneration = (pod.metadata.generation ?? 0) + (images.length > 0 ? 1 : 0);
+  const isClosed = getReadinessGateState(pod) === 'closed';
   const state: InPlaceState = {
     revision: to.name,
     updateTimestamp: formatRfc3339(nowMs),
@@ -155,7 +158,8 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
     ...describeRest(writes.slice(now.length), progress, change),
     reloads,
     delivery,
-    leavesGateOpen: change.leavesGateOpen ?? unfinished?.leavesGateOpen,
+    // A gate that is closed now opens before the restart is confirmed.
+    leavesGateOpen: change.leavesGateOpen ?? unfinished?.leavesGateOpen ?? ((isClosed && !isHot) || undefined),
     earlierGate: identifyClosedGate(pod, to.name),
   };
   // A loader must restart, even on a kubelet that could replace its image without that.

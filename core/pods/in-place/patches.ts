@@ -38,8 +38,12 @@ export const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVer
  * The /status patch that sets the readiness gate False. The condition's message is the target revision, and its
  * lastTransitionTime starts the grace period.
  */
-export const buildReadinessGateOffPatch = (pod: Pod, revision: string, nowMs: number): object =>
-  closeGate(pod, GATE_CLOSED_REASON, revision, nowMs);
+export const buildReadinessGateOffPatch = (
+  pod: Pod,
+  revision: string,
+  nowMs: number,
+  reason: string = GATE_CLOSED_REASON,
+): object => closeGate(pod, reason, revision, nowMs);
 
 export const buildLeaveServicesPatch = (pod: Pod, nowMs: number): object =>
   closeGate(pod, GATE_WAITING_REASON, 'The pod waits for its players to leave.', nowMs);

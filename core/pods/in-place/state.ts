@@ -2,6 +2,7 @@
  * Derives the stage of a pod's in-place update. All state is read from the pod, so an update can continue after
  * a controller crash at any point.
  */
+
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { CONFIG_ANNOTATION } from '../../config-maps/template.ts';
 import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';
@@ -18,7 +19,7 @@ import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts'
 import { withReplacedPatch } from '../old-formats.ts';
 import { listBrokenPins } from '../pinned-images.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
-import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
+import { APPLIED, appliedAtMs, isPatchObserved, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 import { type Delivery, isDelivering, parseDelivery } from './delivery.ts';
 import { readinessTrustedAtMs } from './startup-probe.ts';
 
@@ -42,7 +43,7 @@ export interface InPlaceState {
   delivery?: Delivery;
   /** A person or a deadline has ended the wait for players, so the pending containers do not wait either. */
   mayCutOff?: true;
-  /** The pod has a readiness gate, but Ready may stay True during this restart. See readiness.ts. */
+  /** The pod has a readiness gate, but Ready may be True during this restart. See readiness.ts. */
   leavesGateOpen?: true;
   /** From `identifyClosedGate`. A reload or a hot patch changes the revision, and leaves the gate as an earlier update has closed it. */
   earlierGate?: string;
@@ -97,7 +98,7 @@ export type InPlaceStage =
   | { stage: 'grace'; revision: string; sinceMs: number }
   /**
    * Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes.
-   * With `mayOpenGate`, the new containers run, and only their probes have yet to pass.
+   * With `mayOpenGate`, the kubelet keeps the pod unready by itself until the new containers are.
    */
   | { stage: 'restarting'; revision: string; untilMs?: number; mayOpenGate?: true }
   /** The next patch is due: for the next container of an ordered update, or for the next step of `delivery`. */
@@ -170,7 +171,11 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): S
     if (isDelivering(delivery)) return stageOfDelivery(revision, delivery, nowMs);
     const untilMs = completesAtMs(pod, patch);
     if (untilMs === NOT_APPLIED)
-      return { stage: 'restarting', revision, ...(closed && awaitsOnlyProbes(pod, patch) && { mayOpenGate: true }) };
+      return {
+        stage: 'restarting',
+        revision,
+        ...(closed && mayOpenEarly(pod, patch, closed) && { mayOpenGate: true }),
+      };
     if (untilMs > nowMs) return { stage: 'restarting', revision, untilMs };
     if (hasNextContainer(patch)) return { stage: 'next', revision };
   }
@@ -200,11 +205,26 @@ const looksLikeRevisionName = (message: string): boolean => /^[a-z0-9]([a-z0-9.-
 const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.length > 0;
 
 /**
- * The probes then keep the pod out of service. A gate that opens only after them would make Ready wait for one more sync
- * of the kubelet.
+ * A gate that opens only after the restart would make Ready wait for one more sync of the kubelet. It can open once the new
+ * containers run, because their probes then keep the pod out of service, or once the sync that stops the old ones has begun.
  */
-const awaitsOnlyProbes = (pod: Pod, patch: ImagePatch): boolean =>
-  !hasNextContainer(patch) && completesAtMs(pod, patch, true) === APPLIED && listBrokenPins(pod).length === 0;
+const mayOpenEarly = (pod: Pod, patch: ImagePatch, gate: Condition): boolean =>
+  !hasNextContainer(patch) &&
+  listBrokenPins(pod).length === 0 &&
+  (completesAtMs(pod, patch, true) === APPLIED || isBeingRestarted(pod, patch, gate));
+
+/**
+ * The kubelet reports the patch's generation as its sync begins, and computes Ready only in the next. If this one fails, the
+ * old container becomes Ready, and the gate is closed again with another reason. For startup probes, see startup-probe.ts.
+ */
+const isBeingRestarted = (pod: Pod, patch: ImagePatch, { reason }: Condition): boolean =>
+  patch.leavesGateOpen === true &&
+  reason === GATE_CLOSED_REASON &&
+  isPatchObserved(pod, patch) === true &&
+  conditionOf(pod, 'Ready')?.status === 'False' &&
+  Object.keys(patch.lastContainerStatuses).every((name) =>
+    pod.spec.containers.some((each) => each.name === name && each.startupProbe === undefined),
+  );
 
 /** The time from which all containers patched so far count as updated. */
 function completesAtMs(pod: Pod, patch: ImagePatch, ignoresProbes = false): number {

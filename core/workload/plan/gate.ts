@@ -1,9 +1,11 @@
 /** Plans the first write of a restart in place, which closes the readiness gate only if somebody relies on that. */
+
 import { decideStop } from '../../game-stop/decide.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { findWhyGateCloses } from '../../pods/in-place/gate-need.ts';
 import { awaitsRestartWithOpenGate } from '../../pods/in-place/readiness.ts';
 import { conditionOf, getReadinessGateState } from '../../pods/predicates.ts';
+import { getDrainEndMs } from './drain.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -32,7 +34,8 @@ export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: 
   if (gate === 'none') return { act: 'patch-images', ...item };
   if (gate === 'open' && explainClosedGate(snapshot, view, target) === undefined)
     return { act: 'patch-images', ...item, leavesGateOpen: true };
-  return { act: 'close-gate', ...item, thenPatch: limits.gracePeriodSeconds === 0 || !view.isServing };
+  const isDrained = getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
+  return { act: 'close-gate', ...item, thenPatch: isDrained && (limits.gracePeriodSeconds === 0 || !view.isServing) };
 }
 
 /** A Service can appear in the middle of an update, for instance from the same apply. */

@@ -138,6 +138,13 @@ export interface VolumeClaimSummary {
   deletedAtMs?: number;
 }
 
+/** When a pod left the EndpointSlices of some Services. */
+export interface Departure {
+  /** Infinite while one lists it as ready. Without `isSeen`, it is the time from which they are known to lack it. */
+  atMs: number;
+  isSeen: boolean;
+}
+
 /** A pod whose create was issued, but which has not been observed yet. */
 export interface IssuedPod extends IndexAssignment {
   pod: string;
@@ -231,6 +238,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   findOtherPortUsers?: (port: number) => readonly Pod[];
   /** Without an answer, every restart in place closes the readiness gate. */
   listReadyReaders?: () => readonly ReadyReader[] | undefined;
+  /** Without this function, no restart waits for proxies. Without an answer, it waits a fixed time. */
+  findDeparture?: (pod: Pod, services: readonly string[]) => Departure | undefined;
   hookRuns: HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;

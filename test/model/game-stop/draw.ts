@@ -26,6 +26,9 @@ const SEPARATE_FEATURES = {
   admissionOutage: [false, true],
   /** The stops that the pre-delete hook is limited to. */
   causes: ['all', 'scaleIn', 'notUpdate'],
+  /** The kubelet reports a patch's generation before it restarts a container, and a `failing` one may then give up for a while. */
+  syncs: ['atOnce', 'reportFirst', 'failing'],
+  lateSlices: [false, true],
 } as const;
 
 const FEATURES = {

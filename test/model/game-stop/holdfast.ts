@@ -253,6 +253,7 @@ export class Holdfast {
       hookRuns: observed.hookRuns.filter((run) => !isRemovalRun(run)),
       hookTemplates: HOOK_TEMPLATES,
       listReadyReaders: () => this.#listReadyReaders(),
+      findDeparture: this.#world.proxy.endpoints.findDeparture,
       gates: this.commands,
       seed: String(api.nowMs),
       ...(isOutage && { isOutage }),

@@ -57,6 +57,14 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
     if (!excuses.apply({ gateDisabled: draw.gate === 'disabled', gateOfHotPatch }))
       return 'a pod restarted with its gate open';
   }
+  const isRouted = world.hasReader && draw.readers !== 'budget' && world.proxy.routesTo(before);
+  const slicesUnknown = draw.readers === 'unknown' && draw.lateSlices;
+  if (isRestart && isRouted && isClosed(before) && !excuses.apply({ slicesUnknown }))
+    return 'a pod restarted while it got requests';
+  const isOld = (name: string) => actualStatusOf(after, name)?.state?.running !== undefined && !isUp(after, name);
+  const hasBegun = after.status?.observedGeneration === after.metadata.generation;
+  if (isClosed(before) && !isClosed(after) && !hasBegun && after.spec.containers.some(({ name }) => isOld(name)))
+    return 'the gate opened before the kubelet had the patch';
   const isTakenOut =
     isFirst && isHealthy(world, before) && !isPatchPending(before, api.nowMs) && (isRestart || isClosed(after));
   const isEnough = (count: number) => count - 1 >= spec.replicas! - (2 - draw.surge);

@@ -13,6 +13,8 @@ export const PLAIN: Draw = {
   policy: 'DisOrdered',
   gate: 'plain',
   readers: 'service',
+  syncs: 'atOnce',
+  lateSlices: false,
   minReady: 0,
   surge: 0,
   config: 'none',

@@ -1,4 +1,5 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
+
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
@@ -13,6 +14,7 @@ import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
+import { ServiceProxy } from './service-proxy.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -56,6 +58,8 @@ export interface Server {
   /** The containers that an update has stopped, until they have run for minReadySeconds. */
   restarting: Set<string>;
   lateSinceMs?: number;
+  /** How many syncs in a row have reported the current patch without restarting a container. */
+  idleSyncs?: number;
   /** Faults of single pods spare the others. */
   isUnlucky: boolean;
 }
@@ -68,6 +72,8 @@ export const actualStatusOf = (pod: NodePod, name: string) =>
 
 /** Within the margin that the manual gives a kubelet. */
 const MAX_REPORT_DELAY_MS = 16_000;
+
+const MAX_IDLE_SYNCS = 4;
 
 /** A process whose image has been replaced is as good as stopped. */
 export function isUp(pod: Pod, name: string): boolean {
@@ -82,6 +88,8 @@ export class World {
   readonly random: Random;
   /** Its own, so that runs without the Agones SDK and joins stay as they are. */
   readonly sdkRandom: Random;
+  readonly proxy: ServiceProxy;
+  readonly #syncRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
@@ -112,6 +120,8 @@ export class World {
     this.draw = draw;
     this.random = random;
     this.sdkRandom = new Random(seed + 1_000_000);
+    this.#syncRandom = new Random(seed + 2_000_000);
+    this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
     this.api.server.mutatePod = (pod) => inject(pod, draw.injected);
     this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
   }
@@ -202,6 +212,18 @@ export class World {
       if (!this.has('kubeletOutage') && this.random.chance(0.8) && !this.isPulling(pod)) this.#sync(pod);
     }
     for (const pod of this.api.pods) this.#freeze(pod);
+    this.proxy.sync();
+  }
+
+  /** Whether this sync only reports the patch, with the old containers. Their Ready then follows the gate. */
+  #onlyReports(pod: Pod): boolean {
+    const server = this.serverOf(pod);
+    const isOutdated = ({ name }: Container) => actualStatusOf(pod, name)?.state?.running && !isUp(pod, name);
+    const count = server.idleSyncs ?? 0;
+    const fails = this.draw.syncs === 'failing' && count < MAX_IDLE_SYNCS && this.#syncRandom.chance(0.6);
+    const isIdle = this.draw.syncs !== 'atOnce' && pod.spec.containers.some(isOutdated) && (count === 0 || fails);
+    server.idleSyncs = isIdle ? count + 1 : 0;
+    return isIdle;
   }
 
   #freeze(pod: Pod): void {
@@ -222,7 +244,10 @@ export class World {
   }
 
   #sync(pod: Pod): void {
-    const containerStatuses = pod.spec.containers.map((container) => this.#run(pod, container));
+    const isIdle = this.#onlyReports(pod);
+    const containerStatuses = pod.spec.containers.map(
+      (container) => (isIdle && actualStatusOf(pod, container.name)) || this.#run(pod, container),
+    );
     const phase = containerStatuses.every(({ containerID }) => containerID) ? 'Running' : 'Pending';
     const { name: podIP, generation: observedGeneration } = pod.metadata;
     let next: NodePod = {
