@@ -93,6 +93,7 @@ export interface ReaderStores {
   services: StoreReader<Service>;
   budgets: StoreReader<DisruptionBudget>;
   endpoints: Pick<Endpoints, 'findDeparture'>;
+  findUnreadySinceMs: (pod: Pod) => number;
 }
 
 export interface Logger {

@@ -1,5 +1,6 @@
 /** Stores and the reflectors that keep them current. Activities and controllers share one watch per resource. */
 
+import { trackSyncTimes } from '../activities/config-maps/sync-times.ts';
 import {
   controllerIndex,
   ownerIndexes,
@@ -190,6 +191,7 @@ export function watchReadyReaders(caches: Caches, { stores, nowMs }: Pick<Ports,
     services: caches.watch(services, { trim: trimServiceToSelector, labelSelector: `!${SERVICE_KIND_LABEL}` }),
     budgets: caches.watch(budgetType, { trim: trimBudgetToSelector }),
     endpoints: new Endpoints(slices, stores.pods, nowMs),
+    findUnreadySinceMs: trackSyncTimes(stores.pods, nowMs),
   };
 }
 

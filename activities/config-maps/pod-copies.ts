@@ -1,9 +1,7 @@
 /** Creates and rewrites a pod's own copies of its ConfigMaps. See docs/write-protocol.md. */
 
-import { setTimeout } from 'node:timers/promises';
 import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
 import { contentsOf } from '../../core/config-maps/template.ts';
-import { DELIVERY_MS } from '../../core/pods/in-place/delivery.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -13,7 +11,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { configMaps, pods } from '../../kubernetes/resource-types.ts';
 import { classifyWriteError, type WriteOutcome } from '../pods/write-outcome.ts';
-import { createPod, type PodPatch, patchPod, type WriteTools } from '../pods/writes.ts';
+import { createPod, type WriteTools } from '../pods/writes.ts';
 import type { Ports } from '../ports.ts';
 import { findContent } from './snapshots.ts';
 
@@ -91,10 +89,15 @@ const replacing = (old: object = {}, values: object = {}): object => ({
 });
 
 /**
- * Writes the content of the pod's revision. The pod is read after the copy, and each update changes the copy's
+ * Writes the template's content for this version of the pod. The pod is read after the copy, and each update changes the copy's
  * resourceVersion even if the content stays. So a slow or delayed write cannot undo that of a later update.
  */
-const rewriteOwnCopies = (tools: WriteTools, pod: Pod, template: PodTemplateSpec, slots: number[]): Promise<Failure> =>
+export const rewriteOwnCopies = (
+  tools: WriteTools,
+  pod: Pod,
+  template: PodTemplateSpec,
+  slots: number[],
+): Promise<Failure> =>
   forEachCopy(tools, { pod, template, slots }, async (name, snapshot) => {
     const { client } = tools;
     const { namespace, resourceVersion } = pod.metadata;
@@ -111,21 +114,3 @@ const rewriteOwnCopies = (tools: WriteTools, pod: Pod, template: PodTemplateSpec
     await client.patch(configMaps, copy.metadata, patch);
     return undefined;
   });
-
-/** Up to this long, a patch leaves the kubelet enough of the wait that it has recorded. */
-const PROMPT_PATCH_MS = 300;
-
-/** Writes the copies, and then the patch that makes the kubelet read them. */
-export async function patchAfterCopies(
-  tools: WriteTools,
-  { pod, template, slots }: { pod: Pod; template: PodTemplateSpec; slots: number[] },
-  patch: PodPatch,
-): Promise<WriteOutcome> {
-  const failure = await rewriteOwnCopies(tools, pod, template, slots);
-  if (failure !== undefined) return failure;
-  const startedAt = performance.now();
-  const outcome = await patchPod(tools, pod, patch);
-  // The restart belongs to the next wave, so this makes up for a throttled request.
-  if (outcome.result === 'done' && performance.now() - startedAt > PROMPT_PATCH_MS) await setTimeout(DELIVERY_MS);
-  return outcome;
-}

@@ -7,7 +7,7 @@ import { withoutOffer } from '../../core/claims/offer.ts';
 import { labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { HOOKED_ANNOTATION, recordHookedGame } from '../../core/pods/hooked-game.ts';
-import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
+import type { ImageChange, InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
   buildImagePatch,
   buildLeaveServicesPatch,
@@ -50,6 +50,7 @@ export interface PatchContext {
   revisions: Revision[];
   /** The order in which the containers of a pod are updated. */
   policy?: InPlacePolicy;
+  closesGate?: boolean;
   nowMs: () => number;
   /** Returns a unique value for the fence annotation. */
   newSeed: () => string;
@@ -114,18 +115,24 @@ function closeGate({ revision, spends, isLate }: MoveOf<'close-gate'>, { nowMs }
   };
 }
 
-function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
-  const { revision, spends, isHot, permit, leavesGateOpen } = move;
-  const { revisions, policy, nowMs, workload } = context;
+/** @throws RevisionMissing */
+export function toImageChange(move: MoveOf<'patch-images'>, pod: Pod, context: PatchContext): ImageChange {
+  const { revision, isHot, permit, leavesGateOpen } = move;
+  const { revisions, policy, workload, closesGate } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
   const mayCutOff = mayCutOffPlayers(permit) || undefined;
   const isLoadOnly = isHot || workload.spec.updateStrategy?.type === 'HotPatchUpdate';
+  const from = templateOf(revisions, revisionOf(pod));
+  const to = { name: revision, template: templateOf(revisions, revision) };
+  return { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff, leavesGateOpen, closesGate };
+}
+
+function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
+  const { revision, spends, permit } = move;
+  const { nowMs, workload } = context;
   return {
     body: (pod) => {
-      const from = templateOf(revisions, revisionOf(pod));
-      const to = { name: revision, template: templateOf(revisions, revision) };
-      const change = { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff, leavesGateOpen };
-      const patch = buildImagePatch(pod, change, nowMs());
+      const patch = buildImagePatch(pod, toImageChange(move, pod, context), nowMs());
       return withPlayerLabel(patch as Partial<Pod>, workload, labelAfterPatch(permit, pod, 'spec' in patch));
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container

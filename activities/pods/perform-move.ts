@@ -8,12 +8,11 @@ import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { findValuesProblem } from '../../core/pods/declared-values.ts';
 import { findLongerGrace } from '../../core/pods/grace-period.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
-import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
 import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
-import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
+import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isStoppingMove } from '../../core/workload/plan/disruption.ts';
@@ -23,15 +22,16 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
-import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies.ts';
+import { createWithOwnCopies } from '../config-maps/pod-copies.ts';
 import { withAdmissionCheck } from './admission-check.ts';
 import { injectSdk, prepareSdk } from './agones-sdk.ts';
 import type { CheckContext } from './check-context.ts';
+import { deliverFiles } from './deliver-files.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import { shareNamespaceRules } from './namespace-rules.ts';
-import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing, templateOf } from './patches.ts';
+import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import type { MoveOutcome } from './types.ts';
@@ -76,8 +76,10 @@ async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   const patch = buildMovePatch(item, patchContext(context));
   const target = await getPodForPatch(item, patch, context);
   if ('result' in target) return { item, outcome: target };
-  if (item.act === 'close-gate') return closeGate(item, { ...context, patch, pod: target.pod });
-  return { item, outcome: await performPatch(item, { ...context, patch, pod: target.pod }) };
+  const podContext = { ...context, patch, pod: target.pod };
+  return item.act === 'close-gate' && item.thenPatch
+    ? closeGateAndPatch(item, podContext)
+    : performPatch(item, podContext);
 }
 
 async function performCreate(item: Extract<Move, { act: 'create' }>, context: MoveContext): Promise<WriteOutcome> {
@@ -173,44 +175,30 @@ interface PodPatchContext extends MoveContext {
   pod: Pod;
 }
 
-async function performPatch(item: PatchMove, context: PodPatchContext): Promise<WriteOutcome> {
-  const { tools, pod, patch, observed } = context;
-  const slots = item.act === 'patch-images' ? listSlotsToWrite(pod, item.revision) : [];
-  if (slots.length > 0) {
-    const template = templateOf(observed.input.revisions, revisionOf(pod));
-    return await patchAfterCopies(tools, { pod, template, slots }, patch);
-  }
+async function performPatch(item: PatchMove, context: PodPatchContext): Promise<MoveOutcome> {
+  const { tools, pod, patch } = context;
+  const delivered = item.act === 'patch-images' && (await deliverFiles(item, context, patchContext(context)));
+  if (delivered) return delivered;
   const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, pod, outcome.pod);
-  return outcome;
+  return { item, outcome };
 }
 
-/** Sends the readiness-gate-off patch. With `thenPatch`, the image patch follows on the resulting resourceVersion. */
-async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: PodPatchContext): Promise<MoveOutcome> {
+/** One write does both if it delivers files. Otherwise the image patch follows on the resulting resourceVersion. */
+async function closeGateAndPatch(
+  item: Extract<Move, { act: 'close-gate' }>,
+  context: PodPatchContext,
+): Promise<MoveOutcome> {
   const { tools, pod, patch, results } = context;
+  const { thenPatch: _, ...rest } = item;
+  const images = { ...rest, act: 'patch-images' } as const;
+  const delivered = await deliverFiles(images, context, { ...patchContext(context), closesGate: true });
+  if (delivered) return delivered;
   const closed = await patchPod(tools, pod, patch);
-  if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
+  if (closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
   results.recordVersion('pods', closed.pod);
-  const { uid, revision, reason, permit } = item;
-  const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
-  const next: Move = {
-    act: 'patch-images',
-    pod: item.pod,
-    uid,
-    resourceVersion,
-    reason,
-    revision,
-    spends: false,
-    permit,
-  };
-  return {
-    item: next,
-    outcome: await performPatch(next, {
-      ...context,
-      pod: closed.pod,
-      patch: buildMovePatch(next, patchContext(context)),
-    }),
-  };
+  const next = { ...images, resourceVersion: closed.pod.metadata.resourceVersion ?? '', spends: false };
+  return await performPatch(next, { ...context, pod: closed.pod, patch: buildMovePatch(next, patchContext(context)) });
 }
 
 const patchContext = ({ observed, tools, ports }: MoveContext): PatchContext => ({

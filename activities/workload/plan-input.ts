@@ -243,6 +243,7 @@ function buildObservedState(
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
     listReadyReaders: createReaderLister(ports.readers, key.namespace),
     findDeparture: ports.readers?.endpoints.findDeparture,
+    findUnreadySinceMs: ports.readers?.findUnreadySinceMs,
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
     unresolved,

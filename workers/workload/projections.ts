@@ -9,6 +9,7 @@ import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { recordedHoldsOf } from '../../core/pods/held-ordinals.ts';
 import { REJECTION_ANNOTATION } from '../../core/pods/in-place/admission.ts';
+import { COPIES_CONDITION } from '../../core/pods/in-place/delivery.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
@@ -50,7 +51,7 @@ const POD_ANNOTATIONS = [
   READY_ANNOTATION,
   SILENT_ANNOTATION,
 ];
-const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE]);
+const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE, COPIES_CONDITION]);
 
 /** Covers generation, deletion, Holdfast's annotations and the release label. Excludes the status, which the controller writes itself. */
 export function workloadProjection({ metadata }: KubernetesObject): string {

@@ -10,7 +10,7 @@ import { PINS_ANNOTATION, unpin } from '../pinned-images.ts';
 import { getReadinessGateState } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
-import { advanceDelivery, isDelivering, startDelivery } from './delivery.ts';
+import { advanceDelivery, isDelivering, startDelivery, wouldReportSync } from './delivery.ts';
 import { diffRevisions, isReload, type RevisionDiff } from './diff.ts';
 import { type ImagePatch, type InPlaceState, identifyClosedGate, imagePatchOf } from './state.ts';
 
@@ -30,6 +30,8 @@ export interface ImageChange {
   hookAfter?: string;
   mayCutOff?: true;
   leavesGateOpen?: true;
+  /** The patch closes the readiness gate too. Only one that delivers files can, because it changes no image. */
+  closesGate?: boolean;
 }
 
 interface Step {
@@ -46,18 +48,23 @@ type Progress = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads'> & { pol
 /** For a hot patch or a reload. Without a loader, a standard kubelet restarts a container that gets a new image. */
 export const keepsContainersRunning = (pod: Pod, diff: RevisionDiff): boolean => hasLoader(pod) || isReload(diff);
 
-function startProgress(pod: Pod, change: ImageChange, unfinished: ImagePatch | undefined): Progress {
-  const { from, to, isHot = false, policy } = change;
+/** Undefined if the update waits for no files. With no copy to write, a restart still waits for those of a rotated Secret. */
+export function listSlotsToDeliver(from: PodTemplateSpec, to: PodTemplateSpec): number[] | undefined {
+  const diff = diffRevisions(from, to);
+  const { slots, restarts } = 'images' in diff ? diff : {};
+  return slots ?? (restarts !== undefined && to.spec.volumes !== undefined ? [] : undefined);
+}
+
+function startProgress(pod: Pod, change: ImageChange, unfinished: ImagePatch | undefined, nowMs: number): Progress {
+  const { from, to, isHot = false, closesGate = false, policy } = change;
   const diff = diffRevisions(from, to.template);
-  const { slots, restarts, reloads = [] } = 'images' in diff ? diff : {};
+  const { reloads = [] } = 'images' in diff ? diff : {};
   const hasPendingRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
-  // With no copy to write, a restart still waits for the kubelet to update the files of a rotated Secret.
-  const needsFiles = restarts !== undefined && to.template.spec.volumes !== undefined;
-  const delivery = startDelivery(
-    slots ?? (needsFiles ? [] : undefined),
-    unfinished?.delivery,
-    isHot && keepsContainersRunning(pod, diff) && !hasPendingRestart,
-  );
+  const traits = {
+    staysInService: isHot && keepsContainersRunning(pod, diff) && !hasPendingRestart,
+    awaitsSync: closesGate && wouldReportSync(pod),
+  };
+  const delivery = startDelivery(listSlotsToDeliver(from, to.template), unfinished?.delivery, traits, nowMs);
   const all = [...new Set([...reloads, ...(unfinished?.reloads ?? [])])];
   return {
     delivery,
@@ -69,7 +76,7 @@ function startProgress(pod: Pod, change: ImageChange, unfinished: ImagePatch | u
 /** An update in progress keeps its policy. */
 function findProgress(pod: Pod, change: ImageChange, unfinished: ImagePatch | undefined, nowMs: number): Progress {
   if (unfinished?.revision !== change.to.name || !(unfinished.pending ?? unfinished.delivery))
-    return startProgress(pod, change, unfinished);
+    return startProgress(pod, change, unfinished, nowMs);
   return { ...unfinished, delivery: advanceDelivery(unfinished.delivery, unfinished.reloads !== undefined, nowMs) };
 }
 
@@ -148,7 +155,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
   const now = isDelivering(delivery) ? [] : writes.slice(0, policy === 'DisOrdered' ? undefined : 1);
   const { images, annotations } = buildImages(pod, now, isLoadOnly);
   const podGeneration = (pod.metadata.generation ?? 0) + (images.length > 0 ? 1 : 0);
-  const isClosed = getReadinessGateState(pod) === 'closed';
+  const isClosed = change.closesGate || getReadinessGateState(pod) === 'closed';
   const state: InPlaceState = {
     revision: to.name,
     updateTimestamp: formatRfc3339(nowMs),

@@ -2,7 +2,7 @@
  * Builds the strategic merge patches of an in-place update: readiness gate off, images, readiness gate on.
  * See docs/write-protocol.md.
  */
-import type { KubernetesObject, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { Condition, KubernetesObject, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import {
@@ -26,6 +26,7 @@ import { recordDefaultContainer } from '../own-containers.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
 import { REJECTION_ANNOTATION } from './admission.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
+import { COPIES_CONDITION } from './delivery.ts';
 import { buildImages, type ImageChange, planNextStep } from './next-step.ts';
 import { RESIZE_ANNOTATION } from './resize.ts';
 import { RELABELED_ANNOTATION } from './running-since.ts';
@@ -48,15 +49,37 @@ export const buildReadinessGateOffPatch = (
 export const buildLeaveServicesPatch = (pod: Pod, nowMs: number): object =>
   closeGate(pod, GATE_WAITING_REASON, 'The pod waits for its players to leave.', nowMs);
 
-function closeGate(pod: Pod, reason: string, message: string, nowMs: number): object {
-  const condition = {
-    type: READINESS_GATE,
-    status: 'False',
-    reason,
-    message,
-    lastTransitionTime: formatRfc3339(nowMs),
-  };
+const buildClosedGate = (reason: string, message: string, nowMs: number): Condition => ({
+  type: READINESS_GATE,
+  status: 'False',
+  reason,
+  message,
+  lastTransitionTime: formatRfc3339(nowMs),
+});
+
+const closeGate = (pod: Pod, reason: string, message: string, nowMs: number): object => ({
+  metadata: preconditions(pod),
+  status: { conditions: [buildClosedGate(reason, message, nowMs)] },
+});
+
+/**
+ * The /status patch that must precede a write to the pod's copies. `next` is the state that follows that write. The
+ * resourceVersion makes each record a change, so that no two attempts write copies for the same version of the pod.
+ */
+export function buildCopiesRecordPatch(pod: Pod, next: InPlaceState, nowMs: number): object {
+  const delivery = { ...next.delivery, step: 'write', untilMs: 0, awaitsSync: undefined };
+  const message = JSON.stringify({ ...next, revision: revisionOf(pod), delivery, after: pod.metadata.resourceVersion });
+  const condition = { type: COPIES_CONDITION, status: 'True', message, lastTransitionTime: formatRfc3339(nowMs) };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
+}
+
+/** What a patch that delivers files writes besides the metadata. */
+function buildDeliveryStatus(pod: Pod, { to, closesGate }: ImageChange, nowMs: number): object {
+  const conditions = [
+    ...(conditionOf(pod, COPIES_CONDITION) ? [{ type: COPIES_CONDITION, $patch: 'delete' }] : []),
+    ...(closesGate ? [buildClosedGate(GATE_CLOSED_REASON, to.name, nowMs)] : []),
+  ];
+  return conditions.length > 0 ? { status: { conditions } } : {};
 }
 
 /** The /status patch that sets the readiness gate True. It resets reason and message to clear the target revision. */
@@ -136,7 +159,7 @@ function buildPostUpdateMark(
   { to, isHot, hookAfter: templateName }: ImageChange,
   nowMs: number,
 ): Record<string, string | null> {
-  if (getPendingPatch(pod, nowMs)?.revision === to.name) return {};
+  if (getPendingPatch(pod, nowMs)?.revision === to.name && !conditionOf(pod, COPIES_CONDITION)) return {};
   if (templateName === undefined || isHot === true) return withoutAnnotation(pod, UPDATED_ANNOTATION);
   const attempt = pod.metadata.resourceVersion ?? '';
   const instanceId = instanceIdOf(pod);
@@ -147,7 +170,7 @@ function buildPostUpdateMark(
 /**
  * The image patch. It sets the revision label, the state annotation and the images in one write, and clears the
  * annotations of the lifecycle hook that passed. Only images that differ between the revisions are written, which
- * preserves an admission webhook's changes to the others.
+ * preserves an admission webhook's changes to the others. A patch that delivers files has no images, and goes to /status.
  */
 export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
@@ -172,7 +195,9 @@ export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): o
         ...bookkeeping,
       },
     },
-    ...(containers.length > 0 ? { spec: buildContainersPatch(pod, containers) } : {}),
+    ...(containers.length > 0
+      ? { spec: buildContainersPatch(pod, containers) }
+      : buildDeliveryStatus(pod, change, nowMs)),
   };
 }
 

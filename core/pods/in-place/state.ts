@@ -20,7 +20,7 @@ import { withReplacedPatch } from '../old-formats.ts';
 import { listBrokenPins } from '../pinned-images.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, isPatchObserved, NOT_APPLIED, type RecordedContainer } from './completion.ts';
-import { type Delivery, isDelivering, parseDelivery } from './delivery.ts';
+import { COPIES_CONDITION, type Delivery, isDelivering, parseDelivery } from './delivery.ts';
 import { readinessTrustedAtMs } from './startup-probe.ts';
 
 /** The JSON value of the `inplace-update-state` and `hotpatch-update-state` annotations. */
@@ -50,11 +50,11 @@ export interface InPlaceState {
 }
 
 /**
- * Returns undefined if the annotation is missing or unreadable. Malformed fields are tolerated, so that one pod cannot
+ * Returns undefined if the state is missing or unreadable. Malformed fields are tolerated, so that one pod cannot
  * block planning for the others.
  */
-function parseState({ metadata }: Pod, annotation: string): InPlaceState | undefined {
-  const state = parseObject(metadata.annotations?.[annotation]);
+function parseState(json: string | undefined): InPlaceState | undefined {
+  const state = parseObject(json);
   if (typeof state?.revision !== 'string') return undefined;
   const { pending, lastContainerStatuses, restarts, reloads, delivery } = state;
   const sanitized = {
@@ -85,9 +85,11 @@ export interface ImagePatch extends InPlaceState {
 /** The patch that moved the pod to its current revision. Undefined if the pod was created at that revision. */
 export function imagePatchOf(pod: Pod): ImagePatch | undefined {
   const label = revisionOf(pod);
-  const inPlace = parseState(pod, IN_PLACE_STATE_ANNOTATION);
+  const { annotations } = pod.metadata;
+  const record = parseState(conditionOf(pod, COPIES_CONDITION)?.message);
+  const inPlace = record?.revision === label ? record : parseState(annotations?.[IN_PLACE_STATE_ANNOTATION]);
   if (inPlace?.revision === label) return { ...inPlace, isHot: false };
-  const hot = parseState(pod, HOT_PATCH_STATE_ANNOTATION);
+  const hot = parseState(annotations?.[HOT_PATCH_STATE_ANNOTATION]);
   return hot?.revision === label ? { ...hot, isHot: true } : undefined;
 }
 
@@ -142,7 +144,7 @@ function readStage(pod: Pod, nowMs: number): InPlaceStage {
   const closed = findClosedReadinessGate(pod);
   const bcsGrace = parseObject(pod.metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION]);
   if (bcsGrace !== undefined) {
-    const { updateTimestamp = '' } = parseState(pod, IN_PLACE_STATE_ANNOTATION) ?? {};
+    const { updateTimestamp = '' } = parseState(pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION]) ?? {};
     return { stage: 'grace', revision: label, sinceMs: Date.parse(updateTimestamp) || 0 };
   }
   const gate = identifyClosedGate(pod, label);
@@ -185,19 +187,13 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): S
 }
 
 const stageOfDelivery = (revision: string, delivery: Delivery, nowMs: number): StageOfPatch =>
-  delivery.untilMs > nowMs
+  delivery.untilMs > nowMs && !delivery.awaitsSync
     ? { stage: 'restarting', revision, untilMs: delivery.untilMs }
     : { stage: 'next', revision, delivery };
 
 /** A reload leaves the pod Ready, so `minReadySeconds` counts from this time too. 0 if the last update was none. */
 export const reloadedAtMs = (pod: Pod): number =>
   pod.metadata.annotations?.[CONFIG_ANNOTATION] === undefined ? 0 : (imagePatchOf(pod)?.delivery?.untilMs ?? 0);
-
-/** The slots of the copies that must be written before the pod's next patch for `revision`. */
-export function listSlotsToWrite(pod: Pod, revision: string): number[] {
-  const patch = imagePatchOf(pod);
-  return patch?.revision === revision && patch.delivery?.step === 'write' ? patch.delivery.slots : [];
-}
 
 /** Holdfast writes a revision name as the readiness gate's message. BCS operators leave it empty or write prose. */
 const looksLikeRevisionName = (message: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(message);

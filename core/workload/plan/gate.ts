@@ -3,6 +3,7 @@
 import { decideStop } from '../../game-stop/decide.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { findWhyGateCloses } from '../../pods/in-place/gate-need.ts';
+import { listSlotsToDeliver } from '../../pods/in-place/next-step.ts';
 import { awaitsRestartWithOpenGate } from '../../pods/in-place/readiness.ts';
 import { conditionOf, getReadinessGateState } from '../../pods/predicates.ts';
 import { getDrainEndMs } from './drain.ts';
@@ -11,19 +12,23 @@ import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
 
+function deliversFiles({ revisions }: PlanSnapshot, view: PodView, revision: string): boolean {
+  const [from, to] = [view.revision, revision].map((name) => revisions.get(name)?.template);
+  return from !== undefined && to !== undefined && listSlotsToDeliver(from, to) !== undefined;
+}
+
 /** Undefined if the gate can stay open during the pod's update to `revision`. */
-export const explainClosedGate = (
-  { input, revisions }: PlanSnapshot,
-  view: PodView,
-  revision: string,
-): string | undefined =>
-  findWhyGateCloses({
+export function explainClosedGate(snapshot: PlanSnapshot, view: PodView, revision: string): string | undefined {
+  if (deliversFiles(snapshot, view, revision)) return 'that shows when the kubelet fetches the new files';
+  const { input, revisions } = snapshot;
+  return findWhyGateCloses({
     workload: input.workload,
     pod: view.pod,
     from: revisions.get(view.revision)?.template,
     to: revisions.get(revision)?.template,
     listReaders: input.listReadyReaders,
   });
+}
 
 /** A pod that is not serving skips the grace period. */
 export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: StopPermit): Move {
@@ -34,8 +39,9 @@ export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: 
   if (gate === 'none') return { act: 'patch-images', ...item };
   if (gate === 'open' && explainClosedGate(snapshot, view, target) === undefined)
     return { act: 'patch-images', ...item, leavesGateOpen: true };
-  const isDrained = getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
-  return { act: 'close-gate', ...item, thenPatch: isDrained && (limits.gracePeriodSeconds === 0 || !view.isServing) };
+  // A patch that delivers files stops no container, so the drain runs beside it.
+  const mayPatch = deliversFiles(snapshot, view, target) || getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
+  return { act: 'close-gate', ...item, thenPatch: mayPatch && (limits.gracePeriodSeconds === 0 || !view.isServing) };
 }
 
 /** A Service can appear in the middle of an update, for instance from the same apply. */

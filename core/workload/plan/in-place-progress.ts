@@ -11,6 +11,7 @@ import { playerStateOf } from '../../pods/player-state.ts';
 import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
+import { getDeliveryEndMs } from './delivery-wait.ts';
 import { findDrainBlocker, getDrainEndMs, getUnreadyAtMs } from './drain.ts';
 import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
 import { planLateClose } from './gate.ts';
@@ -129,7 +130,7 @@ export const getAbandonedUpdateBlockers = (
  */
 function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const { pod, revision, mark } = view;
-  if (!snapshot.revisions.has(revision)) return {};
+  if (!snapshot.revisions.has(revision) || snapshot.input.nowMs < getDeliveryEndMs(snapshot, view)) return {};
   const close = planLateClose(snapshot, view);
   if (close !== undefined) return { move: close };
   const request = { cause: 'nextContainer', revision } as const;

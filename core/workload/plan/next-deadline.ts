@@ -3,6 +3,7 @@
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS } from '../../pods/predicates.ts';
+import { getDeliveryEndMs } from './delivery-wait.ts';
 import { getDrainCheckMs } from './drain.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import { getGracePeriodEndMs } from './in-place-progress.ts';
@@ -16,7 +17,8 @@ import { getHookDeadlinesMs } from './stops.ts';
 /** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
 function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   const { minReadySeconds } = snapshot.limits;
-  if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view), getDrainCheckMs(snapshot, view)];
+  if (view.stage.stage === 'grace')
+    return [getGracePeriodEndMs(snapshot, view), getDrainCheckMs(snapshot, view), getDeliveryEndMs(snapshot, view)];
   if (view.isReady && !view.isAvailable)
     return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
@@ -47,7 +49,7 @@ export function getNextDeadlineMs(snapshot: PlanSnapshot, stageDeadlinesMs: numb
     ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
   );
   const drains = snapshot.updating.flatMap((view) =>
-    view.stage.stage === 'next' ? getDrainCheckMs(snapshot, view) : [],
+    view.stage.stage === 'next' ? [getDrainCheckMs(snapshot, view), getDeliveryEndMs(snapshot, view)] : [],
   );
   const upcoming = [
     ...deadlines,

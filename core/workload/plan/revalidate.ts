@@ -9,7 +9,8 @@ import { isClaimed } from '../../claims/claim.ts';
 import { asksBeforeStop } from '../../game-stop/decide.ts';
 import { isWaiver } from '../../game-stop/last-check.ts';
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
-import { canOpenReadinessGate, inPlaceStageOf, listSlotsToWrite, patchStageOf } from '../../pods/in-place/state.ts';
+import { isDelivering } from '../../pods/in-place/delivery.ts';
+import { canOpenReadinessGate, imagePatchOf, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
@@ -21,8 +22,8 @@ import type { Move } from './types.ts';
  */
 function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   if (getReadinessGateState(pod) !== 'closed') return false;
-  // Such a patch declares the copies written, which holds only for the version that they were written for.
-  if (listSlotsToWrite(pod, revision).length > 0) return false;
+  // The plan has checked neither the copies nor the wait of this version's delivery.
+  if (isDelivering(imagePatchOf(pod)?.delivery)) return false;
   const stage = inPlaceStageOf(pod, nowMs);
   if (stage.stage === 'grace' && stage.revision === revision) return true;
   const { stage: patched } = patchStageOf(pod, nowMs);

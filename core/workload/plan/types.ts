@@ -240,6 +240,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   listReadyReaders?: () => readonly ReadyReader[] | undefined;
   /** Without this function, no restart waits for proxies. Without an answer, it waits a fixed time. */
   findDeparture?: (pod: Pod, services: readonly string[]) => Departure | undefined;
+  /** For a pod that has become unready in a delivery: a time at which it was so already. Without it, the wait is fixed. */
+  findUnreadySinceMs?: (pod: Pod) => number;
   hookRuns: HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;

@@ -2,19 +2,22 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { trackSyncTimes } from '../../../activities/config-maps/sync-times.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { withContents } from '../../../core/config-maps/template.ts';
-import { patchStageOf } from '../../../core/pods/in-place/state.ts';
-import { isReady, revisionOf } from '../../../core/pods/predicates.ts';
+import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
+import { isPatchPending, patchStageOf } from '../../../core/pods/in-place/state.ts';
+import { conditionOf, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
-import type { Plan } from '../../../core/workload/plan/types.ts';
+import type { Move, Plan } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
 import { configMaps } from '../../../kubernetes/resource-types.ts';
+import { ObjectStore } from '../../../kubernetes/store.ts';
 import { aWorkload, planInput } from '../../support/fixtures/pods.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
-import { seeds } from '../../support/tier.ts';
+import { HAS_CHOSEN_SEEDS, seeds } from '../../support/tier.ts';
 import { Random } from '../random.ts';
 import { ConfigCluster } from './cluster.ts';
 
@@ -51,8 +54,9 @@ class Rollouts {
   readonly cluster: ConfigCluster;
   readonly #random: Random;
   readonly #workload;
-  /** The revisions that each pod has had. */
-  readonly #labels = new Map<string, Set<string>>();
+  /** The steps after which a worker has died, and whether an abort has followed. */
+  readonly cuts = new Set<string>();
+  readonly #findUnreadySinceMs: (pod: Pod) => number;
   readonly #firstDigests = new Map<string, string>();
   #target = 'r1';
 
@@ -60,6 +64,7 @@ class Rollouts {
     const random = new Random(seed);
     this.#random = random;
     this.cluster = new ConfigCluster(random);
+    this.#findUnreadySinceMs = trackSyncTimes(new ObjectStore<Pod>(), () => this.cluster.nowMs);
     const policy = random.pick(['DisOrdered', 'OrderedReady', 'OrderedUpdated'] as const);
     const inPlaceUpdateStrategy = { policy, gracePeriodSeconds: random.below(2) };
     const updateStrategy = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0, inPlaceUpdateStrategy } as const;
@@ -75,8 +80,8 @@ class Rollouts {
     await this.#converge();
     const uids = this.cluster.pods.map(({ metadata }) => metadata.uid);
     this.cluster.hasFaults = true;
-    for (let step = 0; step < 80; step += 1) {
-      if (this.#random.chance(0.12)) this.#target = this.#random.pick(['r1', ...Object.keys(VERSIONS)])!;
+    for (let step = 0; step < 160; step += 1) {
+      if (this.#random.chance(0.06)) this.#target = this.#random.pick(['r1', ...Object.keys(VERSIONS)])!;
       await this.#step();
     }
     this.cluster.hasFaults = false;
@@ -86,7 +91,7 @@ class Rollouts {
   }
 
   async #converge(): Promise<void> {
-    for (let step = 0; step < 600; step += 1) if ((await this.#step()).reached) return;
+    for (let step = 0; step < 1_200; step += 1) if ((await this.#step()).reached) return;
     throw new Error(`not converged to ${this.#target}: ${JSON.stringify(this.cluster.pods)}`);
   }
 
@@ -105,16 +110,28 @@ class Rollouts {
       allowance,
       pods,
       nowMs,
+      listReadyReaders: () => [],
+      findUnreadySinceMs: this.#findUnreadySinceMs,
     });
     const plan = planGameDeployment(input);
     const context = this.#buildContext(input);
     for (const move of plan.moves)
       await new Promise<unknown>((next) => {
-        cluster.onHang = () => next(undefined);
+        cluster.onHang = (lastWritten) => next(this.#noteCrash(move, lastWritten));
         void tryPerform(move, context).then(next);
       });
     for (const pod of cluster.pods) this.#check(pod);
     return plan;
+  }
+
+  #noteCrash({ pod: name }: Move, lastWritten?: string): void {
+    const pod = this.cluster.pods.find(({ metadata }) => metadata.name === name);
+    if (pod === undefined || conditionOf(pod, COPIES_CONDITION) === undefined) return;
+    const isAborted = this.#random.chance(0.5);
+    if (isAborted) this.#target = revisionOf(pod);
+    this.cuts.add(
+      `${isAborted ? 'abort' : 'crash'} after ${lastWritten === configMaps.plural ? 'a copy' : 'the record'}`,
+    );
   }
 
   /** The write fence stays open, so that only the preconditions stop a late write. */
@@ -134,6 +151,7 @@ class Rollouts {
         monotonicMs: () => 0,
       },
       tools: { client, fence: { isOpen: () => true }, nowMs: () => this.cluster.nowMs },
+      namespace: 'default',
       observed: { workload: input.workload, input },
       results: { recordVersion() {} },
     } as unknown as MoveContext;
@@ -144,13 +162,12 @@ class Rollouts {
     const ensure = (holds: boolean, rule: string): void => {
       if (!holds) throw new Error(`${rule}: ${JSON.stringify(pod)}`);
     };
-    const labels = (this.#labels.get(name) ?? new Set<string>()).add(revisionOf(pod));
-    this.#labels.set(name, labels);
+    const [tag, ...content] = VERSIONS[revisionOf(pod)]!;
     const copies = this.cluster.readCopies(pod);
-    const allowed = [...labels].flatMap((label) => VERSIONS[label]!);
+    const isRecorded = conditionOf(pod, COPIES_CONDITION) !== undefined && isPatchPending(pod, this.cluster.nowMs);
     ensure(
-      copies.every((value) => allowed.includes(value!)),
-      'a copy is ahead of its pod',
+      isRecorded || String(copies) === String(content),
+      'a copy differs from the revision of a pod without a record',
     );
     const { files, processes } = this.cluster.sandboxes.get(name) ?? {};
     const [proxy, game] = [processes?.get('proxy'), processes?.get('game')];
@@ -158,19 +175,20 @@ class Rollouts {
     this.#firstDigests.set(name, this.#firstDigests.get(name) ?? proxy.digest);
     ensure(this.#firstDigests.get(name) === proxy.digest, 'a restart has changed the image');
     if (!isReady(pod) || patchStageOf(pod, this.cluster.nowMs).stage !== 'none') return;
-    const [tag, ...content] = VERSIONS[revisionOf(pod)]!;
-    ensure(String(copies) === String(content) && String(files) === String(content), 'an updated pod has other files');
+    ensure(String(files) === String(content), 'an updated pod has other files');
     ensure(game.read[0] === content[0] && proxy.read[0] === content[0], 'a process has read other settings');
     ensure(game.digest.startsWith(`sha256:${tag}-`), 'the game has another image');
   }
 }
 
 it("gives each pod its revision's content in place, whichever write is the last of its worker", async () => {
-  let interruptions = 0;
+  const cuts = new Set<string>();
   for (const seed of seeds(500, { atLeast: 20 })) {
     const rollouts = new Rollouts(seed);
     await rollouts.run().catch((error: Error) => expect.fail(`seed ${seed}: ${error.message}`));
-    interruptions += rollouts.cluster.interruptions;
+    for (const cut of rollouts.cuts) cuts.add(cut);
   }
-  expect(interruptions).toBeGreaterThan(0);
+  if (HAS_CHOSEN_SEEDS) return;
+  const steps = ['the record', 'a copy'];
+  expect(cuts).toEqual(new Set(steps.flatMap((step) => [`crash after ${step}`, `abort after ${step}`])));
 });

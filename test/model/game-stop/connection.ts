@@ -1,5 +1,7 @@
 /** What lies between the controller and the API server: a client that loses writes, and caches that lag. */
 import { controllerIndex } from '../../../activities/ports.ts';
+import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
+import { conditionOf } from '../../../core/pods/predicates.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { hookRuns, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
@@ -54,7 +56,9 @@ export class Connection {
   readonly pods: Watch<Pod>;
   readonly hookRuns: Watch<HookRun>;
   readonly #world: World;
+  #isInWave = false;
   #hasLostLast = false;
+  #hasCrashed = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -68,9 +72,26 @@ export class Connection {
     this.hookRuns.advance();
   }
 
+  setInWave(isInWave: boolean): void {
+    this.#isInWave = isInWave;
+    this.#hasCrashed = false;
+  }
+
+  /** A controller that dies between the writes of a delivery sends no more of its wave. */
+  #crashes({ name = '' }: Request): boolean {
+    const { api, draw, sdkRandom } = this.#world;
+    const pod = api.pods.find(({ metadata }) => name.startsWith(metadata.name));
+    if (!this.#hasCrashed && draw.crashes && this.#isInWave && pod && conditionOf(pod, COPIES_CONDITION)) {
+      this.#hasCrashed = sdkRandom.chance(0.25);
+      if (this.#hasCrashed) this.#world.log(`the controller dies before its request for ${name}`);
+    }
+    return this.#hasCrashed;
+  }
+
   /** The read that would tell what has become of a lost write may be lost too. */
   #send<R>(request: Request, handle: () => R): R {
     const world = this.#world;
+    if (this.#crashes(request)) throw LOST;
     const chance = isWrite(request) ? 0.25 : this.#hasLostLast ? 0.5 : 0;
     this.#hasLostLast = chance > 0 && world.has('lostWrites') && world.random.chance(chance);
     world.lostRead = this.#hasLostLast && !isWrite(request) ? request.plural : undefined;

@@ -29,6 +29,8 @@ const SEPARATE_FEATURES = {
   /** The kubelet reports a patch's generation before it restarts a container, and a `failing` one may then give up for a while. */
   syncs: ['atOnce', 'reportFirst', 'failing'],
   lateSlices: [false, true],
+  /** The controller dies between the writes that deliver files, and people may abort before it is back. */
+  crashes: [false, true],
 } as const;
 
 const FEATURES = {

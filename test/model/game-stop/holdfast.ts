@@ -1,5 +1,6 @@
 /** The product's planner, writes, poller, offers and admission plugin, wired to the world. */
 
+import { trackSyncTimes } from '../../../activities/config-maps/sync-times.ts';
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
@@ -75,12 +76,14 @@ export class Holdfast {
   readonly #ports;
   readonly connection: Connection;
   readonly #protocol: WriteProtocol;
+  readonly #findUnreadySinceMs: (pod: Pod) => number;
 
   constructor(world: World) {
     const { api, draw, random } = world;
     this.#world = world;
     this.connection = new Connection(world);
     this.#protocol = new WriteProtocol(api, this.connection);
+    this.#findUnreadySinceMs = trackSyncTimes(this.connection.pods.store, () => api.nowMs);
     this.revisions = buildRevisions(draw);
     this.workload = api.update(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
@@ -254,6 +257,7 @@ export class Holdfast {
       hookTemplates: HOOK_TEMPLATES,
       listReadyReaders: () => this.#listReadyReaders(),
       findDeparture: this.#world.proxy.endpoints.findDeparture,
+      findUnreadySinceMs: this.#findUnreadySinceMs,
       gates: this.commands,
       seed: String(api.nowMs),
       ...(isOutage && { isOutage }),
@@ -261,7 +265,9 @@ export class Holdfast {
     this.#world.staleInPlan = this.#listStale(observed.pods);
     this.plan = planByKind(input);
     this.onWave();
+    this.connection.setInWave(true);
     await this.#send(this.plan, input);
+    this.connection.setInWave(false);
     if (!this.plan.reached || this.partition > 0) return;
     this.#world.stable = this.wanted;
     this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });

@@ -61,6 +61,20 @@ it('games with the Agones SDK claim and retire their pods, and a pod goes after 
   expect(seen).toEqual(new Set([...events, 'Allocate on a marked pod', 'Allocate on an unmarked pod']));
 });
 
+// The pairs above have few updates of configuration.
+it('an update that crashes or is aborted between the writes of its files leaves no pod with them', async () => {
+  const seen = new Set<string>();
+  for (const seed of freshSeeds(600, { atLeast: 30 })) {
+    const run = new Run(seed, { strategy: ['InplaceUpdate'], config: ['restart', 'reload'], crashes: [true] });
+    await run.play();
+    expectNoViolation(seed, run);
+    for (const event of run.world.seen) if (/^(abort|crash) /.test(event)) seen.add(event);
+  }
+  if (HAS_CHOSEN_SEEDS || !IS_FULL) return;
+  const steps = ['the record', 'a copy'];
+  expect(seen).toEqual(new Set(steps.flatMap((step) => [`crash after ${step}`, `abort after ${step}`])));
+});
+
 // The pairs above have few joins that meet the hook of an expired claim.
 it('no server stops while somebody who joined it plays', async () => {
   const seen = new Set<string>();

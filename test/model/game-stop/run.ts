@@ -6,6 +6,7 @@ import { listHolderIds, takesJoins } from '../../../core/claims/joins.ts';
 import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { findExitedContainers } from '../../../core/pods/game-containers.ts';
+import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
@@ -19,6 +20,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import { Random } from '../random.ts';
+import { findStrayContent, hasOwnContent } from './copies.ts';
 import { type Draw, drawFor, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
 import { Holdfast } from './holdfast.ts';
@@ -178,6 +180,7 @@ export class Run {
     await this.#holdfast.step();
     for (const pod of api.pods) {
       forgetFinishedRestarts(this.world, pod);
+      this.#judge.report(findStrayContent(this.world, pod), pod);
       this.#forgetFinishedStop(pod);
       if (!this.#isPruned) this.#sendCommands(pod);
       this.#makeMatch(pod);
@@ -234,6 +237,7 @@ export class Run {
     if (mustEdit || random.chance(0.05))
       Object.assign(holdfast, { target: random.pick(holdfast.revisions)!.name, isAborted: false });
     else if (holdfast.target !== this.world.stable && random.chance(0.02)) holdfast.isAborted = true;
+    if (this.#abortsHalfway()) holdfast.isAborted = true;
     if (random.chance(0.03))
       holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
     if (draw.maxDrainSeconds && random.chance(0.02)) Object.assign(this.world, { cordonedAtMs: api.nowMs, drain: {} });
@@ -248,6 +252,15 @@ export class Run {
     }
     if (pod && random.chance(0.1))
       api.update(pod, { metadata: { annotations: { 'holdfast.dev/allow-removal': 'true' } } });
+  }
+
+  #abortsHalfway(): boolean {
+    const { api, sdkRandom, seen, stable } = this.world;
+    const pod = api.pods.find((each) => conditionOf(each, COPIES_CONDITION));
+    if (pod === undefined || this.#holdfast.wanted === stable) return false;
+    const aborts = sdkRandom.chance(0.5);
+    seen.add(`${aborts ? 'abort' : 'crash'} after ${hasOwnContent(this.world, pod) ? 'the record' : 'a copy'}`);
+    return aborts;
   }
 
   /** People skip failed hooks without a thought for the players. They abort a wait only to cut the players off. */

@@ -15,6 +15,7 @@ export const PLAIN: Draw = {
   readers: 'service',
   syncs: 'atOnce',
   lateSlices: false,
+  crashes: false,
   minReady: 0,
   surge: 0,
   config: 'none',
