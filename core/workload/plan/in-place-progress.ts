@@ -8,10 +8,10 @@ import { findFailedRestart } from '../../pods/in-place/admission.ts';
 import { isDelivering } from '../../pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending, patchStageOf } from '../../pods/in-place/state.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
-import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
-import { TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
+import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
+import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
-import { findDrainBlocker, getDrainEndMs, getUnreadyAtMs } from './drain.ts';
+import { waitForDrain } from './drain.ts';
 import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
 import { planLateClose } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -38,20 +38,19 @@ function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<s
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-/** A user's grace period starts at the Ready=False that follows the closing of the gate. */
-export function getGracePeriodEndMs({ limits }: PlanSnapshot, view: PodView): number {
-  const { stage } = view;
-  if (stage.stage !== 'grace' || limits.gracePeriodSeconds === 0) return 0;
-  return (
-    Math.max(stage.sinceMs, getUnreadyAtMs(view, stage.sinceMs)) +
-    TIMESTAMP_RESOLUTION_MS +
-    limits.gracePeriodSeconds * 1000
-  );
-}
+/** How long a write may be queued. The limit keeps a node whose clock is ahead from stalling the update. */
+const MAX_WRITE_DELAY_MS = 5_000;
 
-/** Undefined once a container of the pod may stop. */
-const waitForDrain = (snapshot: PlanSnapshot, view: PodView): PodDecision | undefined =>
-  snapshot.input.nowMs < getDrainEndMs(snapshot, view) ? { blocker: findDrainBlocker(snapshot, view) } : undefined;
+/**
+ * Errs on the late side. The readiness gate's timestamp is taken before its patch is sent, so the grace period starts
+ * at the Ready=False that follows the patch.
+ */
+export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: PodView): number {
+  if (stage.stage !== 'grace' || limits.gracePeriodSeconds === 0) return 0;
+  const unreadySinceMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0;
+  const startMs = Math.min(Math.max(stage.sinceMs, unreadySinceMs), stage.sinceMs + MAX_WRITE_DELAY_MS);
+  return startMs + TIMESTAMP_RESOLUTION_MS + limits.gracePeriodSeconds * 1000;
+}
 
 function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;
@@ -136,20 +135,19 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const hasOwnMark = isMidUpdateMark(view, mark);
   if (mark !== undefined && !hasOwnMark && waitsWithOtherStop(snapshot, view, request)) return {};
   const { delivery } = imagePatchOf(pod) ?? {};
-  const mayStop = getReadinessGateState(pod) === 'closed' && delivery?.step !== 'write' && !delivery?.staysInService;
-  const drain = mayStop ? waitForDrain(snapshot, view) : undefined;
-  if (drain !== undefined) return drain;
   const spends = view.isServing && !delivery?.staysInService;
   const isFollowUp = isDelivering(delivery);
   const reason = isFollowUp ? 'its new configuration is due' : 'its next container is due for the update';
   const item = { ...buildMoveBase(view, reason), revision, spends, ...(isFollowUp && { isFollowUp }) };
-  return planStop(snapshot, view, {
+  const decision = planStop(snapshot, view, {
     ...request,
     markReason: 'a player may have joined since its update began',
     isSpare: true,
     takeBudget: () => !spends || (hasOwnMark ? snapshot.budget.takeReserved(view) : snapshot.budget.take(view)),
     move: (permit) => ({ act: 'patch-images', ...item, permit, keepsRevision: true }),
   });
+  const mayStop = decision.move?.act === 'patch-images' && delivery?.step !== 'write' && !delivery?.staysInService;
+  return (mayStop && getReadinessGateState(pod) === 'closed' && waitForDrain(snapshot, view)) || decision;
 }
 
 /**

@@ -59,7 +59,7 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
   }
   const isRouted = world.hasReader && draw.readers !== 'budget' && world.proxy.routesTo(before);
   const slicesUnknown = draw.readers === 'unknown' && draw.lateSlices;
-  if (isRestart && isRouted && isClosed(before) && !excuses.apply({ slicesUnknown }))
+  if (isRestart && isRouted && isClosed(before) && !excuses.apply({ slicesUnknown, gateOfHotPatch: isHot }))
     return 'a pod restarted while it got requests';
   const isOld = (name: string) => actualStatusOf(after, name)?.state?.running !== undefined && !isUp(after, name);
   const hasBegun = after.status?.observedGeneration === after.metadata.generation;

@@ -18,7 +18,8 @@ async function start(features: Partial<Draw>, target: string) {
 
 it.each<[Partial<Draw>, string, string[]]>([
   [{ readers: 'none' }, 'r2', ['patch-images']],
-  [{ readers: 'service' }, 'r2', ['close-gate', 'open-gate']],
+  [{ readers: 'service' }, 'r2', ['close-gate', 'patch-images', 'open-gate']],
+  [{ readers: 'budget' }, 'r2', ['close-gate', 'open-gate']],
   [{ readers: 'none', config: 'restart' }, 'r5', ['patch-images', 'patch-images', 'patch-images']],
   [{ readers: 'none' }, 'r6', ['delete', 'create']],
 ])('an empty server with %j reaches %s by %j', async (features, target, moves) => {
@@ -87,4 +88,18 @@ it('a crash after an update with an open gate is not taken for that update', asy
   script.world.faults.add('gameCrash');
   await script.run();
   expect(awaitsRestartWithOpenGate(script.pod, script.world.api.nowMs)).toBe(false);
+});
+
+it('a gate opens before the restart is reported, and closes again if the old container becomes Ready', async () => {
+  const { script, listMoves } = await start({ readers: 'service', syncs: 'failing', sidecar: 'none' }, 'r2');
+  await script.run();
+  expect(listMoves()).toEqual(['close-gate', 'patch-images', 'open-gate', 'close-gate', 'open-gate']);
+  expect(script.holdfast.plan?.reached).toBe(true);
+});
+
+it('a pod that stays in its EndpointSlice is not restarted, and the status says so', async () => {
+  const { script, listMoves } = await start({ readers: 'service' }, 'r2');
+  script.world.proxy.sync = () => {};
+  await script.run();
+  expect([listMoves(), script.status]).toEqual([['close-gate'], expect.stringContaining('StillInService')]);
 });
