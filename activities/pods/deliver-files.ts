@@ -16,20 +16,22 @@ import { patchPod } from './writes.ts';
 /** Up to this long, a patch leaves the kubelet enough of the wait that it has recorded. */
 const PROMPT_PATCH_MS = 300;
 
-/** Returns undefined, and writes nothing, if the move delivers no files. */
+/** Returns undefined, and writes nothing, if the move delivers no files. The patch of a `close-gate` closes the gate too. */
 export async function deliverFiles(
-  move: Extract<Move, { act: 'patch-images' }>,
+  move: Extract<Move, { act: 'patch-images' | 'close-gate' }>,
   context: CheckContext & { pod: Pod },
   patchContext: PatchContext,
 ): Promise<MoveOutcome | undefined> {
   const { tools, results } = context;
   let { pod } = context;
-  const change = toImageChange(move, pod, patchContext);
+  const images = { ...move, act: 'patch-images' } as const;
+  const settings = { ...patchContext, closesGate: move.act === 'close-gate' };
+  const change = toImageChange(images, pod, settings);
   const { state } = planNextStep(pod, change, tools.nowMs());
   if (state.delivery?.step !== 'deliver') return undefined;
   const { slots, awaitsSync } = state.delivery;
   // The copies are written for one version of the pod, so nothing is retried on another.
-  const patch = { ...buildMovePatch(move, patchContext), subresource: 'status', isStillWanted: () => false } as const;
+  const patch = { ...buildMovePatch(images, settings), subresource: 'status', isStillWanted: () => false } as const;
   if (slots.length > 0) {
     const body = (): object => withoutOffer(buildCopiesRecordPatch(context.pod, state, tools.nowMs()), context.pod);
     const outcome = await patchPod(tools, pod, { ...patch, body, isDone: () => false });
@@ -40,12 +42,10 @@ export async function deliverFiles(
   const failure = await rewriteOwnCopies(tools, pod, change.to.template, slots);
   const startedAt = performance.now();
   const outcome = failure ?? (await patchPod(tools, pod, patch));
-  // The workflow keeps a refusal only while the pod has the version that it was for.
-  if (outcome.result === 'refused')
-    return { item: { ...move, resourceVersion: pod.metadata.resourceVersion ?? '' }, outcome };
-  if (outcome.result !== 'done') return { item: move, outcome };
+  const item = { ...move, resourceVersion: pod.metadata.resourceVersion ?? '' };
+  if (outcome.result !== 'done') return { item, outcome };
   // The restart belongs to the next wave, so this makes up for a throttled request.
   if (!awaitsSync && performance.now() - startedAt > PROMPT_PATCH_MS) await setTimeout(DELIVERY_MS);
   await deleteConsumedHookRuns(context, pod, outcome.pod);
-  return { item: move, outcome };
+  return { item, outcome };
 }

@@ -77,9 +77,11 @@ async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   const target = await getPodForPatch(item, patch, context);
   if ('result' in target) return { item, outcome: target };
   const podContext = { ...context, patch, pod: target.pod };
-  return item.act === 'close-gate' && item.thenPatch
-    ? closeGateAndPatch(item, podContext)
-    : performPatch(item, podContext);
+  const mayDeliver = item.act === 'patch-images' || (item.act === 'close-gate' && item.thenPatch);
+  const delivered = mayDeliver && (await deliverFiles(item, podContext, patchContext(context)));
+  if (delivered) return delivered;
+  if (item.act === 'close-gate') return closeGate(item, podContext);
+  return { item, outcome: await performPatch(item, podContext) };
 }
 
 async function performCreate(item: Extract<Move, { act: 'create' }>, context: MoveContext): Promise<WriteOutcome> {
@@ -175,30 +177,39 @@ interface PodPatchContext extends MoveContext {
   pod: Pod;
 }
 
-async function performPatch(item: PatchMove, context: PodPatchContext): Promise<MoveOutcome> {
+async function performPatch(item: PatchMove, context: PodPatchContext): Promise<WriteOutcome> {
   const { tools, pod, patch } = context;
-  const delivered = item.act === 'patch-images' && (await deliverFiles(item, context, patchContext(context)));
-  if (delivered) return delivered;
   const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, pod, outcome.pod);
-  return { item, outcome };
+  return outcome;
 }
 
-/** One write does both if it delivers files. Otherwise the image patch follows on the resulting resourceVersion. */
-async function closeGateAndPatch(
-  item: Extract<Move, { act: 'close-gate' }>,
-  context: PodPatchContext,
-): Promise<MoveOutcome> {
+/** Sends the readiness-gate-off patch. With `thenPatch`, the image patch follows on the resulting resourceVersion. */
+async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: PodPatchContext): Promise<MoveOutcome> {
   const { tools, pod, patch, results } = context;
-  const { thenPatch: _, ...rest } = item;
-  const images = { ...rest, act: 'patch-images' } as const;
-  const delivered = await deliverFiles(images, context, { ...patchContext(context), closesGate: true });
-  if (delivered) return delivered;
   const closed = await patchPod(tools, pod, patch);
-  if (closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
+  if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
   results.recordVersion('pods', closed.pod);
-  const next = { ...images, resourceVersion: closed.pod.metadata.resourceVersion ?? '', spends: false };
-  return await performPatch(next, { ...context, pod: closed.pod, patch: buildMovePatch(next, patchContext(context)) });
+  const { uid, revision, reason, permit } = item;
+  const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
+  const next: Move = {
+    act: 'patch-images',
+    pod: item.pod,
+    uid,
+    resourceVersion,
+    reason,
+    revision,
+    spends: false,
+    permit,
+  };
+  return {
+    item: next,
+    outcome: await performPatch(next, {
+      ...context,
+      pod: closed.pod,
+      patch: buildMovePatch(next, patchContext(context)),
+    }),
+  };
 }
 
 const patchContext = ({ observed, tools, ports }: MoveContext): PatchContext => ({

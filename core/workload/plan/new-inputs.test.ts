@@ -7,12 +7,14 @@ import { aPod, aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.t
 import { merge } from '../../../test/support/strategic-merge.ts';
 import { withContents } from '../../config-maps/template.ts';
 import { REJECTION_ANNOTATION } from '../../pods/in-place/admission.ts';
+import { DELIVERY_MS } from '../../pods/in-place/delivery.ts';
 import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../../pods/in-place/diff.ts';
 import { buildImagePatch, buildReadinessGateOffPatch } from '../../pods/in-place/patches.ts';
 import { inPlaceStageOf, isPatchPending } from '../../pods/in-place/state.ts';
 import { newPod } from '../../pods/new-pod.ts';
 import { nextPin } from '../../pods/pinned-images.ts';
 import { isMoveStillValid } from './revalidate.ts';
+import type { PlanInput } from './types.ts';
 
 const FILES = { volumeMounts: [{ name: 'rules', mountPath: '/rules' }] };
 const IN_PLACE = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
@@ -51,9 +53,14 @@ function podOf(template: PodTemplateSpec, { imageID = 'docker.io/library/game@sh
   return pod;
 }
 
-function update(pod: Pod, templates: PodTemplateSpec[], spec: Partial<GameDeploymentSpec> = {}) {
+function update(
+  pod: Pod,
+  templates: PodTemplateSpec[],
+  spec: Partial<GameDeploymentSpec> = {},
+  input: Partial<PlanInput> = {},
+) {
   const revisions = templates.map((template, index) => ({ name: `r${index + 1}`, number: index + 1, template }));
-  return plan({ pods: [pod], revisions, spec: { updateStrategy: IN_PLACE, ...spec } });
+  return plan({ pods: [pod], revisions, spec: { updateStrategy: IN_PLACE, ...spec }, ...input });
 }
 
 describe('what reaches a container', () => {
@@ -121,7 +128,7 @@ describe('the plan', () => {
   it('counts minReadySeconds from the end of a reload', () => {
     const [from, template] = ['a', 'b'].map((hash) => configured(hash, { reload: true })) as typeof templates;
     const change = { from, to: { name: 'r2', template }, isHot: true };
-    const pod = [-10_000, -10_000, -8_000].reduce(
+    const pod = [-10_000, -7_500].reduce(
       (each, ms) => merge(each, buildImagePatch(each, change, NOW + ms)) as Pod,
       podOf(from),
     );
@@ -132,13 +139,45 @@ describe('the plan', () => {
     });
   });
 
-  it('never retries a patch on a version whose copies it has not written', () => {
+  it('never retries a patch on a version whose delivery its plan has not seen', () => {
     const pod = podOf(templates[0]);
     const closed = merge(pod, buildReadinessGateOffPatch(pod, 'r2', NOW)) as Pod;
     const change = { from: templates[0], to: { name: 'r2', template: templates[1] } };
     const begun = merge(closed, buildImagePatch(closed, change, NOW)) as Pod;
-    const [move] = update(begun, templates).moves;
+    const [move] = update(begun, templates, {}, { nowMs: NOW + DELIVERY_MS }).moves;
     expect([closed, begun].map((each) => isMoveStillValid(each, move!, NOW))).toEqual([true, false]);
+  });
+
+  describe('after a patch that delivers files and closes the gate', () => {
+    const change = { from: templates[0], to: { name: 'r2', template: templates[1] }, closesGate: true };
+    const withReady = (pod: Pod, ready: object) =>
+      merge(pod, { status: { conditions: [{ type: 'Ready', ...ready }] } }) as Pod;
+    const BY_GATE = { status: 'False', reason: 'ReadinessGatesNotReady' };
+
+    /** The patch is at NOW, and the answer 10 s later. */
+    function findWaitMs(before: Pod, answer: object): number | undefined {
+      const pod = withReady(merge(before, buildImagePatch(before, change, NOW)) as Pod, answer);
+      const findUnreadySinceMs = () => NOW + 10_000;
+      const restartsAfter = (ms: number) =>
+        update(pod, templates, {}, { nowMs: NOW + ms, findUnreadySinceMs }).moves.length > 0;
+      return [1_499, 1_500, 10_499, 10_500, 11_499, 11_500].find(restartsAfter);
+    }
+
+    it.each([
+      [BY_GATE, 10_500],
+      [{ status: 'False', reason: 'ContainersNotReady' }, 11_500],
+      [{ status: 'True' }, undefined],
+    ])('the restart counts from the answer %j', (answer, ms) => {
+      expect(findWaitMs(podOf(templates[0]), answer)).toBe(ms);
+    });
+
+    it.each<[string, (pod: Pod) => unknown]>([
+      ['is unready', (pod) => withReady(pod, BY_GATE)],
+      ['has a Ready that is older than its gate', (pod) => withReady(pod, { lastTransitionTime: iso(0) })],
+      ['has another gate', (pod) => merge(pod, { spec: { readinessGates: [...pod.spec.readinessGates!, {}] } })],
+    ])('the wait is fixed for a pod that %s', (_, edit) => {
+      expect(findWaitMs(edit(podOf(templates[0])) as Pod, BY_GATE)).toBe(1_500);
+    });
   });
 
   it('recreates a pod whose pin cannot be pulled', () => {
@@ -172,7 +211,7 @@ describe('a restart', () => {
     const volumes = [{ name: 'rcon', secret: { secretName: 'rcon' } }];
     const pod = requestRestart({ spec: { ...annotated({}).spec, volumes } });
     expect(pod.spec.containers[0]?.image).toBe('game:1');
-    expect(inPlaceStageOf(pod, NOW)).toMatchObject({ stage: 'next', delivery: { slots: [] } });
+    expect(inPlaceStageOf(pod, NOW)).toMatchObject({ stage: 'restarting', untilMs: NOW + DELIVERY_MS });
   });
 
   it('is done although the kubelet reports no last state', () => {
