@@ -14,6 +14,7 @@ import { canOpenReadinessGate, imagePatchOf, inPlaceStageOf, patchStageOf } from
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
+import { isStoppingMove } from './disruption.ts';
 import type { Move } from './types.ts';
 
 /**
@@ -22,8 +23,6 @@ import type { Move } from './types.ts';
  */
 function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   if (getReadinessGateState(pod) !== 'closed') return false;
-  // The plan has checked neither the copies nor the wait of this version's delivery.
-  if (isDelivering(imagePatchOf(pod)?.delivery)) return false;
   const stage = inPlaceStageOf(pod, nowMs);
   if (stage.stage === 'grace' && stage.revision === revision) return true;
   const { stage: patched } = patchStageOf(pod, nowMs);
@@ -40,6 +39,8 @@ export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?:
   if (!('uid' in move) || pod.metadata.uid !== move.uid || !isActive(pod)) return false;
   // The pod may have been claimed since the plan.
   if (isClaimed(pod)) return false;
+  // The plan has checked neither the copies nor the wait of this version's delivery.
+  if (isStoppingMove(move) && isDelivering(imagePatchOf(pod)?.delivery)) return false;
   switch (move.act) {
     case 'patch-images':
       // The change may be that a player was counted after the last check.
