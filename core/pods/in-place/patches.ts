@@ -68,7 +68,16 @@ const closeGate = (pod: Pod, reason: string, message: string, nowMs: number): ob
  */
 export function buildCopiesRecordPatch(pod: Pod, next: InPlaceState, nowMs: number): object {
   const delivery = { ...next.delivery, step: 'write', untilMs: 0, awaitsSync: undefined };
-  const message = JSON.stringify({ ...next, revision: revisionOf(pod), delivery, after: pod.metadata.resourceVersion });
+  // What the pod's own revision still owes stays owed, and the pin of `next` must not stand in for its image.
+  const { pending: owed = [], restarts: owedRestarts } = getPendingPatch(pod, nowMs) ?? {};
+  const pending = [...new Set([...owed, ...(next.pending ?? [])])];
+  const restarts = Object.keys({ ...next.restarts, ...owedRestarts }).map((name) => [
+    name,
+    (owed.includes(name) ? owedRestarts : next.restarts)?.[name] ?? '',
+  ]);
+  const rest = pending.length > 0 && { pending, restarts: Object.fromEntries(restarts) };
+  const { resourceVersion } = pod.metadata;
+  const message = JSON.stringify({ ...next, ...rest, revision: revisionOf(pod), delivery, resourceVersion });
   const condition = { type: COPIES_CONDITION, status: 'True', message, lastTransitionTime: formatRfc3339(nowMs) };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }

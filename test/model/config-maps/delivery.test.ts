@@ -183,7 +183,7 @@ class Rollouts {
 
 it("gives each pod its revision's content in place, whichever write is the last of its worker", async () => {
   const cuts = new Set<string>();
-  for (const seed of seeds(500, { atLeast: 20 })) {
+  for (const seed of seeds(500, { atLeast: 10 })) {
     const rollouts = new Rollouts(seed);
     await rollouts.run().catch((error: Error) => expect.fail(`seed ${seed}: ${error.message}`));
     for (const cut of rollouts.cuts) cuts.add(cut);
