@@ -16,20 +16,19 @@ import { patchPod } from './writes.ts';
 /** Up to this long, a patch leaves the kubelet enough of the wait that it has recorded. */
 const PROMPT_PATCH_MS = 300;
 
-/** Returns undefined, and writes nothing, if the move delivers no files. The patch of a `close-gate` closes the gate too. */
+/** For a move that `isDelivery`. The patch of a `close-gate` closes the gate too. */
 export async function deliverFiles(
   move: Extract<Move, { act: 'patch-images' | 'close-gate' }>,
   context: CheckContext & { pod: Pod },
   patchContext: PatchContext,
-): Promise<MoveOutcome | undefined> {
+): Promise<MoveOutcome> {
   const { tools, results } = context;
   let { pod } = context;
   const images = { ...move, act: 'patch-images' } as const;
   const settings = { ...patchContext, closesGate: move.act === 'close-gate' };
   const change = toImageChange(images, pod, settings);
   const { state } = planNextStep(pod, change, tools.nowMs());
-  if (state.delivery?.step !== 'deliver') return undefined;
-  const { slots, awaitsSync } = state.delivery;
+  const { slots = [], awaitsSync } = state.delivery ?? {};
   // The copies are written for one version of the pod, so nothing is retried on another.
   const patch = { ...buildMovePatch(images, settings), subresource: 'status', isStillWanted: () => false } as const;
   if (slots.length > 0) {

@@ -7,7 +7,7 @@ import { withoutOffer } from '../../core/claims/offer.ts';
 import { labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { HOOKED_ANNOTATION, recordHookedGame } from '../../core/pods/hooked-game.ts';
-import type { ImageChange, InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
+import { type ImageChange, type InPlacePolicy, planNextStep } from '../../core/pods/in-place/next-step.ts';
 import {
   buildImagePatch,
   buildLeaveServicesPatch,
@@ -71,8 +71,16 @@ export function buildMovePatch(item: PatchMove, context: PatchContext): PodPatch
       // These are complete with their one write, and can go to all pods at once.
       return item.act === 'patch-metadata' || item.act === 'fence' ? body : withoutOffer(body, pod);
     },
-    isStillWanted: (pod) => isMoveStillValid(pod, item, context.nowMs(), context.workload),
+    isStillWanted: (pod) =>
+      isMoveStillValid(pod, item, context.nowMs(), context.workload) && !isDelivery(item, pod, context),
   };
+}
+
+/** Such a patch declares the pod's copies written, so only deliver-files.ts may send it. */
+export function isDelivery(move: PatchMove, pod: Pod, context: PatchContext): boolean {
+  if (move.act !== 'patch-images' && !(move.act === 'close-gate' && move.thenPatch)) return false;
+  const change = toImageChange({ ...move, act: 'patch-images' }, pod, context);
+  return planNextStep(pod, change, context.nowMs()).state.delivery?.step === 'deliver';
 }
 
 function buildBasePatch(item: PatchMove, context: PatchContext): BasePatch {

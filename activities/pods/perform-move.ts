@@ -31,7 +31,7 @@ import { injectLoader } from './hot-patch/inject-loader.ts';
 import { withLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import { shareNamespaceRules } from './namespace-rules.ts';
-import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
+import { buildMovePatch, isDelivery, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import type { MoveOutcome } from './types.ts';
@@ -77,9 +77,8 @@ async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   const target = await getPodForPatch(item, patch, context);
   if ('result' in target) return { item, outcome: target };
   const podContext = { ...context, patch, pod: target.pod };
-  const mayDeliver = item.act === 'patch-images' || (item.act === 'close-gate' && item.thenPatch);
-  const delivered = mayDeliver && (await deliverFiles(item, podContext, patchContext(context)));
-  if (delivered) return delivered;
+  if ((item.act === 'patch-images' || item.act === 'close-gate') && isDelivery(item, target.pod, patchContext(context)))
+    return await deliverFiles(item, podContext, patchContext(context));
   if (item.act === 'close-gate') return closeGate(item, podContext);
   return { item, outcome: await performPatch(item, podContext) };
 }

@@ -1,8 +1,9 @@
 /** Checks each write of a run against the promises. */
 import { isDeepStrictEqual } from 'node:util';
 import { listClaimIds } from '../../../core/claims/matches.ts';
+import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Holdfast } from './holdfast.ts';
 import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
@@ -15,6 +16,8 @@ function describeProcess(pod: Pod): string {
   const { restartCount = 0, state } = actualStatusOf(pod, 'game') ?? {};
   return `${restartCount}, ${state?.running ? 'running' : 'down'}`;
 }
+
+const recordOf = (pod: Pod) => conditionOf(pod, COPIES_CONDITION)?.message;
 
 export class Judge {
   readonly violations: string[] = [];
@@ -80,7 +83,12 @@ export class Judge {
   #judgeStop(pod: Pod, after?: Pod): void {
     const needed = this.#world.draw.players === 'named' ? ['game'] : ['game', 'side'];
     const isStop = isUp(pod, 'game') && needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)));
-    const isFirstPatch = after !== undefined && revisionOf(after) !== revisionOf(pod);
+    const { acting } = this.#holdfast;
+    // An update with new files begins with their record.
+    const isRecord = after && recordOf(after) !== recordOf(pod);
+    const beginsWithRecord =
+      isRecord && typeof acting === 'object' && 'revision' in acting && acting.revision !== revisionOf(pod);
+    const isFirstPatch = after !== undefined && (revisionOf(after) !== revisionOf(pod) || beginsWithRecord);
     if (isFirstPatch) this.#world.serverOf(pod).isHookSettled = false;
     if (!isStop && !isFirstPatch) return;
     const { kind, metadata, spec } = this.#holdfast.workload;
