@@ -18,8 +18,8 @@ import type { Random } from '../random.ts';
 
 const TICK_MS = 250;
 const LIST_MS = 1_000;
-/** From the start of a sync. Measured: 0.2 s. */
-const MAX_REFRESH_MS = 250;
+/** From the start of a sync. A real kubelet took up to 0.2 s. */
+const MAX_REFRESH_MS = 500;
 
 interface Process {
   image: string;
@@ -108,7 +108,7 @@ export class ConfigCluster {
     if (!isDue || isSlow || this.nowMs < sandbox.nextSyncMs) return;
     sandbox.synced = seen;
     sandbox.nextSyncMs = this.nowMs - (this.nowMs % LIST_MS) + LIST_MS;
-    sandbox.refreshAtMs.push(this.nowMs + MAX_REFRESH_MS);
+    sandbox.refreshAtMs.push(this.nowMs + this.#random.below(MAX_REFRESH_MS));
     this.#report(pod, sandbox);
   }
 
