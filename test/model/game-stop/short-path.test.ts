@@ -92,6 +92,7 @@ it('a crash after an update with an open gate is not taken for that update', asy
 
 it('a gate opens before the restart is reported, and closes again if the old container becomes Ready', async () => {
   const { script, listMoves } = await start({ readers: 'service', syncs: 'failing', sidecar: 'none' }, 'r2');
+  script.world.syncRandom.chance = () => true;
   await script.run();
   expect(listMoves()).toEqual(['close-gate', 'patch-images', 'open-gate', 'close-gate', 'open-gate']);
   expect(script.holdfast.plan?.reached).toBe(true);

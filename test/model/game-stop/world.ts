@@ -89,7 +89,7 @@ export class World {
   /** Its own, so that runs without the Agones SDK and joins stay as they are. */
   readonly sdkRandom: Random;
   readonly proxy: ServiceProxy;
-  readonly #syncRandom: Random;
+  readonly syncRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
@@ -120,7 +120,7 @@ export class World {
     this.draw = draw;
     this.random = random;
     this.sdkRandom = new Random(seed + 1_000_000);
-    this.#syncRandom = new Random(seed + 2_000_000);
+    this.syncRandom = new Random(seed + 2_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
     this.api.server.mutatePod = (pod) => inject(pod, draw.injected);
     this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
@@ -220,7 +220,7 @@ export class World {
     const server = this.serverOf(pod);
     const isOutdated = ({ name }: Container) => actualStatusOf(pod, name)?.state?.running && !isUp(pod, name);
     const count = server.idleSyncs ?? 0;
-    const fails = this.draw.syncs === 'failing' && count < MAX_IDLE_SYNCS && this.#syncRandom.chance(0.6);
+    const fails = this.draw.syncs === 'failing' && count < MAX_IDLE_SYNCS && this.syncRandom.chance(0.6);
     const isIdle = this.draw.syncs !== 'atOnce' && pod.spec.containers.some(isOutdated) && (count === 0 || fails);
     server.idleSyncs = isIdle ? count + 1 : 0;
     return isIdle;
