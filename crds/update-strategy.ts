@@ -9,7 +9,7 @@ const inPlaceUpdateStrategySchema = z.object({
   gracePeriodSeconds: count
     .optional()
     .describe(
-      "Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.",
+      "Minimum seconds between setting a pod's readiness gate to False and patching its images, for a slow load balancer. Holdfast always waits for kube-proxy. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.",
     ),
   policy: z
     .enum(['DisOrdered', 'OrderedReady', 'OrderedUpdated'])

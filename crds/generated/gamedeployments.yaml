@@ -987,7 +987,7 @@ spec:
                       type: object
                       properties:
                         gracePeriodSeconds:
-                          description: Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.
+                          description: Minimum seconds between setting a pod's readiness gate to False and patching its images, for a slow load balancer. Holdfast always waits for kube-proxy. Defaults to 0. With 0, the gate stays open if nothing relies on it, such as a Service.
                           type: integer
                           minimum: 0
                           maximum: 2147483647

@@ -10,6 +10,16 @@ function withRequest(log: AuditLogBuilder, metadata: object): AuditLogBuilder {
 
 const patched = () => updateInPlace(fivePods(), ['a'], 'r1');
 
+/** The old container is still reported. */
+const observed = (observedGeneration: number, isReady: boolean) =>
+  patched()
+    .report('a', isReady)
+    .change('a', 'kubelet', (pod) => {
+      pod.metadata.generation = 2;
+      pod.status = { ...pod.status, observedGeneration };
+    })
+    .setGate('a', 'True');
+
 describe('gate: writes that open a readiness gate', () => {
   testCases([
     {
@@ -20,6 +30,17 @@ describe('gate: writes that open a readiness gate', () => {
     {
       name: 'reports opening it before the restart',
       log: () => patched().setGate('a', 'True'),
+      want: ['gate games/a'],
+    },
+    { name: 'allows opening it once the kubelet has the patch', log: () => observed(2, false), want: [] },
+    {
+      name: 'reports opening it before the kubelet has the patch',
+      log: () => observed(1, false),
+      want: ['gate games/a'],
+    },
+    {
+      name: 'reports opening it while the old container is Ready',
+      log: () => observed(2, true),
       want: ['gate games/a'],
     },
     {

@@ -21,7 +21,7 @@ import {
   sizesCanary,
 } from './limits.ts';
 import { checkOrdinalPartition } from './ordinals.ts';
-import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
+import { changedImages, isActive, isGateClosed, isUnreadyAtItsGeneration, revisionOf } from './pod-predicates.ts';
 import { countsAsAvailable, hasPendingHook, type TrackedPod } from './pod-replay.ts';
 import { type SentCommand, wasCommandSent } from './sent-commands.ts';
 
@@ -202,12 +202,13 @@ function upToNextStep(current: GameWorkload | undefined, following: readonly Gam
 
 /**
  * A readiness gate goes from False to True only on the version of the pod that the controller saw, and not while a
- * container still runs the image that was replaced.
+ * container still runs the image that was replaced, unless the pod is unready and its kubelet has begun to apply the patch.
  */
 export function checkGateOpening({ before, after }: WriteContext, request: unknown): string | undefined {
   if (!before || !isGateClosed(before.object) || isGateClosed(after)) return undefined;
   const { metadata } = (request ?? {}) as Partial<Pod>;
   if (metadata && metadata.resourceVersion === undefined) return 'opens a closed gate without a resourceVersion';
+  if (isUnreadyAtItsGeneration(after)) return undefined;
   const outdated = after.status?.containerStatuses?.find((status) => {
     const image = after.spec.containers.find(({ name }) => name === status.name)?.image;
     return status.containerID && before.restarts[status.name] === status.containerID && !isStartedFrom(status, image);

@@ -25,6 +25,12 @@ export function isAvailable(pod: Pod, minReadySeconds: number, atMs: number): bo
   return minReadySeconds === 0 || Date.parse(ready.lastTransitionTime ?? '') + minReadySeconds * 1_000 <= atMs;
 }
 
+export function isUnreadyAtItsGeneration(pod: Pod): boolean {
+  const { generation } = pod.metadata;
+  const isObserved = generation !== undefined && pod.status?.observedGeneration === generation;
+  return isObserved && condition(pod, 'Ready')?.status === 'False';
+}
+
 /** A missing condition does not count as closed. */
 export function isGateClosed(pod: Pod): boolean {
   return condition(pod, GATE)?.status === 'False';

@@ -30,7 +30,8 @@ export interface SimulatedApiServer {
   close(): Promise<void>;
 }
 
-const PATH = /^\/(?:api\/v1|apis\/apps\/v1)(?:\/namespaces\/(?<namespace>[^/]+))?\/(?<plural>[^/]+)(?<rest>.*)$/;
+const PATH =
+  /^\/(?:api\/v1|apis\/(?:apps|discovery\.k8s\.io)\/v1)(?:\/namespaces\/(?<namespace>[^/]+))?\/(?<plural>[^/]+)(?<rest>.*)$/;
 const NOT_FOUND = JSON.stringify({ kind: 'Status', status: 'Failure', reason: 'NotFound', code: 404 });
 const JSON_CONTENT = { 'content-type': 'application/json' };
 

@@ -20,6 +20,8 @@ test.each([
   [undefined, 'app in (a)', undefined],
   [undefined, 'app!=b,other!=a', true],
   [undefined, 'app!=a', false],
+  [undefined, '!app', false],
+  [undefined, '!other', true],
 ])('the namespace %s and the selector %s give %s', (namespace, selector, expected) => {
   expect(parseFilter(namespace, selector)?.(objectOf('a', { app: 'a' }))).toBe(expected);
 });

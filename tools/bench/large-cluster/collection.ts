@@ -26,16 +26,16 @@ const EXPIRED = JSON.stringify({ kind: 'Status', status: 'Failure', reason: 'Exp
 
 const formatEvent = (type: string, json: string): string => `{"type":"${type}","object":${json}}\n`;
 
-const TERM = /^(?<key>[\w./-]+)(?:(?<operator>!?=)(?<value>[\w./-]+))?$/;
+const TERM = /^(?<not>!)?(?<key>[\w./-]+)(?:(?<operator>!?=)(?<value>[\w./-]+))?$/;
 
-/** Undefined unless each term of the selector is `key`, `key=value` or `key!=value`. */
+/** Undefined unless each term of the selector is `key`, `!key`, `key=value` or `key!=value`. */
 export function parseFilter(namespace: string | undefined, labelSelector: string | null): Filter | undefined {
   const terms = (labelSelector ? labelSelector.split(',') : []).map((term) => TERM.exec(term)?.groups);
   if (!terms.every((term) => term !== undefined)) return undefined;
   return ({ namespace: own, labels }) =>
     (namespace === undefined || own === namespace) &&
-    terms.every(({ key = '', operator, value }) =>
-      operator === undefined ? key in labels : (labels[key] === value) === (operator === '='),
+    terms.every(({ not, key = '', operator, value }) =>
+      operator === undefined ? key in labels === (not === undefined) : (labels[key] === value) === (operator === '='),
     );
 }
 

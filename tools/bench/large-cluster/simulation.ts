@@ -1,4 +1,4 @@
-/** The nodes, pods and ReplicaSets of the large cluster, and their changes. */
+/** The nodes, pods, ReplicaSets and EndpointSlices of the large cluster, and their changes. */
 import { newPod } from '../../../core/pods/new-pod.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../../core/well-known-keys.ts';
@@ -8,6 +8,7 @@ import type { Simulation } from './api-server.ts';
 import { Collection, type SimulatedObject } from './collection.ts';
 import { buildNode } from './nodes.ts';
 import { createPodFactory, type PodFactory, uidOf } from './pods.ts';
+import { buildSlice } from './slices.ts';
 import { PODS_PER_WORKLOAD } from './workloads.ts';
 
 /** Their pods have the revision label, so the controller receives them. */
@@ -19,6 +20,8 @@ const OTHER_NAMESPACE = 'other';
 export const POD_CHANGES_PER_SECOND = 100;
 /** The kubelet's default `nodeStatusReportFrequency`. */
 const NODE_REPORT_SECONDS = 300;
+/** Each pod of that churn becomes ready, and later stops being so. */
+const SLICE_CHANGES_PER_SECOND = 40;
 const TICK_MS = 100;
 
 const ownedBy = (kind: string, name: string): OwnerReference[] => [
@@ -26,11 +29,17 @@ const ownedBy = (kind: string, name: string): OwnerReference[] => [
 ];
 
 export class SimulatedCluster implements Simulation {
-  readonly collections = { pods: new Collection(), nodes: new Collection(), replicasets: new Collection() };
+  readonly collections = {
+    pods: new Collection(),
+    nodes: new Collection(),
+    replicasets: new Collection(),
+    endpointslices: new Collection(),
+  };
   readonly hasWatchList: boolean;
   readonly #buildPod: PodFactory;
   readonly #nodes: SimulatedObject[];
   readonly #pods: SimulatedObject[] = [];
+  readonly #slices: SimulatedObject[] = [];
   /** By the name of the workload. */
   readonly #workloadPods = new Map<string, SimulatedObject[]>();
   readonly #awaitedCreates = new Map<string, () => void>();
@@ -49,6 +58,9 @@ export class SimulatedCluster implements Simulation {
     }
     for (let index = 0; this.#pods.length < size.pods; index += 1)
       this.#addDeployment(`web-${index}`, sample, Math.min(PODS_PER_WORKLOAD, size.pods - this.#pods.length));
+    for (let index = 0; index < this.#pods.length; index += PODS_PER_WORKLOAD)
+      this.#slices.push(buildSlice(this.#pods.slice(index, index + PODS_PER_WORKLOAD)));
+    for (const slice of this.#slices) this.collections.endpointslices.put(slice);
   }
 
   /** The pod runs at once. */
@@ -68,9 +80,9 @@ export class SimulatedCluster implements Simulation {
 
   /** Changes an annotation of pods all over the cluster, and lets the nodes report. Returns the function that stops it. */
   startChanges(): () => void {
-    const { pods, nodes } = this.collections;
+    const { pods, nodes, endpointslices } = this.collections;
     const startedAt = performance.now();
-    let [podChanges, nodeChanges] = [0, 0];
+    let [podChanges, nodeChanges, sliceChanges] = [0, 0, 0];
     const timer = setInterval(() => {
       const seconds = (performance.now() - startedAt) / 1000;
       for (; podChanges < seconds * POD_CHANGES_PER_SECOND; podChanges += 1) {
@@ -80,6 +92,8 @@ export class SimulatedCluster implements Simulation {
       }
       for (; nodeChanges < (seconds * this.#nodes.length) / NODE_REPORT_SECONDS; nodeChanges += 1)
         nodes.put(this.#nodes[nodeChanges % this.#nodes.length]!);
+      for (; sliceChanges < seconds * SLICE_CHANGES_PER_SECOND; sliceChanges += 1)
+        endpointslices.put(this.#slices[sliceChanges % this.#slices.length]!);
     }, TICK_MS);
     return () => clearInterval(timer);
   }
