@@ -13,10 +13,10 @@ const patched = () => updateInPlace(fivePods(), ['a'], 'r1');
 /** The old container is still reported. */
 const observed = (observedGeneration: number, isReady: boolean) =>
   patched()
-    .report('a', isReady)
     .change('a', 'kubelet', (pod) => {
       pod.metadata.generation = 2;
       pod.status = { ...pod.status, observedGeneration };
+      pod.status.conditions!.find(({ type }) => type === 'Ready')!.status = isReady ? 'True' : 'False';
     })
     .setGate('a', 'True');
 
