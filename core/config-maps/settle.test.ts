@@ -14,6 +14,7 @@ interface Case {
 it.each<[Case, number]>([
   [{ isOfWorkload: true }, 250],
   [{ isOfWorkload: true, manager: 'helm' }, 250],
+  [{ isOfWorkload: true, manager: 'kubectl-client-side-apply' }, 1_000],
   [{}, 1_000],
   [{ manager: 'helm' }, 5_000],
   [{ manager: 'helm-controller' }, 5_000],
