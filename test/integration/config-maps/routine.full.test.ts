@@ -18,21 +18,6 @@ test.concurrent('a ConfigMap and a template are one revision, in either order', 
   expect(await world.restarts()).toEqual(['2,0', '2,0']);
 });
 
-test.concurrent('a client-side apply is one revision too, in either order', async ({ expect }) => {
-  const world = aWorld(cluster, 'client', inPlace);
-  await cluster.kubectl('create', 'namespace', 'client');
-  for (const [version, items] of [
-    ['1', [world.workload('game:1'), world.configMap('1')]],
-    ['2', [world.workload('game:2'), world.configMap('2')]],
-    ['3', [world.configMap('3'), world.workload('game:3')]],
-  ] as const) {
-    await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
-    await world.holdfast('status');
-    expect(await world.rules()).toEqual([version, version]);
-  }
-  expect((await world.get('controllerrevisions')).items).toHaveLength(3);
-});
-
 test.concurrent('settleSeconds joins the edits of separate commands', async ({ expect }) => {
   const world = aWorld(cluster, 'waves', { ...inPlace, config: [{ configMap: 'waves', settleSeconds: 15 }] });
   await world.create();
@@ -151,4 +136,20 @@ test.concurrent('a scale-up from zero starts the revision of its own apply', asy
   await world.applyTogether(world.workload('game:2', { replicas: 2 }), world.configMap('new'));
   await expect.poll(world.rules).toEqual(['new', 'new']);
   expect(await world.restarts()).toEqual(['0,0', '0,0']);
+});
+
+// Alone, because kubectl parses a schema between the objects, which a starved machine can stretch beyond the wait.
+test('a client-side apply is one revision too, in either order', async ({ expect }) => {
+  const world = aWorld(cluster, 'client', inPlace);
+  await cluster.kubectl('create', 'namespace', 'client');
+  for (const [version, items] of [
+    ['1', [world.workload('game:1'), world.configMap('1')]],
+    ['2', [world.workload('game:2'), world.configMap('2')]],
+    ['3', [world.configMap('3'), world.workload('game:3')]],
+  ] as const) {
+    await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
+    await world.holdfast('status');
+    expect(await world.rules()).toEqual([version, version]);
+  }
+  expect((await world.get('controllerrevisions')).items).toHaveLength(3);
 });
