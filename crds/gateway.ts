@@ -15,10 +15,16 @@ export interface Ownership {
 export interface Service extends KubernetesObject, Ownership {
   spec?: {
     type?: string;
+    clusterIP?: string;
+    publishNotReadyAddresses?: boolean;
     selector?: Record<string, string>;
     ports?: { name?: string; port: number; nodePort?: number }[];
   };
   status?: { loadBalancer?: { ingress?: { ip?: string; hostname?: string; ports?: { error?: string }[] }[] } };
+}
+
+export interface EndpointSlice extends KubernetesObject {
+  endpoints?: { conditions?: { ready?: boolean }; targetRef?: { name: string; uid?: string } }[] | null;
 }
 
 export interface DisruptionBudget extends KubernetesObject, Ownership {

@@ -33,7 +33,7 @@ import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
 import type { Deployment, ReplicaSet, StatefulSet } from '../crds/deployment.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
-import type { Route, Service } from '../crds/gateway.ts';
+import type { EndpointSlice, Route, Service } from '../crds/gateway.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ImageLoader } from '../crds/image-loader.ts';
@@ -289,6 +289,14 @@ function core<T extends KubernetesObject>(plural: string, kind: string, namespac
 function tkex<T extends KubernetesObject>(names: { kind: string; plural: string }): ResourceType<T> {
   return { group: API_GROUP, version: API_VERSION_NAME, plural: names.plural, kind: names.kind, namespaced: true };
 }
+
+export const endpointSlices: ResourceType<EndpointSlice> = {
+  group: 'discovery.k8s.io',
+  version: 'v1',
+  plural: 'endpointslices',
+  kind: 'EndpointSlice',
+  namespaced: true,
+};
 
 export const services: ResourceType<Service> = {
   group: '',

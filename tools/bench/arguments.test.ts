@@ -42,6 +42,12 @@ describe('bench arguments', () => {
     expect(readBenchArguments(['--cluster-variants=vms']).largeCluster.variants).toEqual(['vms']);
   });
 
+  test('real nodes run every change, or the named ones', () => {
+    expect(readBenchArguments([]).realNodes.changes).toHaveLength(5);
+    expect(readBenchArguments(['--changes=spare-cpu,image']).realNodes.changes).toEqual(['image', 'spare-cpu']);
+    expect(() => readBenchArguments(['--changes=roll'])).toThrow('--changes: unknown change "roll"; expected image,');
+  });
+
   test('runs parts in a fixed order', () => {
     expect(readBenchArguments(['--parts', 'hooks,speed']).parts).toEqual(['speed', 'hooks']);
     expect(readBenchArguments(['--parts', 'all']).parts).toEqual(PARTS);

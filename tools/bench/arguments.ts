@@ -7,7 +7,8 @@ import { type FairnessOptions, LOADS } from './fairness/measure.ts';
 import { readChoice, readChoices, readCount } from './flag-values.ts';
 import type { FleetOptions } from './fleet/measure.ts';
 import { type LargeClusterOptions, VARIANTS } from './large-cluster/measure.ts';
-import type { Setup } from './real-nodes/objects.ts';
+import { CHANGE_NAMES } from './real-nodes/changes.ts';
+import type { RealNodesOptions } from './real-nodes/measure.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind, POD_SHAPES, type PodShape } from './workloads.ts';
 
@@ -37,7 +38,7 @@ export const PARTS = [
 ] as const;
 export type Part = (typeof PARTS)[number];
 
-export interface BenchArguments extends SpeedOptions, Setup {
+export interface BenchArguments extends SpeedOptions {
   parts: readonly Part[];
   kind: Kind;
   podShape: PodShape;
@@ -63,6 +64,7 @@ export interface BenchArguments extends SpeedOptions, Setup {
   backupMiB: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
+  realNodes: RealNodesOptions;
   /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
   pairs: number;
   json: boolean;
@@ -101,8 +103,7 @@ const OPTIONS = {
   'migration-rounds': { type: 'string', default: '3' },
   'backup-mib': { type: 'string', default: '1024' },
   'downtime-rounds': { type: 'string', default: '3' },
-  servers: { type: 'string', default: '30' },
-  config: { type: 'boolean', default: false },
+  changes: { type: 'string', default: 'all' },
   'no-players': { type: 'boolean', default: false },
   probe: { type: 'boolean', default: false },
   service: { type: 'boolean', default: false },
@@ -146,10 +147,11 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
-    servers: readCount('--servers', values.servers, 1, 100),
-    hasConfig: values.config,
-    countsPlayers: !values['no-players'],
-    hasProbe: values.probe,
+    realNodes: {
+      changes: readChoices('change', values.changes, CHANGE_NAMES),
+      countsPlayers: !values['no-players'],
+      hasProbe: values.probe,
+    },
     hasService: values.service,
     pairs: readCount('--pairs', values.pairs, 0),
     json: values.json,

@@ -29,7 +29,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        busy-vm    the same with fio and a slow link; needs root too        19 minutes
                        backup     a backup of a VM against bare restic                      8 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
-                       real-nodes  a real game's rollouts, against native; needs root       3 minutes
+                       real-nodes  a real game's rollouts, against native; needs root      15 minutes
                        installation  memory of the chart's pods at rest; needs root        25 minutes
   --contenders A,B   speed: native, rolling, in-place, argo-rollouts (default: all)
   --rounds N         speed, fairness, capacity, allocator, joins, backup, real-nodes: rounds; the report has their median and range (default 3)
@@ -70,11 +70,15 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
-  --servers N        real-nodes: number of game servers, up to 100 (default 30)
-  --config           real-nodes: give the GameDeployment spec.config, and roll out new settings too
+  --changes A,B      real-nodes: what to roll out (default: all)
+                       image             a new image for 30 servers with spec.config
+                       settings          new settings for them
+                       image-service     a new image behind a Service; counts lost requests
+                       settings-service  new settings behind a Service; counts lost requests
+                       spare-cpu         a new image for 10 servers, two at a time
   --no-players       real-nodes: leave spec.players out of the GameDeployment
   --probe            real-nodes: give the servers a startup probe that sends the game's query
-  --service          speed, real-nodes: put a Service in front of each workload
+  --service          speed: put a Service in front of each workload
   --pairs N          run the parts N times under the latest release and under this checkout, in alternating order;
                      only for parts on simulated nodes, and needs a clone with its history
   --json             print JSON, with the CPU time of every process in every round; tables go to standard error

@@ -134,7 +134,7 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
   const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
   const realNodes = shouldRun('real-nodes', REAL_NODE_PREREQUISITES, options)
-    ? await measureRealNodes(options, options.rounds, run)
+    ? await measureRealNodes(options.realNodes, options.rounds, run)
     : undefined;
   if (realNodes) print(formatRealNodesReport(realNodes));
   const installation = shouldRun('installation', [...REAL_NODE_PREREQUISITES, go('the game server')], options)

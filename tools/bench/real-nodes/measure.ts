@@ -1,7 +1,6 @@
 /** The `real-nodes` part: rolls DDNet servers to a new image and to new settings, in place and as a native Deployment. */
 
-import { deployments, gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-import type { Log } from '../../devstack/build.ts';
+import { deployments, gameDeployments, pods, services } from '../../../kubernetes/resource-types.ts';
 import { ddnetImage } from '../../devstack/games/images.ts';
 import { publishCachedImages } from '../../devstack/images/cached.ts';
 import { type Operator, withOperator } from '../../devstack/operator.ts';
@@ -12,8 +11,10 @@ import { NATIVE_CONTROLLERS, startNativeControllers } from '../native-controller
 import { PodWatch } from '../pod-watch.ts';
 import { listTurns, type Turn } from '../rounds.ts';
 import { applyObject, NAMESPACE } from '../workloads.ts';
-import { NAME, type Setup } from './objects.ts';
-import { applyVersion, measureRoll, type RealTestbed, type Roll, waitForPodCount } from './roll.ts';
+import { CHANGES, type ChangeName } from './changes.ts';
+import type { Setup, Variant } from './objects.ts';
+import { PodHistory } from './pod-history.ts';
+import { applyVersion, measureRoll, REF, type RealTestbed, type Roll, waitForPodCount } from './roll.ts';
 import { ServerBrowser } from './server-browser.ts';
 
 export const NODES = 2;
@@ -28,23 +29,22 @@ const SETUP = {
   userAgent: 'bench',
 } as const;
 
-export interface Rolls {
-  image: Roll;
-  /** Without `spec.config`, new settings need new pods. */
-  settings?: Roll;
+export interface RealNodesOptions extends Variant {
+  changes: readonly ChangeName[];
 }
 
-export interface RealNodesResult extends Setup {
-  turns: (Turn & Rolls)[];
+export type RollTurn = Turn & Roll;
+
+export interface RealNodesRow extends Setup {
+  turns: RollTurn[];
 }
 
 /** All turns share one cluster, and each creates its own servers. */
 export async function measureRealNodes(
-  { servers, hasService, hasConfig, hasProbe, countsPlayers }: Setup,
+  { changes, ...variant }: RealNodesOptions,
   rounds: number,
   run: RunOptions,
-): Promise<RealNodesResult> {
-  const setup = { servers, hasService, hasConfig, hasProbe, countsPlayers };
+): Promise<RealNodesRow[]> {
   const controllerEntry = await compileController(run.log, run.signal, run.checkout);
   return withOperator({ ...SETUP, ...run, controllerEntry }, async (operator) => {
     const { stack, cluster } = operator;
@@ -55,13 +55,21 @@ export async function measureRealNodes(
     const podWatch = await PodWatch.start(cluster);
     const browser = new ServerBrowser(await stack.realCluster().sockets.bindUdp());
     podWatch.onChange((change) => browser.apply(change));
+    using history = new PodHistory(cluster, podWatch);
     try {
-      const turns: RealNodesResult['turns'] = [];
-      for (const { round, contender } of listTurns({ contenders: ['native', 'in-place'], rounds })) {
-        const log: Log = (line) => run.log(`round ${round}, ${contender}: ${line}`);
-        turns.push({ round, contender, ...(await measureTurn({ operator, browser, contender, ...setup }, log)) });
+      const rows: RealNodesRow[] = [];
+      for (const name of changes) {
+        const setup = { ...CHANGES[name], ...variant };
+        const turns: RollTurn[] = [];
+        for (const { round, contender } of listTurns({ contenders: ['native', 'in-place'], rounds })) {
+          const roll = await measureTurn({ operator, browser, history, contender, ...setup });
+          const losses = roll.requests ? `, lost ${roll.requests.lost.length} of ${roll.requests.sent}` : '';
+          run.log(`${name}, round ${round}, ${contender}: ${roll.seconds.toFixed(1)} s${losses}`);
+          turns.push({ round, contender, ...roll });
+        }
+        rows.push({ ...setup, turns });
       }
-      return { ...setup, turns };
+      return rows;
     } finally {
       browser.close();
       podWatch.stop();
@@ -85,16 +93,14 @@ async function pullImages(operator: Operator, nodeName: string): Promise<void> {
   await operator.cluster.delete(pods, metadata);
 }
 
-async function measureTurn(testbed: RealTestbed, log: Log): Promise<Rolls> {
-  const { operator, browser, contender } = testbed;
-  await applyVersion(testbed, { image: 1, settings: 1 });
-  const image = await measureRoll(testbed, { image: 2, settings: 1 });
-  log(`a new image took ${image.seconds.toFixed(1)} s`);
-  const settings = testbed.hasConfig ? await measureRoll(testbed, { image: 2, settings: 2 }) : undefined;
-  if (settings) log(`new settings took ${settings.seconds.toFixed(1)} s`);
-  const ref = { namespace: NAMESPACE, name: NAME };
-  if (contender === 'native') await operator.cluster.delete(deployments, ref);
-  else await operator.cluster.delete(gameDeployments, ref);
+async function measureTurn(testbed: RealTestbed): Promise<Roll> {
+  const { operator, browser, contender, edit, hasService } = testbed;
+  const first = { image: 1, settings: 1 };
+  await applyVersion(testbed, first);
+  const roll = await measureRoll(testbed, { ...first, [edit]: 2 });
+  if (contender === 'native') await operator.cluster.delete(deployments, REF);
+  else await operator.cluster.delete(gameDeployments, REF);
+  if (hasService) await operator.cluster.delete(services, REF);
   await waitForPodCount(browser, 0);
-  return { image, settings };
+  return roll;
 }

@@ -1,21 +1,23 @@
-/** The DDNet servers of the `real-nodes` part. Both contenders have the same template and budget. */
+/** The DDNet servers of the `real-nodes` part. Both contenders have the same container and budget. */
 import { API_VERSION } from '../../../crds/api.ts';
 import { ddnetImage } from '../../devstack/games/images.ts';
 import type { Contender } from '../contenders.ts';
 import { buildService, NAMESPACE } from '../workloads.ts';
+import type { Change } from './changes.ts';
 
 export const NAME = 'ddnet';
 export const GAME_PORT = 8303;
+/** What a server browser sends, in Latin-1. */
+export const GAME_QUERY = `${'\xff'.repeat(10)}gie3\x01`;
 
-export interface Setup {
-  servers: number;
-  hasService: boolean;
-  /** The GameDeployment has `spec.config`. */
-  hasConfig: boolean;
+/** Applies to every row. */
+export interface Variant {
   hasProbe: boolean;
   /** The GameDeployment has `spec.players`. */
   countsPlayers: boolean;
 }
+
+export type Setup = Change & Variant;
 
 export interface Version {
   image: number;
@@ -30,14 +32,17 @@ export const budgetOf = (servers: number): number => Math.max(1, Math.floor(serv
 /** A readiness probe with this period would keep starting processes in every pod. */
 const QUERY_PROBE = { exec: { command: ['players'] }, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 60 };
 
-function buildPodSpec({ image }: Version, configMap: string, hasProbe: boolean): object {
+/** Without it, a Deployment loses the requests that kube-proxy still sends to a deleted pod. */
+const DRAIN = { preStop: { sleep: { seconds: 2 } } };
+
+function buildPodSpec({ image }: Version, configMap: string, moreFields: object): object {
   const game = {
     name: 'game',
     image: ddnetImage(image).name,
     command: ['DDNet-Server', '-f', '/settings/server.cfg', `sv_register 0; sv_port ${GAME_PORT}`],
     ports: [{ name: 'game', containerPort: GAME_PORT, protocol: 'UDP' }],
     volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
-    ...(hasProbe && { startupProbe: QUERY_PROBE }),
+    ...moreFields,
   };
   return { containers: [game], volumes: [{ name: 'settings', configMap: { name: configMap } }] };
 }
@@ -48,7 +53,11 @@ export function buildManifests(contender: Contender, setup: Setup, version: Vers
   const configMap = contender === 'native' ? `${NAME}-${version.settings}` : NAME;
   const data = { 'server.cfg': `sv_name ${serverNameOf(version)}\n` };
   const labels = { app: NAME };
-  const template = { metadata: { labels }, spec: buildPodSpec(version, configMap, hasProbe) };
+  const moreFields = {
+    ...(hasProbe && { startupProbe: QUERY_PROBE }),
+    ...(hasService && contender === 'native' && { lifecycle: DRAIN }),
+  };
+  const template = { metadata: { labels }, spec: buildPodSpec(version, configMap, moreFields) };
   const common = { replicas: servers, selector: { matchLabels: labels }, template };
   const budget = { maxUnavailable: budgetOf(servers), maxSurge: 0 };
   const inPlace = {

@@ -2,19 +2,18 @@
 import type { Socket } from 'node:dgram';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Change } from '../../devstack/watch.ts';
-import { GAME_PORT } from './objects.ts';
-import { describePod } from './pod-state.ts';
+import { GAME_PORT, GAME_QUERY } from './objects.ts';
 
 export const QUERY_INTERVAL_MS = 100;
-const GET_INFO = Buffer.from(`${'\xff'.repeat(10)}gie3\x01`, 'latin1');
+const GET_INFO = Buffer.from(GAME_QUERY, 'latin1');
 
 export interface Server {
   pod: Pod;
   isGone: boolean;
   /** From the last answer. */
   name?: string;
+  /** In epoch milliseconds. */
   answeredAtMs: number[];
-  states: { atMs: number; state: string }[];
 }
 
 export class ServerBrowser {
@@ -27,7 +26,7 @@ export class ServerBrowser {
     this.#socket = socket.on('message', (info, { address }) => {
       const server = this.existing().findLast(({ pod }) => pod.status?.podIP === address);
       if (server === undefined) return;
-      server.answeredAtMs.push(performance.now());
+      server.answeredAtMs.push(Date.now());
       // After the token and the game's version. DDNet appends its number of players.
       server.name = info.toString('latin1').split('\0')[2]?.split(' ')[0];
     });
@@ -35,10 +34,8 @@ export class ServerBrowser {
 
   apply({ type, object: pod }: Change<Pod>): void {
     const isGone = type === 'DELETED';
-    const server: Server = this.#servers.get(pod.metadata.uid) ?? { pod, isGone, answeredAtMs: [], states: [] };
+    const server: Server = this.#servers.get(pod.metadata.uid) ?? { pod, isGone, answeredAtMs: [] };
     this.#servers.set(pod.metadata.uid, Object.assign(server, { pod, isGone }));
-    const state = isGone ? 'gone' : describePod(pod);
-    if (state !== server.states.at(-1)?.state) server.states.push({ atMs: performance.now(), state });
   }
 
   all(): Server[] {
@@ -53,7 +50,7 @@ export class ServerBrowser {
   forgetHistory(): void {
     for (const [uid, server] of this.#servers) {
       if (server.isGone) this.#servers.delete(uid);
-      else Object.assign(server, { answeredAtMs: server.answeredAtMs.slice(-1), states: [] });
+      else server.answeredAtMs = server.answeredAtMs.slice(-1);
     }
   }
 
