@@ -11,6 +11,7 @@ import { playerStateOf } from '../../pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
+import { waitForDrain } from './drain.ts';
 import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
 import { planLateClose } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -54,6 +55,8 @@ export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: Po
 function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;
   if (!isOver || (hasReadinessGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return {};
+  const drain = waitForDrain(snapshot, view);
+  if (drain !== undefined) return drain;
   const { revision } = view.stage;
   const item = { ...buildMoveBase(view, 'its grace period has ended'), revision, spends: isReady(view.pod) };
   return planStop(snapshot, view, {
@@ -136,13 +139,15 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const isFollowUp = isDelivering(delivery);
   const reason = isFollowUp ? 'its new configuration is due' : 'its next container is due for the update';
   const item = { ...buildMoveBase(view, reason), revision, spends, ...(isFollowUp && { isFollowUp }) };
-  return planStop(snapshot, view, {
+  const decision = planStop(snapshot, view, {
     ...request,
     markReason: 'a player may have joined since its update began',
     isSpare: true,
     takeBudget: () => !spends || (hasOwnMark ? snapshot.budget.takeReserved(view) : snapshot.budget.take(view)),
     move: (permit) => ({ act: 'patch-images', ...item, permit, keepsRevision: true }),
   });
+  const mayStop = decision.move?.act === 'patch-images' && delivery?.step !== 'write' && !delivery?.staysInService;
+  return (mayStop && getReadinessGateState(pod) === 'closed' && waitForDrain(snapshot, view)) || decision;
 }
 
 /**
@@ -194,7 +199,7 @@ function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string
       return findFailedRestart(view.pod, snapshot.input.nowMs) ? {} : planNextContainer(snapshot, view);
     case 'restarting':
       return stage.mayOpenGate
-        ? { move: { act: 'open-gate', ...buildMoveBase(view, 'its new containers run') } }
+        ? { move: { act: 'open-gate', ...buildMoveBase(view, 'Ready will follow its new containers') } }
         : { move: planLateClose(snapshot, view) };
     case 'restarted':
       return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
