@@ -51,7 +51,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'five rolls in place behind a Service', ()
         await cluster.exec('crane', ['mutate', `${registry}/${imageOf(1)}`, ...flags]);
       }
     const podWatch = await PodWatch.start(cluster.cluster);
-    history = new PodHistory(cluster.cluster, podWatch);
+    history = await PodHistory.start(cluster.cluster, podWatch);
     return () => {
       history[Symbol.dispose]();
       podWatch.stop();

@@ -55,7 +55,7 @@ export async function measureRealNodes(
     const podWatch = await PodWatch.start(cluster);
     const browser = new ServerBrowser(await stack.realCluster().sockets.bindUdp());
     podWatch.onChange((change) => browser.apply(change));
-    using history = new PodHistory(cluster, podWatch);
+    using history = await PodHistory.start(cluster, podWatch);
     try {
       const rows: RealNodesRow[] = [];
       for (const name of changes) {

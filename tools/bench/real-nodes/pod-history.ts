@@ -24,12 +24,16 @@ export class PodHistory implements Disposable {
   readonly #stopped = new AbortController();
   #failure: Error | undefined;
 
-  constructor(cluster: KubernetesClient, podWatch: PodWatch) {
-    podWatch.onChange(({ type, object }) => this.#record(object, type === 'DELETED'));
-    const options = { namespace: NAMESPACE, signal: this.#stopped.signal };
-    watchChanges(cluster, endpointSlices, options, (change) => this.#applySlice(change)).catch((cause: unknown) => {
-      this.#failure = new Error(`the watch of EndpointSlices failed: ${String(cause)}`, { cause });
+  /** The namespace must have no pods yet. */
+  static async start(cluster: KubernetesClient, podWatch: PodWatch): Promise<PodHistory> {
+    const history = new PodHistory();
+    podWatch.onChange(({ type, object }) => history.#record(object, type === 'DELETED'));
+    const resourceVersion = await cluster.latestVersion(endpointSlices, { namespace: NAMESPACE });
+    const options = { namespace: NAMESPACE, resourceVersion, signal: history.#stopped.signal };
+    watchChanges(cluster, endpointSlices, options, (change) => history.#applySlice(change)).catch((cause: unknown) => {
+      history.#failure = new Error(`the watch of EndpointSlices failed: ${String(cause)}`, { cause });
     });
+    return history;
   }
 
   /** By the names of pods. @throws Error if changes are missing. */
