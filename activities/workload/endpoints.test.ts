@@ -14,7 +14,7 @@ function setUp() {
   const write = (name: string, service: string, ready?: boolean, type: 'MODIFIED' | 'DELETED' = 'MODIFIED') => {
     const labels = { 'kubernetes.io/service-name': service };
     const metadata = { name, namespace: 'games', uid: name, resourceVersion: String(++version), labels };
-    const endpoints = [{ conditions: { ready }, targetRef: { uid: 'uid-a' } }];
+    const endpoints = [{ conditions: { ready }, targetRef: { name: 'a', uid: 'uid-a' } }];
     slices.apply(type, trimSlice({ metadata, endpoints }));
   };
   pods.replace([POD], '1');
