@@ -136,7 +136,8 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const hasOwnMark = isMidUpdateMark(view, mark);
   if (mark !== undefined && !hasOwnMark && waitsWithOtherStop(snapshot, view, request)) return {};
   const { delivery } = imagePatchOf(pod) ?? {};
-  const spends = view.isServing && !delivery?.staysInService;
+  // A game may serve before its restarted exporter answers.
+  const spends = (view.isServing || view.unanswered !== undefined) && !delivery?.staysInService;
   const isFollowUp = isDelivering(delivery);
   const reason = isFollowUp ? 'its new configuration is due' : 'its next container is due for the update';
   const item = { ...buildMoveBase(view, reason), revision, spends, ...(isFollowUp && { isFollowUp }) };
