@@ -2,7 +2,6 @@
  * Dependencies injected into activities, which have no other access to the cluster, the clock or the log. workers/ and
  * tests construct them.
  */
-
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { listWritableClaims } from '../core/pods/volume-claims.ts';
 import { controllerOf, hasController } from '../core/util/ownership.ts';

@@ -1,5 +1,4 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
-
 import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import type { EndpointSlice } from '../../../crds/gateway.ts';
 import type { ServiceRef, Webhook, WebhookConfiguration } from '../../../crds/kubernetes.ts';

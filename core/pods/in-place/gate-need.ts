@@ -66,14 +66,14 @@ export const listReadyReaders = (services: readonly Service[], budgets: readonly
 
 /** Undefined if the readers are unknown. */
 export const listProxiedServices = (
-  { metadata }: Pod,
+  labels: Record<string, string> | undefined,
   readers: readonly ReadyReader[] | undefined,
 ): string[] | undefined =>
   readers?.flatMap(({ selector, proxied }) =>
-    proxied !== undefined && matchesLabelSelector(selector, metadata.labels) ? proxied : [],
+    proxied !== undefined && matchesLabelSelector(selector, labels) ? proxied : [],
   );
 
-interface Restart {
+export interface Restart {
   workload: GameWorkload;
   pod: Pod;
   /** Those of the pod's revision and of its next one. */
@@ -86,6 +86,13 @@ interface Restart {
 function getLabelsAfter({ pod, from, to }: Restart): Record<string, string> {
   const kept = Object.entries(pod.metadata.labels ?? {}).filter(([key]) => from?.metadata?.labels?.[key] === undefined);
   return { ...Object.fromEntries(kept), ...to?.metadata?.labels };
+}
+
+/** Whether the update's labels take the pod into a proxied Service, or out of one. */
+export function changesProxiedServices(restart: Restart): boolean {
+  const list = (labels?: Record<string, string>): string =>
+    String(listProxiedServices(labels, restart.listReaders?.()));
+  return list(restart.pod.metadata.labels) !== list(getLabelsAfter(restart));
 }
 
 export const UNKNOWN_READERS = 'the Services and PodDisruptionBudgets are unknown';

@@ -1,5 +1,4 @@
 /** Decides what one patch of an in-place update writes, and what it leaves to later ones. */
-
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';

@@ -2,7 +2,6 @@
  * Derives the stage of a pod's in-place update. All state is read from the pod, so an update can continue after
  * a controller crash at any point.
  */
-
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { CONFIG_ANNOTATION } from '../../config-maps/template.ts';
 import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';

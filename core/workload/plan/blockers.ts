@@ -43,7 +43,7 @@ export function getUnconfirmedUpdateBlockers({ unavailable, updating }: PlanSnap
   });
 }
 
-function describeUnavailability(view: PodView, { target, input: { nowMs } }: PlanSnapshot): string {
+function describeUnavailability(view: PodView, { target, limits, input: { nowMs } }: PlanSnapshot): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
   const error = describeContainerFailure(pod) ?? describeInitContainerFailure(pod);
@@ -51,7 +51,7 @@ function describeUnavailability(view: PodView, { target, input: { nowMs } }: Pla
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
   // The gate of a canceled update stays closed until an earlier restart is confirmed.
   if (view.stage.stage === 'grace' && [target, view.revision].includes(view.stage.revision))
-    return 'it is in its grace period';
+    return limits.gracePeriodSeconds > 0 ? 'it is in its grace period' : 'it is leaving its Services';
   if (view.stage.stage === 'next' && view.stage.delivery) return 'it is getting its new configuration';
   const probe = describeFailingProbe(pod, (name) => findUnapplied(pod, name, nowMs) !== undefined);
   if (probe !== undefined) return probe;

@@ -11,7 +11,8 @@ export function getDeliveryEndMs({ input }: PlanSnapshot, { pod }: PodView): num
   if (!delivery?.awaitsSync) return 0;
   if (input.findUnreadySinceMs === undefined || getReadinessGateState(pod) !== 'closed') return delivery.untilMs;
   const ready = conditionOf(pod, 'Ready');
-  if (ready?.status === 'True') return Number.POSITIVE_INFINITY;
+  // The node controller gives no reason. A kubelet that it has lost would get the files and the restart together.
+  if (ready?.status === 'True' || !ready?.reason) return Number.POSITIVE_INFINITY;
   // With any other reason, such as a failed probe, the sync may have yet to begin.
-  return input.findUnreadySinceMs(pod) + (ready?.reason === 'ReadinessGatesNotReady' ? FILES_MS : DELIVERY_MS);
+  return input.findUnreadySinceMs(pod) + (ready.reason === 'ReadinessGatesNotReady' ? FILES_MS : DELIVERY_MS);
 }

@@ -21,17 +21,18 @@ const OVERDUE_MS = 30_000;
 const closedAtMs = ({ pod }: PodView): number =>
   parseTimestampMs(conditionOf(pod, READINESS_GATE)?.lastTransitionTime) || 0;
 
-/** When the kubelet made the pod unready. A node whose clock is far ahead must not stall the update. */
+/** When the kubelet made the pod unready. A node's clock must neither shorten the drain nor stall the update. */
 function getUnreadyAtMs(view: PodView, nowMs: number): number {
   const reportedMs = parseTimestampMs(conditionOf(view.pod, 'Ready')?.lastTransitionTime) || 0;
-  return reportedMs <= nowMs + MAX_CLOCK_LEAD_MS ? reportedMs : closedAtMs(view) + MAX_CLOCK_LEAD_MS;
+  const closedMs = closedAtMs(view);
+  return reportedMs <= nowMs + MAX_CLOCK_LEAD_MS ? Math.max(reportedMs, closedMs) : closedMs + MAX_CLOCK_LEAD_MS;
 }
 
 /** 0 if no proxy routes to the pod, or nothing could take it out. Infinite until it has left its EndpointSlices. */
 export function getDrainEndMs({ input }: PlanSnapshot, view: PodView): number {
   const { pod } = view;
   if (input.findDeparture === undefined || !hasReadinessGate(pod)) return 0;
-  const services = listProxiedServices(pod, input.listReadyReaders?.());
+  const services = listProxiedServices(pod.metadata.labels, input.listReadyReaders?.());
   if (services?.length === 0) return 0;
   if (conditionOf(pod, 'Ready')?.status === 'True') return Number.POSITIVE_INFINITY;
   const { atMs = 0, isSeen = false } = (services && input.findDeparture(pod, services)) ?? {};

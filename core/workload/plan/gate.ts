@@ -1,8 +1,7 @@
 /** Plans the first write of a restart in place, which closes the readiness gate only if somebody relies on that. */
-
 import { decideStop } from '../../game-stop/decide.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
-import { findWhyGateCloses } from '../../pods/in-place/gate-need.ts';
+import { changesProxiedServices, findWhyGateCloses, type Restart } from '../../pods/in-place/gate-need.ts';
 import { listSlotsToDeliver } from '../../pods/in-place/next-step.ts';
 import { awaitsRestartWithOpenGate } from '../../pods/in-place/readiness.ts';
 import { conditionOf, getReadinessGateState } from '../../pods/predicates.ts';
@@ -12,22 +11,30 @@ import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
 
-function deliversFiles({ revisions }: PlanSnapshot, view: PodView, revision: string): boolean {
-  const [from, to] = [view.revision, revision].map((name) => revisions.get(name)?.template);
-  return from !== undefined && to !== undefined && listSlotsToDeliver(from, to) !== undefined;
-}
+const toRestart = ({ input, revisions }: PlanSnapshot, view: PodView, revision: string): Restart => ({
+  workload: input.workload,
+  pod: view.pod,
+  from: revisions.get(view.revision)?.template,
+  to: revisions.get(revision)?.template,
+  listReaders: input.listReadyReaders,
+});
+
+const deliversFiles = ({ from, to }: Restart): boolean =>
+  from !== undefined && to !== undefined && listSlotsToDeliver(from, to) !== undefined;
 
 /** Undefined if the gate can stay open during the pod's update to `revision`. */
 export function explainClosedGate(snapshot: PlanSnapshot, view: PodView, revision: string): string | undefined {
-  if (deliversFiles(snapshot, view, revision)) return 'that shows when the kubelet fetches the new files';
-  const { input, revisions } = snapshot;
-  return findWhyGateCloses({
-    workload: input.workload,
-    pod: view.pod,
-    from: revisions.get(view.revision)?.template,
-    to: revisions.get(revision)?.template,
-    listReaders: input.listReadyReaders,
-  });
+  const restart = toRestart(snapshot, view, revision);
+  return deliversFiles(restart) ? 'that shows when the kubelet fetches the new files' : findWhyGateCloses(restart);
+}
+
+/** Whether the patch that sets the new revision and its labels need not wait for the pod to be unready and drained. */
+function mayPatchAtOnce(snapshot: PlanSnapshot, view: PodView): boolean {
+  const restart = toRestart(snapshot, view, snapshot.target);
+  // New labels would hide a Service from the drain, or put the pod into one while it is still Ready.
+  if (changesProxiedServices(restart)) return false;
+  // A patch that delivers files stops no container, so the drain runs beside it.
+  return deliversFiles(restart) || getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
 }
 
 /** A pod that is not serving skips the grace period. */
@@ -39,9 +46,8 @@ export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: 
   if (gate === 'none') return { act: 'patch-images', ...item };
   if (gate === 'open' && explainClosedGate(snapshot, view, target) === undefined)
     return { act: 'patch-images', ...item, leavesGateOpen: true };
-  // A patch that delivers files stops no container, so the drain runs beside it.
-  const mayPatch = deliversFiles(snapshot, view, target) || getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
-  return { act: 'close-gate', ...item, thenPatch: mayPatch && (limits.gracePeriodSeconds === 0 || !view.isServing) };
+  const thenPatch = (limits.gracePeriodSeconds === 0 || !view.isServing) && mayPatchAtOnce(snapshot, view);
+  return { act: 'close-gate', ...item, thenPatch };
 }
 
 /** A Service can appear in the middle of an update, for instance from the same apply. */

@@ -129,7 +129,7 @@ export const getAbandonedUpdateBlockers = (
  */
 function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const { pod, revision, mark } = view;
-  if (!snapshot.revisions.has(revision) || snapshot.input.nowMs < getDeliveryEndMs(snapshot, view)) return {};
+  if (!snapshot.revisions.has(revision)) return {};
   const close = planLateClose(snapshot, view);
   if (close !== undefined) return { move: close };
   const request = { cause: 'nextContainer', revision } as const;
@@ -147,8 +147,9 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): PodDecision {
     takeBudget: () => !spends || (hasOwnMark ? snapshot.budget.takeReserved(view) : snapshot.budget.take(view)),
     move: (permit) => ({ act: 'patch-images', ...item, permit, keepsRevision: true }),
   });
-  const mayStop = decision.move?.act === 'patch-images' && delivery?.step !== 'write' && !delivery?.staysInService;
-  return (mayStop && getReadinessGateState(pod) === 'closed' && waitForDrain(snapshot, view)) || decision;
+  if (decision.move?.act !== 'patch-images' || delivery?.step === 'write' || delivery?.staysInService) return decision;
+  if (snapshot.input.nowMs < getDeliveryEndMs(snapshot, view)) return {};
+  return (getReadinessGateState(pod) === 'closed' && waitForDrain(snapshot, view)) || decision;
 }
 
 /**

@@ -167,6 +167,8 @@ describe('the plan', () => {
       [BY_GATE, 10_500],
       [{ status: 'False', reason: 'ContainersNotReady' }, 11_500],
       [{ status: 'True' }, undefined],
+      // The node controller writes this for a kubelet that it has lost.
+      [{ status: 'False' }, undefined],
     ])('the restart counts from the answer %j', (answer, ms) => {
       expect(findWaitMs(podOf(templates[0]), answer)).toBe(ms);
     });
@@ -177,6 +179,30 @@ describe('the plan', () => {
       ['has another gate', (pod) => merge(pod, { spec: { readinessGates: [...pod.spec.readinessGates!, {}] } })],
     ])('the wait is fixed for a pod that %s', (_, edit) => {
       expect(findWaitMs(edit(podOf(templates[0])) as Pod, BY_GATE)).toBe(1_500);
+    });
+
+    function planWithPlayers(state: string, others: Pod[] = []) {
+      const before = podOf(templates[0]);
+      const delivered = withReady(merge(before, buildImagePatch(before, change, NOW)) as Pod, BY_GATE);
+      const labeled = (pod: Pod, value: string) =>
+        merge(pod, { metadata: { labels: { [PLAYERS_LABEL]: value } } }) as Pod;
+      const pods = [labeled(delivered, state), ...others.map((pod) => labeled(pod, 'empty'))];
+      const spec = {
+        replicas: pods.length,
+        players: { protocol: 'A2S', port: 27015 },
+        updateStrategy: { ...IN_PLACE, maxUnavailable: 2 },
+      } as Partial<GameDeploymentSpec>;
+      return update(delivered, templates, spec, { pods, findUnreadySinceMs: () => NOW }).moves;
+    }
+
+    it('the wait for players does not depend on a time that a replica forgets', () => {
+      expect(planWithPlayers('occupied')).toMatchObject([{ act: 'mark' }]);
+    });
+
+    it('no further server is updated until this one has answered, unless it waits for players', () => {
+      const other = merge(podOf(templates[0]), { metadata: { name: 'lobby-b', uid: 'b' } }) as Pod;
+      expect(planWithPlayers('empty', [other])).toEqual([]);
+      expect(planWithPlayers('occupied', [other])).toContainEqual(expect.objectContaining({ pod: 'lobby-b' }));
     });
   });
 

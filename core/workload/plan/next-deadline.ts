@@ -17,8 +17,7 @@ import { getHookDeadlinesMs } from './stops.ts';
 /** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
 function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   const { minReadySeconds } = snapshot.limits;
-  if (view.stage.stage === 'grace')
-    return [getGracePeriodEndMs(snapshot, view), getDrainCheckMs(snapshot, view), getDeliveryEndMs(snapshot, view)];
+  if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
   if (view.isReady && !view.isAvailable)
     return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
@@ -49,7 +48,9 @@ export function getNextDeadlineMs(snapshot: PlanSnapshot, stageDeadlinesMs: numb
     ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
   );
   const drains = snapshot.updating.flatMap((view) =>
-    view.stage.stage === 'next' ? [getDrainCheckMs(snapshot, view), getDeliveryEndMs(snapshot, view)] : [],
+    ['grace', 'next'].includes(view.stage.stage)
+      ? [getDrainCheckMs(snapshot, view), getDeliveryEndMs(snapshot, view)]
+      : [],
   );
   const upcoming = [
     ...deadlines,

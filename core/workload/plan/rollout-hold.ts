@@ -103,8 +103,10 @@ function examine(
   );
   if (failure !== undefined) return failure;
   const isBetweenMatches = finished.some(({ name }) => classifyContainers(pod, workload).likely.includes(name));
-  const isStarting =
-    (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || stage.stage === 'restarting';
+  // Until its restart, the answers are those of the old process. A wait for players can last, and holds nobody.
+  const awaitsFiles = stage.stage === 'next' && stage.delivery?.awaitsSync && !view.mayHavePlayers && !view.mark;
+  const isRestarting = stage.stage === 'restarting' || awaitsFiles;
+  const isStarting = (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || isRestarting;
   const isNew = isRefilling && imagePatchOf(pod) === undefined;
   if (!isStarting || (isNew && examinePod(pod).dueAtMs > nowMs)) return undefined;
   // A surge pod whose containers cannot be created may be waiting for the volume of an old one.

@@ -130,6 +130,13 @@ describe('with only a hook', () => {
     expect(planOf(afterGrace(RECHECK)).moves).toMatchObject([{ act: 'patch-images' }]);
   });
 
+  it('its last poll runs again after the wait for a Service too', () => {
+    const spec = { updateStrategy: { ...updateStrategy, inPlaceUpdateStrategy: {} }, preDeleteUpdateStrategy };
+    const behindService = { listReadyReaders: () => undefined, findDeparture: () => undefined };
+    expect(planOf(afterGrace(UPDATE), { spec, ...behindService }).moves).toMatchObject([{ mark: { isRecheck: true } }]);
+    expect(planOf(afterGrace(UPDATE), { spec }).moves).toMatchObject([{ act: 'patch-images' }]);
+  });
+
   it('nothing is repeated without a host port, after a skip, or if the hook ends with an action', () => {
     const plans = [
       planOf(afterGrace(UPDATE, 0)),

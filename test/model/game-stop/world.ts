@@ -1,5 +1,4 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
-
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
@@ -261,7 +260,12 @@ export class World {
       containerStatuses.every(({ ready }) => ready) &&
       retiredBy(pod) === undefined &&
       conditionOf(pod, 'InPlaceUpdateReady')?.status !== 'False';
-    const ready = conditionAt('Ready', isReady ? 'True' : 'False', this.api.nowMs);
+    const ready = conditionAt(
+      'Ready',
+      isReady ? 'True' : 'False',
+      this.api.nowMs,
+      isReady ? {} : { reason: 'ContainersNotReady' },
+    );
     if (ready.status !== conditionOf(pod, 'Ready')?.status) next = withCondition(next, ready);
     const areReady = containerStatuses.every((each) => each.ready) ? 'True' : 'False';
     if (areReady !== conditionOf(pod, 'ContainersReady')?.status)

@@ -1,6 +1,7 @@
-/** Somebody can join through a host port during the grace period. Without `spec.players`, only the hook would notice, so its polls run again. */
+/** Somebody can join through a host port during the grace period or the drain. Without `spec.players`, only the hook would notice, so its polls run again. */
 import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { listDeclaredPorts } from '../../../pods/declared-ports.ts';
+import { getDrainEndMs } from '../drain.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import { listFinalPolls } from './hook-runs.ts';
@@ -11,7 +12,8 @@ export function needsRecheck(snapshot: PlanSnapshot, view: PodView): boolean {
   const { workload, hookTemplates } = snapshot.input;
   if (view.mark?.isRecheck) return true;
   const wasSkipped = view.mark !== undefined && !hasHookSucceeded(snapshot, view);
-  if (snapshot.limits.gracePeriodSeconds === 0 || wasSkipped) return false;
+  const hasWaited = snapshot.limits.gracePeriodSeconds > 0 || getDrainEndMs(snapshot, view) > 0;
+  if (!hasWaited || wasSkipped) return false;
   const template = hookTemplates[getLifecycleHook(workload, getPreUpdateHookType(workload))?.templateName ?? ''];
   const isReachable = listDeclaredPorts(view.pod.spec).some(({ hasHostPort }) => hasHostPort);
   return isReachable && template !== undefined && listFinalPolls(template).length > 0;
