@@ -1,8 +1,8 @@
 /** Reads the data of `holdfast claim`, and refuses what an annotation cannot hold before any request is sent. */
 import { isUtf8 } from 'node:buffer';
-import { createReadStream } from 'node:fs';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { MAX_CLAIM_DATA_BYTES } from '../../crds/api.ts';
+import { readInput } from './read-input.ts';
 
 export interface DataFlags {
   data?: string;
@@ -11,22 +11,16 @@ export interface DataFlags {
 
 /** @throws UserFacingError with exit code 2 if the data cannot be read, is too large, or is not text. */
 export async function readClaimData({ data, dataFile }: DataFlags): Promise<string | undefined> {
-  if (dataFile !== undefined) return toText(await readUpToLimit(dataFile));
+  if (dataFile !== undefined) return toText(await readDataFile(dataFile));
   return data === undefined ? undefined : toText(Buffer.from(data));
 }
 
-/** Stops once it has too much, so that an endless input is refused too. */
-async function readUpToLimit(file: string): Promise<Buffer> {
-  let bytes = Buffer.alloc(0);
+async function readDataFile(file: string): Promise<Buffer> {
   try {
-    for await (const chunk of file === '-' ? process.stdin : createReadStream(file)) {
-      bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length > MAX_CLAIM_DATA_BYTES) break;
-    }
+    return await readInput(file, MAX_CLAIM_DATA_BYTES);
   } catch (cause) {
     throw new UserFacingError(`--data-file ${file} cannot be read: ${formatErrorLine(cause)}`, { cause, exitCode: 2 });
   }
-  return bytes;
 }
 
 function toText(bytes: Buffer): string {

@@ -1,5 +1,5 @@
 /**
- * The admission policies for a namespace with host ports or VMs: the Pod Security level `baseline` of Kubernetes 1.34,
+ * The admission policies for a namespace with host ports or VMs: the Pod Security level `baseline` of Kubernetes 1.37,
  * plus those. Pod Security admission cannot exempt a single control or pod, so these take its place.
  */
 import { AGENT_ACCOUNT, PREPARE_CONTAINER, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
@@ -18,7 +18,7 @@ const SYSCTLS = [
   ...[
     ...['ip_local_port_range', 'ip_local_reserved_ports', 'ip_unprivileged_port_start', 'ping_group_range'],
     ...['tcp_fin_timeout', 'tcp_keepalive_intvl', 'tcp_keepalive_probes', 'tcp_keepalive_time'],
-    ...['tcp_rmem', 'tcp_syncookies', 'tcp_wmem'],
+    ...['tcp_notsent_lowat', 'tcp_rmem', 'tcp_slow_start_after_idle', 'tcp_syncookies', 'tcp_wmem'],
   ].map((name) => `net.ipv4.${name}`),
 ];
 const SELINUX_TYPES = ['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'];
@@ -49,7 +49,10 @@ const CONTROLS: [string, string][] = [
     `add other capabilities than ${CAPABILITIES.join(', ')}`,
     inContexts(`s.?capabilities.?add.orValue([]).all(name, ${isIn('name', CAPABILITIES)})`),
   ],
-  ['change securityContext.procMount', inContexts('s.?procMount.orValue("Default") == "Default"')],
+  [
+    'change securityContext.procMount without hostUsers: false',
+    `!object.spec.?hostUsers.orValue(true) || ${inContexts('s.?procMount.orValue("Default") == "Default"')}`,
+  ],
   ['set an unsafe sysctl', inContexts(`s.?sysctls.orValue([]).all(sysctl, ${isIn('sysctl.name', SYSCTLS)})`)],
   [
     'set a user, a role or a custom type in securityContext.seLinuxOptions',

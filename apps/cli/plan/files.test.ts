@@ -11,6 +11,7 @@ for (const file of ['b.yml', 'a.json', 'notes.txt', 'sub/c.yaml', 'docs/README.m
   writeFileSync(join(root, file), JSON.stringify({ apiVersion: 'v1', kind: file }));
 }
 writeFileSync(join(root, 'empty.yaml'), '# nothing\n');
+writeFileSync(join(root, 'docs/log.txt'), '- {at: 1, text: player joined the game}\n'.repeat(700_000));
 
 const read = async (names: string[], isRecursive = false) =>
   (
@@ -29,6 +30,7 @@ test('reads folders, patterns and named files as kubectl does', async () => {
 test.for([
   ['missing.yaml', 'missing.yaml does not exist'],
   ['docs', 'has no .json, .yaml or .yml file'],
+  ['docs/log.txt', 'log.txt is larger than the limit of 16 MiB'],
   ['empty.yaml', 'The input has no objects'],
 ])('refuses %s', async ([name, message]) => {
   await expect(read([name!])).rejects.toThrow(message);

@@ -1,12 +1,12 @@
 /** Reads the files, folders and standard input that `-f` names, and the kustomization of `-k`. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
-import { parseManifests } from '../../client/plan/documents.ts';
+import { MAX_FILE_BYTES, parseManifests } from '../../client/plan/documents.ts';
 import type { ManifestDocument } from '../../client/plan/targets.ts';
 import { printWarnings } from '../output.ts';
+import { readInput } from '../read-input.ts';
 
 const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 const BUILD_COMMANDS = [
@@ -19,8 +19,8 @@ const EXTENSIONS = ['.json', '.yaml', '.yml'];
 export async function readDocuments(names: readonly string[], isRecursive: boolean): Promise<ManifestDocument[]> {
   const parts: ManifestDocument[][] = [];
   for (const name of new Set(names.flatMap((each) => (existsSync(each) ? each : each.split(','))))) {
-    if (name === '-') parts.push(parseManifests('standard input', await buffer(process.stdin)));
-    else for (const file of listFiles(name, isRecursive)) parts.push(parseManifests(file, readFile(file)));
+    if (name === '-') parts.push(parseManifests('standard input', await readFile(name)));
+    else for (const file of listFiles(name, isRecursive)) parts.push(parseManifests(file, await readFile(file)));
   }
   return requireObjects(parts.flat());
 }
@@ -56,15 +56,20 @@ function requireObjects(documents: ManifestDocument[]): ManifestDocument[] {
   return documents;
 }
 
+function failToRead(path: string, cause: unknown): never {
+  throw new UserFacingError(`${path} cannot be read: ${formatErrorLine(cause)}`, { cause });
+}
+
 function read<T>(path: string, access: (path: string) => T): T {
   try {
     return access(path);
   } catch (cause) {
-    throw new UserFacingError(`${path} cannot be read: ${formatErrorLine(cause)}`, { cause });
+    return failToRead(path, cause);
   }
 }
 
-const readFile = (file: string): Buffer => read(file, (path) => readFileSync(path));
+const readFile = (file: string): Promise<Buffer> =>
+  readInput(file, MAX_FILE_BYTES).catch((cause) => failToRead(file, cause));
 
 function listFiles(name: string, isRecursive: boolean): string[] {
   if (/^https?:\/\//.test(name))

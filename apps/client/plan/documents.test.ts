@@ -123,3 +123,14 @@ test.for([
 ])('skips %j', (input) => {
   expect(select(input).skipped).toHaveLength(1);
 });
+
+const nest = (levels: number) => `${'['.repeat(levels)}1${']'.repeat(levels)}`;
+
+test.for<[string, (levels: number) => string]>([
+  ['flow lists', (levels) => `${yaml('a')}x: ${nest(levels)}`],
+  ['block lists', (levels) => `${yaml('a')}x:\n${'- '.repeat(levels)}1`],
+  ['JSON', (levels) => `{"apiVersion": "v1", "kind": "A", "x": ${nest(levels)}}`],
+])('%s may have 200 levels', ([, build]) => {
+  expect(parse(build(199))).toHaveLength(1);
+  for (const levels of [201, 100_000]) expect(() => parse(build(levels))).toThrow(/^f\.yaml.* limit of 200 levels$/);
+});

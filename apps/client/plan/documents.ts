@@ -1,8 +1,11 @@
 /** Parses manifests as kubectl does. Errors quote none of the text, because it may hold secrets. */
 import {
+  Composer,
+  type CST,
   type Document,
+  Lexer,
   LineCounter,
-  parseAllDocuments,
+  Parser,
   parseDocument,
   type ScalarTag,
   type Tags,
@@ -13,6 +16,13 @@ import { type Fields, isFields } from '../../../core/util/plain-json.ts';
 import { isUsedKind, type ManifestDocument } from './targets.ts';
 import { readIdentity } from './unreadable-documents.ts';
 import { indentContinuationLines } from './yaml-indentation.ts';
+
+/** The parser needs dozens of bytes of memory for each byte, and a stack frame for each level. */
+export const MAX_FILE_BYTES: number = 16 * 2 ** 20;
+const MAX_DEPTH = 200;
+
+const tooDeep = (place: string): UserFacingError =>
+  new UserFacingError(`${place}: lists and maps are nested deeper than the limit of ${MAX_DEPTH} levels`);
 
 /** Kubernetes reads YAML 1.1 booleans and octal numbers, but neither its dates nor its base 60 numbers. */
 const KUBERNETES_TAGS: ScalarTag[] = [
@@ -62,8 +72,13 @@ export function parseManifests(
   bytes: Uint8Array,
   needsContent: (kind: string) => boolean = isUsedKind,
 ): ManifestDocument[] {
+  if (bytes.length > MAX_FILE_BYTES)
+    throw new UserFacingError(
+      `${file} is larger than the limit of ${MAX_FILE_BYTES / 2 ** 20} MiB for one file of manifests`,
+    );
   const text = decode(file, bytes);
-  const values = parseJsonStream(text)?.map((value): Parsed => ({ value })) ?? parseYaml(file, text, needsContent);
+  const values =
+    parseJsonStream(file, text)?.map((value): Parsed => ({ value })) ?? parseYaml(file, text, needsContent);
   const documents = values.flatMap(({ value, parseError }, index) => {
     const source = values.length === 1 ? file : `${file}, document ${index + 1}`;
     return (value === null ? [] : toDocuments(value, source)).map((each) => ({ ...each, parseError }));
@@ -86,13 +101,14 @@ function decode(file: string, bytes: Uint8Array): string {
 }
 
 /** Undefined unless the text is a sequence of JSON objects. The YAML parser then gives the position of an error. */
-function parseJsonStream(text: string): unknown[] | undefined {
+function parseJsonStream(file: string, text: string): unknown[] | undefined {
   if (!/^\s*\{/.test(text)) return undefined;
   const pieces: string[] = [];
   let [start, depth] = [0, 0];
-  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
-    if (token === '{') depth += 1;
-    if (token !== '}') continue;
+  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]/g)) {
+    if (token === '{' || token === '[') depth += 1;
+    if (depth > MAX_DEPTH) throw tooDeep(file);
+    if (token !== '}' && token !== ']') continue;
     depth -= 1;
     if (depth > 0) continue;
     pieces.push(text.slice(start, index + 1));
@@ -109,12 +125,23 @@ function parseJsonStream(text: string): unknown[] | undefined {
 const findError = ({ errors }: Document): YAMLError | undefined =>
   errors.find(({ message }) => !message.startsWith('Comments must be separated'));
 
+function* listTokens(file: string, text: string, lineCounter: LineCounter): Generator<CST.Token> {
+  const parser = new Parser(lineCounter.addNewLine);
+  lineCounter.addNewLine(0);
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    // The stack also has the document and the current scalar.
+    if (parser.stack.length > MAX_DEPTH + 2) throw tooDeep(`${file}, line ${lineCounter.lineStarts.length}`);
+  }
+  yield* parser.end();
+}
+
 function parseYaml(file: string, original: string, needsContent: (kind: string) => boolean): Parsed[] {
   let [text, lineCounter] = [original, new LineCounter()];
-  let documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
+  let documents = [...new Composer(YAML_OPTIONS).compose(listTokens(file, text, lineCounter))];
   if (documents.some(findError)) {
     [text, lineCounter] = [indentContinuationLines(original), new LineCounter()];
-    documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
+    documents = [...new Composer(YAML_OPTIONS).compose(listTokens(file, text, lineCounter))];
   }
   return documents.map((document, index): Parsed => {
     try {

@@ -65,10 +65,10 @@ spec:
     - expression: variables.securityContexts.all(s, s.?capabilities.?add.orValue([]).all(name, name in ["AUDIT_WRITE","CHOWN","DAC_OVERRIDE","FOWNER","FSETID","KILL","MKNOD","NET_BIND_SERVICE","SETFCAP","SETGID","SETPCAP","SETUID","SYS_CHROOT"]))
       message: At the Pod Security level baseline, a pod may not add other capabilities than AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD, NET_BIND_SERVICE, SETFCAP, SETGID, SETPCAP, SETUID, SYS_CHROOT.
       reason: Forbidden
-    - expression: variables.securityContexts.all(s, s.?procMount.orValue("Default") == "Default")
-      message: At the Pod Security level baseline, a pod may not change securityContext.procMount.
+    - expression: '!object.spec.?hostUsers.orValue(true) || variables.securityContexts.all(s, s.?procMount.orValue("Default") == "Default")'
+      message: "At the Pod Security level baseline, a pod may not change securityContext.procMount without hostUsers: false."
       reason: Forbidden
-    - expression: variables.securityContexts.all(s, s.?sysctls.orValue([]).all(sysctl, sysctl.name in ["kernel.shm_rmid_forced","net.ipv4.ip_local_port_range","net.ipv4.ip_local_reserved_ports","net.ipv4.ip_unprivileged_port_start","net.ipv4.ping_group_range","net.ipv4.tcp_fin_timeout","net.ipv4.tcp_keepalive_intvl","net.ipv4.tcp_keepalive_probes","net.ipv4.tcp_keepalive_time","net.ipv4.tcp_rmem","net.ipv4.tcp_syncookies","net.ipv4.tcp_wmem"]))
+    - expression: variables.securityContexts.all(s, s.?sysctls.orValue([]).all(sysctl, sysctl.name in ["kernel.shm_rmid_forced","net.ipv4.ip_local_port_range","net.ipv4.ip_local_reserved_ports","net.ipv4.ip_unprivileged_port_start","net.ipv4.ping_group_range","net.ipv4.tcp_fin_timeout","net.ipv4.tcp_keepalive_intvl","net.ipv4.tcp_keepalive_probes","net.ipv4.tcp_keepalive_time","net.ipv4.tcp_notsent_lowat","net.ipv4.tcp_rmem","net.ipv4.tcp_slow_start_after_idle","net.ipv4.tcp_syncookies","net.ipv4.tcp_wmem"]))
       message: At the Pod Security level baseline, a pod may not set an unsafe sysctl.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, s.?seLinuxOptions.?user.orValue("") == "" && s.?seLinuxOptions.?role.orValue("") == "" && s.?seLinuxOptions.?type.orValue("") in ["","container_t","container_init_t","container_kvm_t","container_engine_t"])

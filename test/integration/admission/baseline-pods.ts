@@ -63,7 +63,7 @@ const SYSCTLS = each(
       .split(' ')
       .map((name) => `net.ipv4.${name}`),
   ],
-  ['kernel.msgmax', 'net.core.somaxconn', 'net/ipv4/tcp_rmem', 'net.ipv4.tcp_notsent_lowat'],
+  ['kernel.msgmax', 'net.core.somaxconn', 'net/ipv4/tcp_rmem'],
   (name) => ({ sysctls: [{ name, value: '1' }] }),
 );
 
@@ -111,8 +111,15 @@ export const CASES: Case[] = [
   // Only a sidecar may have probes.
   ...toCases(CONTAINERS, (init) => ({ init: { ...init, restartPolicy: 'Always' } })),
   ['a privileged init container', { init: { securityContext: { privileged: true } } }, false],
-  ['an unmasked /proc', { spec: { hostUsers: false }, container: UNMASKED }, false],
-  ['an unmasked /proc in an init container', { spec: { hostUsers: false }, init: UNMASKED }, false],
   // The API server accepts a host process only on the node's network.
   ['a host process', { spec: { hostNetwork: true, ...HOST_PROCESS } }, false],
+];
+
+/** `baseline` allows these from Kubernetes 1.35 or 1.37. */
+export const NEWER_PODS: Parts[] = [
+  { spec: { hostUsers: false }, container: UNMASKED },
+  { spec: { hostUsers: false }, init: UNMASKED },
+  ...['tcp_notsent_lowat', 'tcp_slow_start_after_idle'].map((name) => ({
+    spec: { securityContext: { sysctls: [{ name: `net.ipv4.${name}`, value: '1' }] } },
+  })),
 ];

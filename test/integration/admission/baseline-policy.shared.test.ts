@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
-import { CASES, CONTAINER_CONTEXTS, podOf } from './baseline-pods.ts';
+import { CASES, CONTAINER_CONTEXTS, NEWER_PODS, podOf } from './baseline-pods.ts';
 
 const cluster = useSharedOperator('gamedeployments,gamestatefulsets,pods');
 const [ENFORCE, RANGE] = ['pod-security.kubernetes.io/enforce', 'holdfast.dev/allowed-host-ports'];
@@ -63,6 +63,11 @@ describe('the same response as baseline', () => {
   test('on a new pod', async () => {
     for (const [name, parts, isAllowed] of CASES)
       expect.soft(await compare((namespace) => create(namespace, podOf(parts))), name).toEqual(both(isAllowed));
+  });
+
+  test('of the newest Kubernetes', async () => {
+    for (const parts of NEWER_PODS)
+      expect.soft(await create(ours, podOf(parts)), JSON.stringify(parts)).toBe('allowed');
   });
 
   test('on an ephemeral container', async () => {
