@@ -4,6 +4,7 @@
  */
 import { hostname } from 'node:os';
 import { z } from 'zod';
+import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { UserFacingError } from '../core/errors.ts';
 import type { SdkProgram } from '../core/pods/agones-sdk.ts';
@@ -41,6 +42,7 @@ export interface ControllerConfig {
   namespaces?: readonly string[];
   /** The namespace of the leader's Lease. */
   leaderElectionNamespace: string;
+  leaseSeconds: number;
   /** How long Temporal must be unavailable before the leader enters outage mode. */
   outageAfterMs: number;
   /** How long Holdfast may delay a drain. Absent for no limit. */
@@ -120,6 +122,13 @@ const LEADER_ELECTION_NAMESPACE = setting(
   'holdfast-system',
   z.string().refine(isDnsLabel, { error: 'must be a namespace name' }),
   'namespace of the Lease that elects the leader; it must be the same for all controllers of a cluster',
+);
+const LEASE_SECONDS = setting(
+  '--lease-seconds',
+  'n',
+  `${MIN_LEASE_SECONDS}`,
+  integerBetween(MIN_LEASE_SECONDS, MAX_LEASE_SECONDS),
+  "shortest duration of the leader's Lease; a longer one outlasts longer stalls of the API server, and delays the failover after a crash",
 );
 const OUTAGE_AFTER = setting(
   '--outage-after-seconds',
@@ -229,6 +238,7 @@ export const SETTINGS: readonly Setting[] = [
     IDENTITY,
     NAMESPACES,
     LEADER_ELECTION_NAMESPACE,
+    LEASE_SECONDS,
     OUTAGE_AFTER,
     LOG_LEVEL,
     WRITE_QPS,
@@ -268,6 +278,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     podRevision: env.POD_REVISION ?? '',
     namespaces: namespaces.length > 0 ? namespaces : undefined,
     leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
+    leaseSeconds: read<number>(LEASE_SECONDS),
     outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,
     maxDrainMs: readMaxDrainMs(read),
     resultValidMs: readResultValidMs(read),

@@ -61,7 +61,7 @@ class ManagerFixture {
       },
       whileLeading: (task: LeaderTask): void => {
         this.#tasks.push(task);
-        this.#stops?.push(task({ followsStepDown: true }));
+        this.#stops?.push(task({ overlapMs: 0 }));
       },
       stop: async () => this.stepDown(),
     };
@@ -88,7 +88,7 @@ class ManagerFixture {
   }
 
   lead(): void {
-    this.#stops = this.#tasks.map((task) => task({ followsStepDown: true }));
+    this.#stops = this.#tasks.map((task) => task({ overlapMs: 0 }));
   }
 
   stepDown(): void {

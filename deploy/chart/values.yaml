@@ -19,6 +19,8 @@ singleNode: false
 
 # The replicas share the work.
 replicas: 2
+# The shortest duration of the leader's Lease. See docs/reference/controller.md#a-slow-api-server.
+leaseSeconds: 10
 logLevel: info
 # full or small. With small, /metrics has totals in place of series for each object. The chart's alerts work with both.
 metricsMode: full

@@ -29,7 +29,7 @@ test('the sweep reads only the targets with a Command that it will have to delet
   for (const name of ['kept-1', 'kept-2']) store.apply('ADDED', anAppliedCommand(name, true));
   store.apply('ADDED', anAppliedCommand('unowned', false));
   for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ followsStepDown: true }));
+    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   await vi.advanceTimersByTimeAsync(1);
 
   const read = vi.spyOn(StoreContents.prototype, 'byIndex');
@@ -57,7 +57,7 @@ test("a failing Command holds back the later ones, and only a new Command ends t
   const ports = { client: { get }, log: { warn: vi.fn() }, nowMs: () => Date.now() };
   const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
   for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ followsStepDown: true }));
+    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   put('first', 0);
   await vi.advanceTimersByTimeAsync(3_500);
   put('second', 3);
@@ -89,7 +89,7 @@ test.each([
     });
   }
   for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ followsStepDown: true }));
+    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   await vi.advanceTimersByTimeAsync(1);
   expect(remove.mock.calls.map(([, { name }]) => name)).toEqual(['gone-0']);
 });

@@ -1,13 +1,19 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { requestTimeoutMsOf } from '../../core/installation/lease-times.ts';
+import { seededChance } from '../../test/chaos/seeded.ts';
 import { LeaderElection } from './election.ts';
 import type { LeaseLock, LeaseRecord } from './lease.ts';
 import type { OtherReplicas } from './revision.ts';
 
 let lease: Omit<LeaseRecord, 'revision'> & { heldBy?: string };
 
+/** How long each write takes. */
+let writeMs: number;
+
 beforeEach(() => {
+  writeMs = 0;
   vi.useFakeTimers();
-  lease = { resourceVersion: '1', holder: '', isWithoutTemporal: false };
+  lease = { resourceVersion: '1', holder: '', seconds: 10, isWithoutTemporal: false };
 });
 afterEach(() => {
   vi.useRealTimers();
@@ -15,11 +21,13 @@ afterEach(() => {
 
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000);
 
-async function startReplica(holder: string, revision = 'old') {
+async function startReplica(holder: string, revision = 'old', leaseSeconds = 10) {
   const state = {
     others: 'unknown' as OtherReplicas,
     isLeader: false,
     isCutOff: false,
+    losesResponses: false,
+    terms: 0,
     isWatching: true,
     hasTemporal: true,
     checkedAtMs: 0,
@@ -31,13 +39,18 @@ async function startReplica(holder: string, revision = 'old') {
       return { ...lease, revision: lease.heldBy === revision ? 'own' : 'other' };
     },
     async write({ resourceVersion }, claim) {
+      const [tookMs, timeoutMs] = [writeMs, requestTimeoutMsOf(claim.seconds)];
+      if (tookMs > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(tookMs, timeoutMs)));
+      if (tookMs >= timeoutMs) throw new Error('timeout');
       if (resourceVersion !== lease.resourceVersion) throw new Error('conflict');
       lease = { ...claim, heldBy: revision, resourceVersion: String(Number(resourceVersion) + 1) };
+      if (state.losesResponses) throw new Error('timeout');
     },
   };
   const election = new LeaderElection({
     lock,
     holder,
+    leaseSeconds,
     temporal: {
       get problem() {
         return state.hasTemporal ? undefined : 'unavailable';
@@ -51,6 +64,7 @@ async function startReplica(holder: string, revision = 'old') {
     findOtherReplicas: async () => state.others,
     onLeaderChange: (isLeader) => {
       state.isLeader = isLeader;
+      if (isLeader) state.terms += 1;
     },
     log: { info: () => {}, warn: () => {} },
   });
@@ -71,7 +85,7 @@ test.each([true, false])('a term knows whether it follows a step-down: %s', asyn
   if (followsStepDown) await first.election.stop();
   else first.isCutOff = true;
   await pass(15);
-  expect(task).toHaveBeenCalledExactlyOnceWith({ followsStepDown });
+  expect(task).toHaveBeenCalledExactlyOnceWith({ overlapMs: followsStepDown ? 0 : 7_000 });
 });
 
 test('a leader that cannot renew steps down before another takes over', async () => {
@@ -160,6 +174,60 @@ test('the leader keeps the Lease after an outage whose end a follower notices fi
   second.checkedAtMs = performance.now();
   await pass(60);
   expect([first.isLeader, second.isLeader]).toEqual([true, false]);
+});
+
+describe('with slow writes', () => {
+  test.each([3, 5, 9])('of %d s, one replica is elected and stays', async (seconds) => {
+    writeMs = seconds * 1_000;
+    const replicas = [await startReplica('a'), await startReplica('b')];
+    await pass(600);
+    expect(replicas.map(({ isLeader, terms }) => `${isLeader} ${terms}`)).toEqual(['true 1', 'false 0']);
+  });
+
+  test.each([
+    { seconds: 3, leaseSeconds: 10, terms: 1 },
+    { seconds: 5, leaseSeconds: 10, terms: 2 },
+    { seconds: 5, leaseSeconds: 15, terms: 1 },
+  ])('that begin during a term, the leader stays: %o', async ({ seconds, leaseSeconds, terms }) => {
+    const [first, second] = [await startReplica('a', 'old', leaseSeconds), await startReplica('b')];
+    writeMs = seconds * 1_000;
+    await pass(600);
+    expect([first.isLeader, first.terms, second.terms]).toEqual([true, terms, 0]);
+  });
+
+  test('a standby takes over', async () => {
+    const [old, standby] = [await startReplica('a'), await startReplica('b', 'new')];
+    old.isCutOff = true;
+    writeMs = 5_000;
+    await pass(60);
+    expect([standby.isLeader, standby.terms]).toEqual([true, 1]);
+  });
+
+  test('failover is quick again once they end', async () => {
+    writeMs = 5_000;
+    const [first, second] = [await startReplica('a'), await startReplica('b')];
+    await pass(60);
+    writeMs = 0;
+    await pass(45);
+    first.isCutOff = true;
+    await pass(11);
+    expect([first.isLeader, second.isLeader]).toEqual([false, true]);
+  });
+});
+
+test('no two replicas lead at once, whatever their durations, delays and lost responses', async () => {
+  const replicas = [await startReplica('a', 'old', 60), await startReplica('b'), await startReplica('c', 'new', 20)];
+  const [isRare, isHeads] = [seededChance('rare', 0.01), seededChance('coin', 0.5)];
+  for (let step = 0; step < 40_000; step += 1) {
+    if (isRare()) writeMs = [1_000, 3_000, 6_000].reduce((sum, ms) => sum + (isHeads() ? ms : 0), 0);
+    for (const replica of replicas) {
+      if (isRare()) replica.isCutOff = isHeads();
+      if (isRare()) replica.losesResponses = isHeads() && isHeads();
+    }
+    await pass(0.25);
+    if (replicas.filter(({ isLeader }) => isLeader).length > 1) expect.fail(`two leaders at step ${step}`);
+  }
+  expect(Math.min(...replicas.map(({ terms }) => terms))).toBeGreaterThan(5);
 });
 
 describe('with two revisions', () => {
@@ -261,7 +329,7 @@ describe('with two revisions', () => {
 
   test('the old replicas go on after the Lease was deleted', async () => {
     const replicas = await startUpgrade();
-    lease = { resourceVersion: '1000', holder: '', isWithoutTemporal: false };
+    lease = { resourceVersion: '1000', holder: '', seconds: 10, isWithoutTemporal: false };
     await pass(60);
     expect(rolesOf(...replicas.slice(2))).toBe('standby standby');
   });

@@ -1,6 +1,7 @@
 /**
  * Leader election with a Lease, which works without Temporal. As in client-go, a Lease has expired once this process has
- * seen it unchanged for its duration, so clocks need not agree.
+ * seen it unchanged for its duration, so clocks need not agree. The holder chooses that duration and writes it into the
+ * Lease, so replicas need not agree on it either. It is longer while the API server is slow.
  *
  * The Lease also decides which revision of the controller works (docs/adr/0049). A replica is active while the Lease belongs
  * to its own revision. Otherwise it is a standby, which lets the replicas of the active revision take the Lease first.
@@ -8,15 +9,13 @@
 
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { leaseSecondsFor, renewDeadlineMsOf } from '../../core/installation/lease-times.ts';
 import type { TemporalCause } from '../../crds/api.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
-import { LEASE_SECONDS, type LeaseLock, type LeaseRecord } from './lease.ts';
+import type { LeaseLock, LeaseRecord } from './lease.ts';
 import type { OtherReplicas } from './revision.ts';
 
-const LEASE_MS = LEASE_SECONDS * 1_000;
-/** A leader steps down this long after it sent its last successful renewal, well before the Lease expires. */
-export const RENEW_DEADLINE_MS = 7_000;
 const RENEW_INTERVAL_MS = 2_000;
 const RETRY_INTERVAL_MS = 1_000;
 /** A leader whose stores are stale for this long steps down, so that another process can take over. */
@@ -44,6 +43,8 @@ export interface LeaderElectionOptions {
   lock: LeaseLock;
   /** Unique to this process. */
   holder: string;
+  /** The Lease's duration while the API server is quick. */
+  leaseSeconds: number;
   temporal: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'> & { cause?: TemporalCause };
   areStoresWatching: () => boolean;
   /** Must not throw. */
@@ -53,8 +54,8 @@ export interface LeaderElectionOptions {
 }
 
 export interface Term {
-  /** The Lease was free, so the previous leader has already stopped. Otherwise it may work until its renew deadline. */
-  followsStepDown: boolean;
+  /** How long the previous leader may still work: until its renew deadline, or not at all if the Lease was free. */
+  overlapMs: number;
 }
 
 /** Starts work that only the leader does. Returns the function that stops it, which must not throw. */
@@ -65,7 +66,9 @@ export class LeaderElection {
   readonly #tasks: LeaderTask[] = [];
   /** Stops the running tasks. Undefined unless this process leads. */
   #stops: (() => void)[] | undefined;
-  #term: Term = { followsStepDown: false };
+  #term: Term = { overlapMs: 0 };
+  /** The duration that the next write gives the Lease. */
+  #seconds: number;
   readonly #standbyListeners: ((isStandby: boolean) => void)[] = [];
   /** Undefined until the Lease has been read. */
   #isStandby: boolean | undefined;
@@ -82,6 +85,7 @@ export class LeaderElection {
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options;
+    this.#seconds = options.leaseSeconds;
     this.#round = this.#runRound();
   }
 
@@ -121,16 +125,17 @@ export class LeaderElection {
     this.#stepDown();
     await this.#round;
     try {
-      await this.#release(await this.#options.lock.read());
+      await this.#release(await this.#options.lock.read(this.#seconds));
     } catch (error) {
       this.#options.log.warn({ problem: formatErrorLine(error) }, 'failed to release the leader Lease');
     }
   }
 
   async #runRound(): Promise<void> {
+    const startedMs = performance.now();
     let delayMs = RETRY_INTERVAL_MS;
     try {
-      await this.#acquireOrRenew(await this.#options.lock.read());
+      await this.#acquireOrRenew(await this.#options.lock.read(this.#seconds));
       this.#problem = undefined;
       if (this.#stops !== undefined) delayMs = RENEW_INTERVAL_MS;
       if (this.isStandby) delayMs = STANDBY_INTERVAL_MS;
@@ -140,13 +145,15 @@ export class LeaderElection {
       else this.#onFailure(formatErrorLine(error));
     }
     if (this.#isStopped) return;
+    const tookMs = performance.now() - startedMs;
+    this.#seconds = Math.max(this.#seconds, leaseSecondsFor(tookMs));
     this.#timer = setTimeout(() => {
       this.#round = this.#runRound();
-    }, delayMs);
+    }, Math.max(0, delayMs - tookMs));
   }
 
   async #acquireOrRenew(record: LeaseRecord): Promise<void> {
-    const { lock, holder, temporal, areStoresWatching, log } = this.#options;
+    const { lock, holder, leaseSeconds, temporal, areStoresWatching, log } = this.#options;
     const nowMs = performance.now();
     this.#observe(record, nowMs);
     if (record.holder !== holder) {
@@ -154,6 +161,8 @@ export class LeaderElection {
       // A Lease that someone has deleted and recreated says nothing about the replicas that run.
       if (record.revision !== undefined || this.#isStandby === undefined) this.#setStandby(record.revision === 'other');
       if (!(await this.#mayAcquire(record, nowMs))) return;
+      // Before the write, which may succeed without a response.
+      this.#term = { overlapMs: record.holder === '' ? 0 : renewDeadlineMsOf(record.seconds) };
     }
     if (record.holder !== holder || areStoresWatching()) this.#lastWatchingAtMs = nowMs;
     if (nowMs - this.#lastWatchingAtMs > MAX_STALE_MS) {
@@ -164,12 +173,14 @@ export class LeaderElection {
     if (this.#isStopped) return;
     await lock.write(record, {
       holder,
+      seconds: this.#seconds,
       isWithoutTemporal: temporal.problem !== undefined,
       temporalCause: temporal.cause,
     });
-    if (record.holder !== holder) this.#term = { followsStepDown: record.holder === '' };
     this.#setStandby(false);
-    this.#leadUntil(nowMs + RENEW_DEADLINE_MS);
+    this.#leadUntil(nowMs + renewDeadlineMsOf(this.#seconds));
+    // One step at a time: if the next write commits without a response, its Lease must outlast the deadline of this one.
+    this.#seconds = Math.max(this.#seconds - 1, leaseSeconds);
   }
 
   #observe({ resourceVersion, isWithoutTemporal }: LeaseRecord, nowMs: number): void {
@@ -179,10 +190,10 @@ export class LeaderElection {
   }
 
   /** A process with stale stores lets the others go first. It still leads if nobody else does. */
-  async #mayAcquire({ holder }: LeaseRecord, nowMs: number): Promise<boolean> {
+  async #mayAcquire({ holder, seconds }: LeaseRecord, nowMs: number): Promise<boolean> {
     const { areStoresWatching, temporal, findOtherReplicas } = this.#options;
     const isWatching = areStoresWatching();
-    const waitMs = (holder === '' ? 0 : LEASE_MS) + (isWatching ? 0 : LEASE_MS);
+    const waitMs = ((holder === '' ? 0 : seconds) + (isWatching ? 0 : seconds)) * 1_000;
     const overdueMs = nowMs - this.#observed.atMs - waitMs;
     const others = this.isStandby && overdueMs >= 0 ? await findOtherReplicas() : 'none';
     if (overdueMs >= STANDBY_DELAYS_MS[others][holder === '' ? 'free' : 'expired']) return true;
@@ -220,7 +231,7 @@ export class LeaderElection {
 
   async #release(record: LeaseRecord): Promise<void> {
     const { lock, holder } = this.#options;
-    if (record.holder === holder) await lock.write(record, { holder: '', isWithoutTemporal: false });
+    if (record.holder === holder) await lock.write(record, { holder: '', seconds: this.#seconds, isWithoutTemporal: false });
   }
 
   #onFailure(problem: string): void {

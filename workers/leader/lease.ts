@@ -3,6 +3,7 @@
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { formatServed } from '../../core/installation/confinement.ts';
+import { leaseSecondsOf, MAX_LEASE_SECONDS, requestTimeoutMsOf } from '../../core/installation/lease-times.ts';
 import { describeTooOld, leaderVersionOf } from '../../core/installation/versions.ts';
 import { formatPlayerTotals, formatServerPlayers, type PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
@@ -18,6 +19,7 @@ import {
   type TemporalCause,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../crds/api.ts';
+import type { CallOptions } from '../../kubernetes/calls.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -25,18 +27,16 @@ import { type Lease, leases } from '../../kubernetes/resource-types.ts';
 import { toApiServerError } from '../cluster-checks.ts';
 import { readVersion } from '../version.ts';
 
-export const LEASE_SECONDS = 10;
-/**
- * The timeout leaves time for a second attempt before the holder must step down. A busy server's Retry-After does not: it
- * is between 1 and 32 s.
- */
-const REQUEST = { timeoutMs: 2_000, retryAfterMs: 100 };
+/** A busy server's Retry-After is between 1 and 32 s, which leaves no time for another attempt before the deadline. */
+const optionsFor = (seconds: number): CallOptions => ({ timeoutMs: requestTimeoutMsOf(seconds), retryAfterMs: 100 });
 
 export interface LeaseRecord {
   /** Changes with every renewal. */
   resourceVersion: string;
   /** Empty if the Lease is free. */
   holder: string;
+  /** The duration that the holder has chosen. */
+  seconds: number;
   isWithoutTemporal: boolean;
   /** The revision of the holder, or else of the last one. Undefined if the Lease has never been held. */
   revision: 'own' | 'other' | undefined;
@@ -45,7 +45,8 @@ export interface LeaseRecord {
 type LeaseClaim = Omit<LeaseRecord, 'resourceVersion' | 'revision'> & { temporalCause?: TemporalCause };
 
 export interface LeaseLock {
-  read(): Promise<LeaseRecord>;
+  /** Takes the duration that the caller would write, for its timeout. */
+  read(seconds: number): Promise<LeaseRecord>;
   /** @throws ApiError `conflict` if the Lease has changed since `previous`. */
   write(previous: LeaseRecord, claim: LeaseClaim): Promise<void>;
 }
@@ -60,19 +61,20 @@ export function createLeaseLock(
 ): LeaseLock {
   const ref = { namespace, name: LEASE_NAME };
   return {
-    async read() {
-      const { metadata, spec } = await client.get(leases, ref, REQUEST).catch((error: unknown) => {
+    async read(seconds) {
+      const { metadata, spec } = await client.get(leases, ref, optionsFor(seconds)).catch((error: unknown) => {
         if (isApiError(error, 'notFound')) return createLease(client, namespace);
         throw error;
       });
       return {
         resourceVersion: metadata.resourceVersion ?? '',
         holder: spec?.holderIdentity ?? '',
+        seconds: leaseSecondsOf(spec),
         isWithoutTemporal: metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true',
         revision: compareRevision({ metadata, spec }, podRevision),
       };
     },
-    async write({ resourceVersion, holder: previousHolder }, { holder, temporalCause, isWithoutTemporal }) {
+    async write({ resourceVersion, holder: previousHolder }, { holder, seconds, temporalCause, isWithoutTemporal }) {
       // A MicroTime has six decimals. The times are only for people: no replica compares them with its clock.
       const now = new Date().toISOString().replace('Z', '000Z');
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
@@ -89,9 +91,9 @@ export function createLeaseLock(
       };
       const body = {
         metadata: { annotations },
-        spec: { holderIdentity: holder, leaseDurationSeconds: LEASE_SECONDS, renewTime: now, ...acquired },
+        spec: { holderIdentity: holder, leaseDurationSeconds: seconds, renewTime: now, ...acquired },
       };
-      await client.patch(leases, ref, mergePatch({ resourceVersion }, body), REQUEST);
+      await client.patch(leases, ref, mergePatch({ resourceVersion }, body), optionsFor(seconds));
     },
   };
 }
@@ -112,7 +114,7 @@ const createLease = (client: KubernetesClient, namespace: string): Promise<Lease
  */
 export async function checkLeaseAccess(client: KubernetesClient, namespace: string, log: Logger): Promise<void> {
   try {
-    await createLeaseLock(client, namespace).read();
+    await createLeaseLock(client, namespace).read(MAX_LEASE_SECONDS);
     const lease = await client.patch(leases, { namespace, name: LEASE_NAME }, mergePatch({}, {}), { dryRun: true });
     const tooOld = lease.spec?.holderIdentity && describeTooOld('replicas', leaderVersionOf(lease));
     if (tooOld) log.warn({}, tooOld);

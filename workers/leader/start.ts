@@ -30,7 +30,7 @@ const areWorkloadsWatched = ({ gameDeployments, gameStatefulSets, pods }: Stores
 /** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */
 export function startLeaderElection(
   client: KubernetesClient,
-  { identity, leaderElectionNamespace, podRevision }: ControllerConfig,
+  { identity, leaderElectionNamespace, leaseSeconds, podRevision }: ControllerConfig,
   { stores, metrics, log, temporalHealth, staleStatusTracker, countPlayers, served }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
@@ -44,6 +44,7 @@ export function startLeaderElection(
     ),
     // Two processes may have been given the same identity.
     holder: `${identity}_${randomBytes(4).toString('hex')}`,
+    leaseSeconds,
     temporal: temporalHealth,
     areStoresWatching: () => areWorkloadsWatched(stores),
     findOtherReplicas: () => findOtherReplicas(client, leaderElectionNamespace, podRevision),

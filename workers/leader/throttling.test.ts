@@ -32,6 +32,7 @@ test.each(['1', '32'])(
     new LeaderElection({
       lock: createLeaseLock(client, 'holdfast-system'),
       holder: 'me',
+      leaseSeconds: 10,
       temporal: { problem: undefined, unavailableForMs: 0, wasReachableAfter: () => true },
       areStoresWatching: () => true,
       findOtherReplicas: async () => 'none',

@@ -54,7 +54,7 @@ beforeEach(() => {
     temporal,
     createFallbackCheck(temporal, 30_000),
   );
-  endTerm = mode.lead({ followsStepDown: false });
+  endTerm = mode.lead({ overlapMs: 7_000 });
 });
 afterEach(() => {
   endTerm();
@@ -119,7 +119,7 @@ test("removes another leader's condition only with Temporal, and after that lead
   expect(hasOutageCondition(workload())).toBe(true);
   endTerm();
   downSinceMs = undefined;
-  endTerm = mode.lead({ followsStepDown: false });
+  endTerm = mode.lead({ overlapMs: 7_000 });
   await pass(12);
   expect(hasOutageCondition(workload())).toBe(true);
   await pass(6);
@@ -130,7 +130,7 @@ test('waits only for the last creates of a leader that has released the Lease, a
   edit({ status: withOutageCondition(workload(), NOW) });
   endTerm();
   downSinceMs = undefined;
-  endTerm = mode.lead({ followsStepDown: true });
+  endTerm = mode.lead({ overlapMs: 0 });
   await pass(5);
   expect(hasOutageCondition(workload())).toBe(true);
   await pass(2);
@@ -160,7 +160,7 @@ test.each(['the same', 'a new'])(
     downSinceMs = undefined;
     if (leader === 'a new') {
       endTerm();
-      endTerm = mode.lead({ followsStepDown: true });
+      endTerm = mode.lead({ overlapMs: 0 });
     }
     await pass(20);
     fixture.cluster.remove('pods', 'a');

@@ -10,7 +10,7 @@ import {
   type OutageFinding,
 } from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { RENEW_DEADLINE_MS, type Term } from '../leader/election.ts';
+import type { Term } from '../leader/election.ts';
 import { type Key, type Queue, type Requeue, startLoop } from '../reconcile-loop.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { DelayedFleets } from './delayed-fleets.ts';
@@ -59,10 +59,10 @@ export class OutageMode {
   }
 
   /** Called each time this process becomes the leader. Returns the function that ends the term. */
-  lead({ followsStepDown }: Term): () => void {
+  lead({ overlapMs }: Term): () => void {
     const { stores, log, monotonicMs } = this.#ports;
     // A leader that lost the Lease for lack of Temporal may still be creating pods until its renew deadline.
-    const handsBackFromMs = monotonicMs() + (followsStepDown ? 0 : RENEW_DEADLINE_MS + HAND_OVER_MS);
+    const handsBackFromMs = monotonicMs() + (overlapMs === 0 ? 0 : overlapMs + HAND_OVER_MS);
     const delayedFleets = new DelayedFleets(this.#ports);
     let queue: Queue;
     const onChange = (workload: GameWorkload | undefined): void => {

@@ -12,13 +12,12 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { type Lease, leases } from '../../../kubernetes/resource-types.ts';
 import { pollUntilTrue } from '../poll.ts';
 import type { DoctorContext } from './context.ts';
+import { leaseSecondsOf, renewDeadlineMsOf } from '../../../core/installation/lease-times.ts';
 import { type CrdPair, crdVersionOf } from './crds.ts';
 import { type Finding, ok, orOk, problem, skipped, warning } from './findings.ts';
 import { type ControllerWorkload, describeReinstall, isRollingOut } from './installation.ts';
 import { argsOf } from './resources.ts';
 
-/** The leader renews its Lease every two seconds. */
-const RENEWAL_WAIT_MS = 6_000;
 const UNKNOWN_VERSION = 'an unknown version';
 
 /** Returns the Lease of the leader, or undefined if no controller is leading. */
@@ -35,11 +34,14 @@ export async function findLeader(context: DoctorContext): Promise<Lease | undefi
     latest = await context.client.get(leases, lease.metadata);
     return Boolean(latest.spec?.holderIdentity) && latest.spec?.renewTime !== lease.spec?.renewTime;
   };
-  return (await pollUntilTrue(isRenewed, RENEWAL_WAIT_MS)) ? latest : undefined;
+  return (await pollUntilTrue(isRenewed, renewalWaitMsOf(lease))) ? latest : undefined;
 }
 
-const isRecent = ({ spec }: Lease, nowMs: number): boolean =>
-  Math.abs(nowMs - Date.parse(spec?.renewTime ?? '')) < RENEWAL_WAIT_MS;
+/** A leader that has not renewed its Lease for this long has stepped down. */
+const renewalWaitMsOf = ({ spec }: Lease): number => renewDeadlineMsOf(leaseSecondsOf(spec));
+
+const isRecent = (lease: Lease, nowMs: number): boolean =>
+  Math.abs(nowMs - Date.parse(lease.spec?.renewTime ?? '')) < renewalWaitMsOf(lease);
 
 /** Searches all namespaces if it may, because `--leader-election-namespace` can name any. */
 async function findLease({ client, nowMs, installation: { namespace } }: DoctorContext): Promise<Lease | undefined> {

@@ -2,6 +2,7 @@
 
 import { formatErrorLine } from '../../../core/errors.ts';
 import { parseServed } from '../../../core/installation/confinement.ts';
+import { leaseSecondsOf } from '../../../core/installation/lease-times.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
 import { type PublishedTotals, parsePlayerTotals, parseServerPlayers } from '../../../core/outcome/player-totals.ts';
 import {
@@ -42,8 +43,8 @@ export interface Freshness extends PublishedStaleStatuses {
   served?: ReadonlySet<string>;
 }
 
-/** A follower takes the Lease of a killed leader within 13 s, and one that is released within 5 s. */
-const NO_LEADER_MS = 15_000;
+/** A follower takes a Lease within this time after it has expired or been released. */
+const TAKE_OVER_MS = 5_000;
 const TIMEOUT_MS = 3_000;
 
 const WITHOUT_TEMPORAL: Staleness = { reason: OUTAGE_FINDING.reason, message: 'The controller cannot use Temporal' };
@@ -80,7 +81,7 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''));
   if (candidates.length === 0) return NO_STALE_STATUSES;
   if (Number.isNaN(serverNowMs)) return { ...NO_STALE_STATUSES, unknown: 'the API server sends no Date header' };
-  const lease = candidates.find((each) => serverNowMs - renewedAtMs(each) <= NO_LEADER_MS);
+  const lease = candidates.find((each) => serverNowMs - renewedAtMs(each) <= leaseSecondsOf(each.spec) * 1_000 + TAKE_OVER_MS);
   if (lease === undefined) {
     const since = formatRfc3339(Math.max(...candidates.map(renewedAtMs)));
     return { ...NO_STALE_STATUSES, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };

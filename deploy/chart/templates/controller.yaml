@@ -69,6 +69,9 @@ spec:
             {{- with include "holdfast.namespaces" . }}
             - --namespaces={{ . }}
             {{- end }}
+            {{- if gt (int .Values.leaseSeconds) 10 }}
+            - --lease-seconds={{ int .Values.leaseSeconds }}
+            {{- end }}
             {{- with .Values.maxDrainSeconds }}
             - --max-drain-seconds={{ int . }}
             {{- end }}
