@@ -15,8 +15,6 @@ const selfSubjectReviews: ResourceType<SelfSubjectReview> = {
   namespaced: false,
 };
 
-const TIMEOUT_MS = 5_000;
-
 /** @throws ApiError */
 export async function reviewSelf(client: KubernetesClient): Promise<{ user: string; serverTimeMs: number }> {
   const review = {
@@ -24,7 +22,7 @@ export async function reviewSelf(client: KubernetesClient): Promise<{ user: stri
     kind: selfSubjectReviews.kind,
     metadata: { name: '' },
   };
-  const { metadata, status } = await client.create(selfSubjectReviews, review, { timeoutMs: TIMEOUT_MS });
+  const { metadata, status } = await client.create(selfSubjectReviews, review);
   const serverTimeMs = Date.parse(metadata.creationTimestamp ?? '') || Date.now();
   return { user: status?.userInfo?.username ?? '', serverTimeMs };
 }
@@ -56,6 +54,6 @@ export async function canI(client: KubernetesClient, resourceAttributes: Resourc
   const { kind } = selfSubjectAccessReviews;
   const header = { apiVersion: apiVersionOf(selfSubjectAccessReviews), kind, metadata: { name: '' } };
   const review = { ...header, spec: { resourceAttributes } };
-  const { status } = await client.create(selfSubjectAccessReviews, review, { timeoutMs: TIMEOUT_MS });
+  const { status } = await client.create(selfSubjectAccessReviews, review);
   return status?.allowed === true;
 }

@@ -4,6 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
 import { contentsOf } from '../../core/config-maps/template.ts';
 import { DELIVERY_MS } from '../../core/pods/in-place/delivery.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -68,21 +69,28 @@ async function discardOwnCopies({ client }: WriteTools, pod: Pod): Promise<void>
     });
 }
 
-/** If a copy is refused, as by a quota, the pod uses the snapshots. That is better than no pod. */
+/**
+ * If a copy is refused, as by a quota, the pod uses the snapshots. That is better than no pod.
+ * Slow writes of the copies can outlast the plan, so the next round of the attempt finds them in `copyIds`.
+ */
 export async function createWithOwnCopies(
-  { tools, ports }: { tools: WriteTools; ports: Pick<Ports, 'newSeed' | 'log'> },
+  { tools, ports, copyIds }: { tools: WriteTools; ports: Pick<Ports, 'newSeed' | 'log'>; copyIds: Map<string, string> },
   build: (copyId?: string) => Pod,
   template: PodTemplateSpec,
   owner: GameWorkload,
 ): Promise<WriteOutcome> {
-  const pod = build(shortHash(ports.newSeed()));
-  const failure = await createOwnCopies(tools, pod, template, owner);
+  const plain = build();
+  const key = `${plain.metadata.name}/${revisionOf(plain)}`;
+  const copyId = copyIds.get(key) ?? shortHash(ports.newSeed());
+  const pod = build(copyId);
+  const failure = copyIds.has(key) ? undefined : await createOwnCopies(tools, pod, template, owner);
+  if (failure === undefined) copyIds.set(key, copyId);
   const outcome = failure ?? (await createPod(tools, pod));
   if (outcome.result === 'refused') await discardOwnCopies(tools, pod);
   if (failure?.result !== 'refused') return outcome;
   const { namespace, name } = pod.metadata;
   ports.log.warn({ namespace, pod: name, problem: failure.message }, 'creating a pod without its own ConfigMaps');
-  return await createPod(tools, build());
+  return await createPod(tools, plain);
 }
 
 const replacing = (old: object = {}, values: object = {}): object => ({

@@ -29,7 +29,7 @@ export interface SendPorts {
 }
 
 /** With the request's own timeout, this fits in the activity's. */
-const STATUS_TIMEOUT_MS = 5_000;
+const STATUS_TIMEOUT_MS = 10_000;
 
 /** @throws ApiError (retryable) or the abort reason, both only if the receiver has not answered. */
 export async function sendNotification(

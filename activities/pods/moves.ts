@@ -62,6 +62,7 @@ async function runAttempt(ports: Ports, request: MoveRequest, control: AttemptCo
     isPlanStale: () => fence.isPlanStale(),
     waitForPodWatch: createPodWatchWaiter(ports, request.key.namespace, () => !fence.isOpen(false)),
     canAdopt: () => (alive ??= confirmWorkloadLive(ports, request)),
+    copyIds: new Map(),
   };
   await runRounds(shared, request, control);
   const result = results.result();
@@ -129,8 +130,12 @@ async function runQueue({ items, observed }: MoveQueue, shared: AttemptContext):
   const context: MoveContext = { ...shared, observed };
   const deferred: Move[] = [];
   const runOrDefer = async (planned: Move) => {
-    if (isUnsafeWhenStale(planned) && context.isPlanStale()) deferred.push(planned);
-    else await runAndRecord(planned, context);
+    if (isUnsafeWhenStale(planned) && context.isPlanStale()) return void deferred.push(planned);
+    const { item, outcome } = await tryPerform(planned, context);
+    // The writes that prepare a create may have outlasted the plan.
+    if (item.act === 'create' && outcome.result === 'moved' && context.isPlanStale()) return void deferred.push(planned);
+    context.results.add(item, outcome);
+    context.ports.metrics.moveEnded(item.act, outcome.result);
   };
   // All workers share one iterator. Moves that need fresh state go last, because they may have to wait for the watch.
   const queue = [...items.filter((item) => !isUnsafeWhenStale(item)), ...items.filter(isUnsafeWhenStale)].values();
@@ -146,12 +151,6 @@ async function runQueue({ items, observed }: MoveQueue, shared: AttemptContext):
   };
   await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, worker));
   return deferred;
-}
-
-async function runAndRecord(planned: Move, context: MoveContext): Promise<void> {
-  const { item, outcome } = await tryPerform(planned, context);
-  context.results.add(item, outcome);
-  context.ports.metrics.moveEnded(item.act, outcome.result);
 }
 
 /** Checked before adoption, so that a deleted workload cannot take pods from its successor. */

@@ -45,6 +45,8 @@ export interface MoveContext extends CheckContext {
   waitForPodWatch: () => Promise<void>;
   /** Whether the workload exists and is not terminating. Makes at most one consistent read per attempt. */
   canAdopt: () => Promise<boolean>;
+  /** Of the copies of ConfigMaps that this attempt has created, by pod and revision. */
+  copyIds: Map<string, string>;
 }
 
 /** An unexpected error gives an unknown outcome, so the move counts against the budget until it is resolved. */

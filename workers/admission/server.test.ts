@@ -34,7 +34,7 @@ async function serve(options: Partial<AdmissionServerOptions> = {}) {
   const server = await startAdmissionServer({
     listen: { host: '127.0.0.1', port: 0 },
     plugins: PLUGINS,
-    timeoutMs: 50,
+    timeoutMsOf: () => 50,
     certificatePollMs: 20,
     shutdownDelayMs: 0,
     onResult: vi.fn(),

@@ -67,7 +67,7 @@ export async function startAdmissionServer(options: AdmissionServerOptions): Pro
     port: (server.address() as AddressInfo).port,
     async stop() {
       await delay(options.shutdownDelayMs);
-      const timer = setTimeout(() => server.closeAllConnections(), options.timeoutMs);
+      const timer = setTimeout(() => server.closeAllConnections(), Math.max(...[...options.plugins.keys()].map(options.timeoutMsOf)));
       await once(server.close(), 'close');
       clearTimeout(timer);
     },
@@ -103,7 +103,7 @@ async function* limitSize(request: IncomingMessage): AsyncGenerator<Buffer> {
 }
 
 interface ReviewOptions {
-  timeoutMs: number;
+  timeoutMsOf(plugin: string): number;
   log: Logger;
   isProbedGameSilent?(request: AdmissionRequest): Promise<boolean>;
   onResult(plugin: string, result: 'allowed' | 'refused' | 'error'): void;
@@ -114,14 +114,14 @@ async function review(
   name: string,
   plugin: AdmissionPlugin,
   request: AdmissionRequest,
-  { timeoutMs, log, onResult, isProbedGameSilent }: ReviewOptions,
+  { timeoutMsOf, log, onResult, isProbedGameSilent }: ReviewOptions,
 ): Promise<object> {
   if (isDoctorProbe(request)) {
     const { code, reason } = (await isProbedGameSilent?.(request)) ? GAME_PROBE : DOCTOR_PROBE;
     return buildReview(request, { allowed: false, message: 'The admission server has answered.' }, { code, reason });
   }
   try {
-    const response = await runWithTimeout((signal) => plugin(request, signal), timeoutMs);
+    const response = await runWithTimeout((signal) => plugin(request, signal), timeoutMsOf(name));
     if (response.allowed) onResult(name, 'allowed');
     else onResult(name, response.isError ? 'error' : 'refused');
     return buildReview(request, response);

@@ -1,5 +1,6 @@
 /** Registers the admission plugins and serves the enabled ones. They need neither Temporal nor a cache. */
 
+import { EVICTION_WEBHOOK_TIMEOUT_MS } from '../../core/admission/doctor-probe.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';
 import { isRecreate } from '../../core/deployment/forms.ts';
@@ -24,6 +25,8 @@ import { type AdmissionServer, startAdmissionServer } from './server.ts';
 
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
 const REVIEW_TIMEOUT_MS = 8_000;
+/** That webhook has longer, and its review may need four writes in a row. */
+const REMOVAL_TIMEOUT_MS = EVICTION_WEBHOOK_TIMEOUT_MS - 4_000;
 const WARM_UP_TIMEOUT_MS = 3_000;
 const CERTIFICATE_POLL_MS = 10_000;
 /**
@@ -73,7 +76,7 @@ export async function startAdmission(
   return await startAdmissionServer({
     ...config,
     plugins: new Map(paths.map((name) => [name, confine(name)])),
-    timeoutMs: REVIEW_TIMEOUT_MS,
+    timeoutMsOf: (plugin) => (plugin === 'pod-removal' ? REMOVAL_TIMEOUT_MS : REVIEW_TIMEOUT_MS),
     certificatePollMs: CERTIFICATE_POLL_MS,
     shutdownDelayMs: SHUTDOWN_DELAY_MS,
     log: ports.log,
