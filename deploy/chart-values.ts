@@ -1,8 +1,8 @@
 /** The source of the chart's values.schema.json. Defaults and descriptions are in chart/values.yaml. */
 import { z } from 'zod';
-import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
 import { SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
+import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
 import { MAX_DRAIN_SECONDS, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';

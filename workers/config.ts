@@ -4,9 +4,9 @@
  */
 import { hostname } from 'node:os';
 import { z } from 'zod';
-import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { UserFacingError } from '../core/errors.ts';
+import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import type { SdkProgram } from '../core/pods/agones-sdk.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import { DEFAULT_LIST_NAME } from '../crds/api.ts';

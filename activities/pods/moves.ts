@@ -133,7 +133,8 @@ async function runQueue({ items, observed }: MoveQueue, shared: AttemptContext):
     if (isUnsafeWhenStale(planned) && context.isPlanStale()) return void deferred.push(planned);
     const { item, outcome } = await tryPerform(planned, context);
     // The writes that prepare a create may have outlasted the plan.
-    if (item.act === 'create' && outcome.result === 'moved' && context.isPlanStale()) return void deferred.push(planned);
+    if (item.act === 'create' && outcome.result === 'moved' && context.isPlanStale())
+      return void deferred.push(planned);
     context.results.add(item, outcome);
     context.ports.metrics.moveEnded(item.act, outcome.result);
   };

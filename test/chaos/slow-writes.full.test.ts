@@ -18,7 +18,9 @@ test.each([3, 5])('with writes of %d s, a leader is elected, stays, and replaces
   const proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
   onTestFinished(() => proxy.close());
   proxy.delay(seconds * 1_000, ({ method }) => method !== 'GET');
-  const controllers = await Promise.all([1, 2].map(() => installation.controller({ KUBECONFIG: proxy.kubeconfigPath })));
+  const controllers = await Promise.all(
+    [1, 2].map(() => installation.controller({ KUBECONFIG: proxy.kubeconfigPath })),
+  );
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') for (const controller of controllers) console.error(controller.tail());
     await Promise.all(controllers.map((controller) => controller.kill()));

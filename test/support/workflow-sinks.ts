@@ -7,7 +7,7 @@ import type { WaveSinks } from '../../workflows/workload/waves.ts';
 const noOp = { fn: () => undefined };
 
 export const NO_OP_SINKS: InjectedSinks<RunSinks & SignalSinks & WaveSinks> = {
-  runs: { tookTask: noOp, mustBeReplaced: noOp },
+  runs: { tookTask: noOp, mustBeReplaced: noOp, gaveUpReplay: noOp },
   signals: { ignored: noOp },
   waves: { interrupt: noOp },
 };

@@ -67,7 +67,10 @@ export async function startAdmissionServer(options: AdmissionServerOptions): Pro
     port: (server.address() as AddressInfo).port,
     async stop() {
       await delay(options.shutdownDelayMs);
-      const timer = setTimeout(() => server.closeAllConnections(), Math.max(...[...options.plugins.keys()].map(options.timeoutMsOf)));
+      const timer = setTimeout(
+        () => server.closeAllConnections(),
+        Math.max(...[...options.plugins.keys()].map(options.timeoutMsOf)),
+      );
       await once(server.close(), 'close');
       clearTimeout(timer);
     },

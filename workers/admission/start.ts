@@ -1,8 +1,8 @@
 /** Registers the admission plugins and serves the enabled ones. They need neither Temporal nor a cache. */
 
-import { EVICTION_WEBHOOK_TIMEOUT_MS } from '../../core/admission/doctor-probe.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';
+import { EVICTION_WEBHOOK_TIMEOUT_MS } from '../../core/admission/doctor-probe.ts';
 import { isRecreate } from '../../core/deployment/forms.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { formatErrorLine } from '../../core/errors.ts';

@@ -28,8 +28,7 @@ test('the sweep reads only the targets with a Command that it will have to delet
   const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
   for (const name of ['kept-1', 'kept-2']) store.apply('ADDED', anAppliedCommand(name, true));
   store.apply('ADDED', anAppliedCommand('unowned', false));
-  for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
+  for (const task of feature.tasks ?? []) if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   await vi.advanceTimersByTimeAsync(1);
 
   const read = vi.spyOn(StoreContents.prototype, 'byIndex');
@@ -56,8 +55,7 @@ test("a failing Command holds back the later ones, and only a new Command ends t
   };
   const ports = { client: { get }, log: { warn: vi.fn() }, nowMs: () => Date.now() };
   const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
-  for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
+  for (const task of feature.tasks ?? []) if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   put('first', 0);
   await vi.advanceTimersByTimeAsync(3_500);
   put('second', 3);
@@ -88,8 +86,7 @@ test.each([
       status: { ...status, revision },
     });
   }
-  for (const task of feature.tasks ?? [])
-    if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
+  for (const task of feature.tasks ?? []) if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   await vi.advanceTimersByTimeAsync(1);
   expect(remove.mock.calls.map(([, { name }]) => name)).toEqual(['gone-0']);
 });

@@ -147,9 +147,12 @@ export class LeaderElection {
     if (this.#isStopped) return;
     const tookMs = performance.now() - startedMs;
     this.#seconds = Math.max(this.#seconds, leaseSecondsFor(tookMs));
-    this.#timer = setTimeout(() => {
-      this.#round = this.#runRound();
-    }, Math.max(0, delayMs - tookMs));
+    this.#timer = setTimeout(
+      () => {
+        this.#round = this.#runRound();
+      },
+      Math.max(0, delayMs - tookMs),
+    );
   }
 
   async #acquireOrRenew(record: LeaseRecord): Promise<void> {
@@ -231,7 +234,8 @@ export class LeaderElection {
 
   async #release(record: LeaseRecord): Promise<void> {
     const { lock, holder } = this.#options;
-    if (record.holder === holder) await lock.write(record, { holder: '', seconds: this.#seconds, isWithoutTemporal: false });
+    if (record.holder === holder)
+      await lock.write(record, { holder: '', seconds: this.#seconds, isWithoutTemporal: false });
   }
 
   #onFailure(problem: string): void {

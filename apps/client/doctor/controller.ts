@@ -1,4 +1,6 @@
 /** Checks the controller through its Lease, which also works for a controller that runs outside the cluster. */
+
+import { leaseSecondsOf, renewDeadlineMsOf } from '../../../core/installation/lease-times.ts';
 import { describeTooOld, leaderVersionOf } from '../../../core/installation/versions.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import {
@@ -12,7 +14,6 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { type Lease, leases } from '../../../kubernetes/resource-types.ts';
 import { pollUntilTrue } from '../poll.ts';
 import type { DoctorContext } from './context.ts';
-import { leaseSecondsOf, renewDeadlineMsOf } from '../../../core/installation/lease-times.ts';
 import { type CrdPair, crdVersionOf } from './crds.ts';
 import { type Finding, ok, orOk, problem, skipped, warning } from './findings.ts';
 import { type ControllerWorkload, describeReinstall, isRollingOut } from './installation.ts';

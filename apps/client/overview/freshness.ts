@@ -81,7 +81,9 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''));
   if (candidates.length === 0) return NO_STALE_STATUSES;
   if (Number.isNaN(serverNowMs)) return { ...NO_STALE_STATUSES, unknown: 'the API server sends no Date header' };
-  const lease = candidates.find((each) => serverNowMs - renewedAtMs(each) <= leaseSecondsOf(each.spec) * 1_000 + TAKE_OVER_MS);
+  const lease = candidates.find(
+    (each) => serverNowMs - renewedAtMs(each) <= leaseSecondsOf(each.spec) * 1_000 + TAKE_OVER_MS,
+  );
   if (lease === undefined) {
     const since = formatRfc3339(Math.max(...candidates.map(renewedAtMs)));
     return { ...NO_STALE_STATUSES, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };

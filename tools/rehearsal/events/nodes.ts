@@ -112,23 +112,7 @@ async function findNodeOfDb({ guests }: World): Promise<string> {
 }
 
 /** One at a time, because on one machine a new node takes CPU from the others while it pulls its images. */
-async function addNode(world: World): Promise<void> {
-  const { stack, log } = world;
-  const node = await stack.realCluster().addNode();
-  log(`added ${node}`);
+async function addNode({ stack, log }: World): Promise<void> {
+  log(`added ${await stack.realCluster().addNode()}`);
   await waitForNodeAgent(stack, stack.realCluster().poweredNodes().length);
-  await pullHoldfast(world, node);
-}
-
-/**
- * A drain would make three nodes unpack Holdfast's image at once. The controller on a fourth then gets less than half of the CPU that it
- * requests, and the replays of the workflows that it takes over time out. Separate machines do not do that to each other.
- */
-async function pullHoldfast(world: World, nodeName: string): Promise<void> {
-  const { admin } = world;
-  const image = (await findLeader(world)).spec.containers[0]?.image;
-  const flags = [`--image=${image}`, '--restart=Never', `--overrides=${JSON.stringify({ spec: { nodeName } })}`];
-  await admin.kubectl('run', 'pull', ...flags, '--', '--version');
-  await admin.kubectl('wait', 'pod/pull', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=3m');
-  await admin.kubectl('delete', 'pod/pull');
 }
