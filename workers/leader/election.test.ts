@@ -177,7 +177,7 @@ test('the leader keeps the Lease after an outage whose end a follower notices fi
 });
 
 describe('with slow writes', () => {
-  test.each([3, 5, 9])('of %d s, one replica is elected and stays', async (seconds) => {
+  test.each([3, 3.8, 5, 7.5, 9])('of %d s, one replica is elected and stays', async (seconds) => {
     writeMs = seconds * 1_000;
     const replicas = [await startReplica('a'), await startReplica('b')];
     await pass(600);

@@ -181,7 +181,7 @@ export class LeaderElection {
       temporalCause: temporal.cause,
     });
     this.#setStandby(false);
-    this.#leadUntil(nowMs + renewDeadlineMsOf(this.#seconds));
+    this.#leadFrom(nowMs);
     // One step at a time: if the next write commits without a response, its Lease must outlast the deadline of this one.
     this.#seconds = Math.max(this.#seconds - 1, leaseSeconds);
   }
@@ -214,9 +214,11 @@ export class LeaderElection {
     if (hasChanged) for (const listener of this.#standbyListeners) listener(isStandby);
   }
 
-  #leadUntil(deadlineMs: number): void {
-    const remainingMs = deadlineMs - performance.now();
-    if (this.#isStopped || remainingMs <= 0) return;
+  #leadFrom(sentAtMs: number): void {
+    const writeMs = performance.now() - sentAtMs;
+    const remainingMs = renewDeadlineMsOf(this.#seconds) - writeMs;
+    // A term that would end during the next renewal begins after it, with a longer Lease.
+    if (this.#isStopped || remainingMs <= (this.#stops === undefined ? writeMs : 0)) return;
     clearTimeout(this.#deadline);
     this.#deadline = setTimeout(() => this.#stepDown(), remainingMs);
     if (this.#stops !== undefined) return;
