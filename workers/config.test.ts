@@ -37,6 +37,10 @@ test('exports full metrics by default', () => {
   expect(() => readConfig({ 'metrics-mode': 'tiny' }, {})).toThrow('--metrics-mode is "tiny": must be full or small');
 });
 
+test('refuses a Lease that is shorter than the default', () => {
+  expect(() => readConfig({ 'lease-seconds': '9' }, {})).toThrow('--lease-seconds is "9": must be between 10 and 120');
+});
+
 test('serves all namespaces unless some are listed', () => {
   expect(readConfig({}, {}).namespaces).toBeUndefined();
   expect(readConfig({}, { HOLDFAST_NAMESPACES: 'a, b,a' }).namespaces).toEqual(['a', 'b']);

@@ -89,3 +89,10 @@ test('refuses a run without a fairness key, unless its memo has the format', asy
   expect(old?.error?.message).toContain(OLD_RUN_CAUSE);
   expect(await replay([JSON.stringify(withFormat)])).toMatchObject([{ error: undefined }]);
 });
+
+test('gives up a replay that would outlast its task, except that of a rollout', async () => {
+  const hurried = (file: string) => read(file).replace('"workflowTaskTimeout":"10s"', '"workflowTaskTimeout":"0.001s"');
+  const [workload] = await replay([hurried('eb3f13c5/workload-continued.json')]);
+  expect(workload?.error?.message).toContain('would outlast its workflow task');
+  expect(await replay([hurried('eb3f13c5/rollout-continued.json')])).toMatchObject([{ error: undefined }]);
+});

@@ -47,6 +47,11 @@ test.each([
   ['a leader', [aLease(2)], undefined],
   ['a takeover from a killed leader', [aLease(14)], undefined],
   ['no leader', [aLease(16)], 'NoLeader'],
+  [
+    'a leader with a longer Lease',
+    [{ ...aLease(34), spec: { ...aLease(34).spec, leaseDurationSeconds: 30 } }],
+    undefined,
+  ],
   ['no Lease', [], undefined],
   ["another program's Lease", [aLease(99, { [LEADER_VERSION_ANNOTATION]: undefined })], undefined],
   ['a leader without Temporal', [aLease(2, NO_TEMPORAL)], 'TemporalUnavailable'],
