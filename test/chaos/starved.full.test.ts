@@ -39,21 +39,10 @@ test('a starved controller rebuilds a workflow that it cannot replay, and goes o
   });
   await first.kill();
   onTestFinished(limitCpu(starved.pid, 100));
-  const t0 = Date.now();
   // Only the workflow scales in. The leader would add pods without it.
   await installation.kubectl(['scale', FLEET, '--replicas=2']);
   await eventually('a pod is deleted', () => sendWake().then(() => read('.status.replicas')), {
     until: (replicas) => replicas === '2',
-    intervalMs: 1_000,
   });
-  console.error(
-    Date.now() - t0,
-    new Date(t0),
-    starved
-      .tail()
-      .split('\n')
-      .map((l) => l.slice(0, 330))
-      .join('\n'),
-  );
   expect(await installation.kubectl(['events', `--for=${FLEET}`])).toContain('takes too long to replay');
 });
