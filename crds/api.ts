@@ -191,6 +191,8 @@ export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 export const STALE_STATUSES_ANNOTATION = 'holdfast.dev/doubts';
 /** Only with `--namespaces`. `core/installation/confinement.ts` has the format. */
 export const SERVED_ANNOTATION = 'holdfast.dev/served';
+/** The Lease in each namespace that has the next two annotations. */
+export const PLAYERS_LEASE = 'holdfast-players';
 /** The players of each workload. `core/outcome/player-totals.ts` has the format. */
 export const PLAYER_TOTALS_ANNOTATION = 'holdfast.dev/player-totals';
 /** The players of each occupied server, in the same file's format. */

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type HOLDFAST_API_VERSION, HOLDFAST_GROUP, NOTIFIER } from './api.ts';
 import { conditionSchema } from './condition.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { listByKey, objectName, observedGeneration, timestamp } from './primitives.ts';
+import { hostAndPort, listByKey, objectName, observedGeneration, timestamp } from './primitives.ts';
 import { objectSelectorSchema } from './selector.ts';
 import { UNOBSERVED_STATUS } from './workload-status.ts';
 
@@ -16,13 +16,10 @@ const specSchema = z.object({
   secretName: objectName.describe(
     'A Secret in the same namespace. Its key `url` has the URL, and the optional key `authorization` the value of that header.',
   ),
-  host: z
-    .string()
-    .max(259)
-    .regex(/^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$/)
+  host: hostAndPort
     .optional()
     .describe(
-      "The only host that the Secret's URL may have, such as `hooks.slack.com`, with its port unless that is the scheme's default. If unset, whoever can write the Secret chooses the host.",
+      "The only host that the Secret's URL may have, with its port unless that is the scheme's default. Defaults to `hooks.slack.com` for Slack and `discord.com` for Discord. CloudEvents needs it.",
     ),
   clusterName: z
     .string()

@@ -135,3 +135,9 @@ export const observedGeneration = z
   .min(-1)
   .optional()
   .describe('The `metadata.generation` that this status describes, or -1 before the first reconcile.');
+
+/** The port is optional. */
+export const hostAndPort = z
+  .string()
+  .max(259)
+  .regex(/^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$/);

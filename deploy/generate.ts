@@ -34,6 +34,7 @@ import {
   HOOK_KIND_VERBS,
   JOB_HOOK_RULES,
   LEADER_ELECTION_RULES,
+  METRICS_RULES,
   protectionRules,
   RULES,
   rbacObjects,
@@ -42,7 +43,7 @@ import {
 import { releasePolicyObjects } from './manifests/release-policy.ts';
 import { servicePolicyObjects } from './manifests/service-policy.ts';
 import { templateFieldsPolicyObjects } from './manifests/template-fields-policy.ts';
-import { leaseReaderBinding, releaseMemberRole, userRoleObjects } from './manifests/user-roles.ts';
+import { leaseReaderBinding, metricsReaderRole, releaseMemberRole, userRoleObjects } from './manifests/user-roles.ts';
 import { vmClaimWarningObjects, vmConfinedDeletionObjects, vmProtectionObjects } from './manifests/vm-deletion.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './manifests/vm-rbac.ts';
 import { worldPolicyObjects } from './manifests/world-policy.ts';
@@ -110,6 +111,7 @@ const chartRules = {
   jobHooks: JOB_HOOK_RULES,
   agonesSdk: AGONES_SDK_RULES,
   leaderElection: LEADER_ELECTION_RULES,
+  metrics: METRICS_RULES,
   execHooks: EXEC_HOOK_RULES,
   guards: GUARD_RULES,
   protection: protectionRules('clusterroles'),
@@ -152,6 +154,7 @@ const FILES: Record<string, string> = {
   'chart/generated/claim-policy.yaml': yamlFile('deploy/manifests/claim-policy.ts', claimObjects()),
   'chart/generated/agones-sdk.yaml': yamlFile('deploy/manifests/agones-sdk.ts', agonesSdkObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('deploy/manifests/user-roles.ts', [releaseMemberRole()]),
+  'chart/generated/metrics-reader-role.yaml': yamlFile('deploy/manifests/user-roles.ts', [metricsReaderRole()]),
   'chart/generated/lease-reader-binding.yaml': yamlFile('deploy/manifests/user-roles.ts', [leaseReaderBinding()]),
   'chart/generated/user-roles.yaml': yamlFile('deploy/manifests/user-roles.ts', userRoleObjects()),
   'chart/generated/delete-protection.yaml': yamlFile('deploy/manifests/delete-protection.ts', [

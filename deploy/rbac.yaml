@@ -180,6 +180,16 @@ rules:
     verbs:
       - update
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+      - patch
+      - delete
+    resourceNames:
+      - holdfast-players
+  - apiGroups:
       - apps
     resources:
       - statefulsets
@@ -308,6 +318,18 @@ rules:
       - list
       - watch
   - apiGroups:
+      - authentication.k8s.io
+    resources:
+      - tokenreviews
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingadmissionpolicies
@@ -349,22 +371,6 @@ rules:
     resourceNames:
       - gamedeployment-operator
       - gamestatefulset-operator
-  - apiGroups:
-      - batch
-    resources:
-      - jobs
-    verbs:
-      - get
-      - list
-      - create
-      - patch
-      - delete
-  - apiGroups:
-      - ""
-    resources:
-      - pods/log
-    verbs:
-      - get
   - apiGroups:
       - ""
     resources:

@@ -91,7 +91,7 @@ export const LISTEN = setting(
   'host:port',
   '0.0.0.0:10251',
   listenAddress,
-  'address that serves /metrics, /healthz and /readyz; an empty host means all IPv4 and IPv6 addresses, and port 0 any free port',
+  'address that serves /healthz and /readyz, and over HTTPS /metrics; an empty host means all IPv4 and IPv6 addresses, and port 0 any free port',
 );
 const METRICS_MODE = setting(
   '--metrics-mode',

@@ -25,6 +25,7 @@ import { checkLeaseAccess } from './leader/lease.ts';
 import { StaleStatusTracker } from './leader/stale-status-tracker.ts';
 import { startLeaderElection } from './leader/start.ts';
 import { Manager } from './manager.ts';
+import { createAccessCheck } from './metrics/access.ts';
 import {
   createMetrics,
   exposeOutageMode,
@@ -76,7 +77,9 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   shutdown.add(() => temporalHealth.stop());
   const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
   const state: HealthState = { temporalHealth };
-  const server = await startHealthServer(config.listen, createHealthSource(state, metrics));
+  // A separate client, so that scrapes do not wait behind the writes of a large rollout.
+  const checkAccess = createAccessCheck(openCluster(config, shutdown), log);
+  const server = await startHealthServer(config.listen, createHealthSource(state, metrics), checkAccess);
   shutdown.add(() => server.stop());
   log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
 
@@ -96,7 +99,6 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
     ...ports,
     temporalHealth,
     staleStatusTracker,
-    countPlayers: () => manager.countPlayers(),
   });
   shutdown.add(() => election.stop());
 

@@ -6,7 +6,6 @@ import type { Logger } from 'pino';
 import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
-import type { PlayerTotal } from '../core/outcome/player-totals.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
@@ -73,8 +72,6 @@ export interface Feature {
   isWaiting?(): boolean;
   /** The objects whose statuses miss something. Called every 2 s on every replica, so it must only read caches. */
   findStaleStatuses?(): StaleStatus[];
-  /** Called for each renewal of the Lease, so it must only read memory, and never throw. */
-  countPlayers?(): PlayerTotal[];
 }
 
 export interface Temporal {

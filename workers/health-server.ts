@@ -1,10 +1,26 @@
-/** The HTTP server for /metrics, /healthz and /readyz. */
-import { createServer, type ServerResponse } from 'node:http';
+/** The server for /metrics, /healthz and /readyz. One port takes both HTTP, for the probes, and HTTPS, for tokens. */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createTcpServer, type Socket } from 'node:net';
+import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
 import { HOOK_REFUSAL, isHookRequest } from '../activities/hooks/http/hook-header.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
+import type { CheckAccess, Verdict } from './metrics/access.ts';
+
+const TLS_HANDSHAKE = 0x16;
+const IDLE_MS = 60_000;
+const CERTIFICATE_MS = 3_650 * 86_400_000;
+const REFUSALS: Record<Exclude<Verdict, 'allowed'>, [status: number, text: string]> = {
+  unauthorized: [401, 'send a bearer token that the API server accepts'],
+  forbidden: [403, 'this user may not get /metrics: bind the ClusterRole holdfast-metrics-reader'],
+  busy: [429, 'other tokens are being checked: try again'],
+  unknown: [503, 'the API server did not check the token: see the log of this pod'],
+};
 
 export interface HealthSource {
-  /** `unhealthy` and `unready` return the reasons why the liveness or readiness probe fails. Empty if it passes. */
+  /**
+   * `unhealthy` and `unready` return the reasons why the liveness or readiness probe fails. Empty if it passes.
+   * Anybody can read them, so they must name no namespace and no object.
+   */
   unhealthy(): string[];
   unready(): string[];
   /** For /readyz/admission. Defaults to `unready`. */
@@ -22,12 +38,28 @@ interface HealthServer {
 export async function startHealthServer(
   listen: { host: string; port: number },
   source: HealthSource,
+  checkAccess: CheckAccess,
 ): Promise<HealthServer> {
-  const server = createServer((request, response) => {
+  const http = createServer((request, response) => {
     if (isHookRequest(request)) return sendText(response, 403, HOOK_REFUSAL);
-    void handleRequest(request.url ?? '/', response, source).catch((error: unknown) =>
+    void handleRequest(request, response, source, checkAccess).catch((error: unknown) =>
       sendText(response, 500, formatErrorLine(error)),
     );
+  });
+  const sockets = new Set<Socket>();
+  let context: Promise<SecureContext> | undefined;
+  const route = async (socket: Socket): Promise<void> => {
+    const start: Buffer | null = socket.read(1);
+    if (start === null) return void socket.destroy();
+    socket.unshift(start);
+    if (start[0] !== TLS_HANDSHAKE) return void http.emit('connection', socket);
+    context ??= createSelfSigned();
+    http.emit('connection', new TLSSocket(socket, { isServer: true, secureContext: await context }));
+  };
+  const server = createTcpServer({ noDelay: true }, (socket) => {
+    const close = (): void => void socket.destroy();
+    sockets.add(socket.on('error', close).once('close', () => sockets.delete(socket)));
+    socket.setTimeout(IDLE_MS, close).once('readable', () => route(socket).catch(close));
   });
   const { promise: listening, resolve, reject } = Promise.withResolvers<void>();
   server.once('error', reject).listen(listen.port, listen.host || undefined, resolve);
@@ -44,13 +76,29 @@ export async function startHealthServer(
   return {
     url: `http://${host.includes(':') ? `[${host}]` : host}:${port}`,
     async stop() {
-      server.closeAllConnections();
+      for (const socket of sockets) socket.destroy();
       await new Promise((closed) => server.close(closed));
     },
   };
 }
 
-async function handleRequest(url: string, response: ServerResponse, source: HealthSource): Promise<void> {
+/** Like the default certificate of kube-controller-manager, it hides the token but proves nothing. */
+async function createSelfSigned(): Promise<SecureContext> {
+  // It stays out of the memory of a process that nobody scrapes.
+  const { createAuthority } = await import('./temporal/built-in/x509.ts');
+  const { certificate, key } = await createAuthority('holdfast', {
+    fromMs: Date.now(),
+    untilMs: Date.now() + CERTIFICATE_MS,
+  });
+  return createSecureContext({ cert: certificate, key });
+}
+
+async function handleRequest(
+  { url = '/', headers, socket }: IncomingMessage,
+  response: ServerResponse,
+  source: HealthSource,
+  checkAccess: CheckAccess,
+): Promise<void> {
   switch (url.split('?', 1)[0]) {
     case '/healthz':
       return sendProbeResult(response, source.unhealthy());
@@ -59,6 +107,10 @@ async function handleRequest(url: string, response: ServerResponse, source: Heal
     case '/readyz/admission':
       return sendProbeResult(response, source.unreadyForAdmission?.() ?? source.unready());
     case '/metrics': {
+      if (!(socket instanceof TLSSocket)) return sendText(response, 426, 'use https on this port, with a bearer token');
+      const token = /^Bearer (\S+)$/i.exec(headers.authorization ?? '')?.[1];
+      const verdict = token === undefined ? 'unauthorized' : await checkAccess(token, socket.remoteAddress);
+      if (verdict !== 'allowed') return sendText(response, ...REFUSALS[verdict]);
       const { contentType, text } = await source.metrics();
       response.setHeader('content-type', contentType);
       response.end(text);

@@ -5,7 +5,6 @@
  * 3. a dispatcher for each controller, while this process leads.
  */
 
-import type { PlayerTotal } from '../core/outcome/player-totals.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { Unsubscribe } from '../kubernetes/listeners.ts';
 import { Caches } from './caches.ts';
@@ -44,10 +43,6 @@ export class Manager {
 
   isInOutageMode(): boolean {
     return this.#features.some((feature) => feature.isInOutageMode?.());
-  }
-
-  countPlayers(): PlayerTotal[] {
-    return this.#features.flatMap((feature) => feature.countPlayers?.() ?? []);
   }
 
   findStaleStatuses(): StaleStatus[] {

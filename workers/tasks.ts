@@ -29,6 +29,7 @@ export const TASKS = {
     file: 'players/poller.ts',
     writes: "a pod's player label, and on a ControllerRevision the query that its game has answered",
   },
+  'player-counts': { runsOn: 'leader', file: 'players/publish.ts', writes: "a namespace's Lease `holdfast-players`" },
   'player-guards': {
     runsOn: 'leader',
     file: 'guards/task.ts',

@@ -1,4 +1,5 @@
 /** Reads where a Notifier's messages go, and checks that the controller may call it. */
+import { isAtHost } from '../../core/util/url-host.ts';
 import type { Notifier } from '../../crds/notifier.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -23,24 +24,26 @@ interface ReceiverProblem {
   message: string;
 }
 
+const DEFAULT_HOSTS = { Slack: 'hooks.slack.com', Discord: 'discord.com', CloudEvents: undefined };
 const HEADER_VALUE = /^[\x20-\x7e]+$/;
 
 /** @throws ApiError if the API server is unavailable. */
 export async function resolveReceiver(
   { client, agents }: ReceiverPorts,
-  { metadata: { namespace }, spec: { secretName: name, host } }: Notifier,
+  { metadata: { namespace }, spec: { secretName: name, format, host = DEFAULT_HOSTS[format] } }: Notifier,
   signal: AbortSignal,
 ): Promise<Receiver | ReceiverProblem> {
   const problem = (reason: ReceiverProblem['reason'], text: string): ReceiverProblem => ({
     reason,
     message: `spec.secretName: Secret ${name} ${text}`,
   });
+  if (host === undefined) return { reason: 'HostMismatch', message: `spec.host: Required for the format ${format}` };
   try {
     const { data = {} } = await client.get(secrets, { namespace, name }, { signal });
     const receiver = parseReceiver(data);
     if (typeof receiver === 'string') return problem('InvalidSecret', receiver);
     // Before the host is resolved. Redirects need no check, because those of a POST are not followed.
-    if (host !== undefined && URL.parse(`${receiver.url.protocol}//${host}`)?.host !== receiver.url.host)
+    if (!isAtHost(receiver.url, host))
       return problem('HostMismatch', `has a url whose host or port is not ${host}, which spec.host requires`);
     const refusal = await checkHost(agents, receiver.url);
     return refusal === undefined ? receiver : problem(refusal.reason, refusal.message);

@@ -50,9 +50,9 @@ export function connect(
 ): Map<string, MemberCluster> {
   return new Map([
     [LOCAL_CLUSTER, memberClusters.get({ releaseNamespace })],
-    ...clusters.map(({ name, kubeconfigSecret, namespace = releaseNamespace }): [string, MemberCluster] => [
+    ...clusters.map(({ name, kubeconfigSecret, hosts, namespace = releaseNamespace }): [string, MemberCluster] => [
       name,
-      memberClusters.get({ releaseNamespace, remote: { kubeconfigSecret, namespace } }),
+      memberClusters.get({ releaseNamespace, remote: { kubeconfigSecret, hosts, namespace } }),
     ]),
   ]);
 }

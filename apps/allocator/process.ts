@@ -1,8 +1,10 @@
 /** The process of `holdfast allocator`. It needs only the API server, and every replica serves. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { startHealthServer } from '../../workers/health-server.ts';
+import { createAccessCheck } from '../../workers/metrics/access.ts';
 import type { Shutdown } from '../../workers/shutdown.ts';
 import { readCertificates } from './certificates.ts';
 import type { AllocatorConfig } from './config.ts';
@@ -37,9 +39,7 @@ export async function startAllocator(config: AllocatorConfig, ports: AllocatorPo
   // A namespace that cannot be listed, such as a deleted one, must not keep the others from being served.
   const listUnready = (): string[] => [
     ...(shutdown.signal.aborted ? ['the allocator is stopping'] : []),
-    ...namespaces
-      .list()
-      .flatMap(({ name, store, watch }) => (store.isSynced || watch.error ? [] : [`listing the pods of ${name}`])),
+    ...(namespaces.list().every(({ store, watch }) => store.isSynced || watch.error) ? [] : ['listing the pods']),
   ];
   const service = new AllocatorService({ namespaces, metrics, log }, config);
   const handler = createHandler(service, () => listUnready().length === 0);
@@ -56,14 +56,18 @@ export async function startAllocator(config: AllocatorConfig, ports: AllocatorPo
   shutdown.add(() => server.stop());
   const apiPort =
     kubernetesApi && (await startApiServer(kubernetesApi, config, service, { ...ports, certificatePollMs }));
-  const health = await startHealthServer(config.healthListen, {
-    unhealthy: () => [],
-    unready: listUnready,
-    async metrics() {
-      for (const { name, store } of namespaces.list()) metrics.setWatchUp(name, store.isWatching());
-      return { contentType: metrics.registry.contentType, text: await metrics.registry.metrics() };
+  const health = await startHealthServer(
+    config.healthListen,
+    {
+      unhealthy: () => [],
+      unready: listUnready,
+      async metrics() {
+        for (const { name, store } of namespaces.list()) metrics.setWatchUp(name, store.isWatching());
+        return { contentType: metrics.registry.contentType, text: await metrics.registry.metrics() };
+      },
     },
-  });
+    createAccessCheck(client, log),
+  );
   shutdown.add(() => health.stop());
   shutdown.add(() => delay(shutdownDelayMs));
   return { port: server.port, apiPort, healthUrl: health.url };

@@ -8,7 +8,13 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { TemporalOrError } from '../client/connections.ts';
 import { findNamespacesOf } from '../client/objects.ts';
-import { addServerPlayers, findPlayers, findStaleness, readFreshness } from '../client/overview/freshness.ts';
+import {
+  addServerPlayers,
+  findPlayers,
+  findStaleness,
+  readFreshness,
+  readFreshnessAndPlayers,
+} from '../client/overview/freshness.ts';
 import { readOverview } from '../client/overview/read.ts';
 import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
@@ -171,9 +177,12 @@ async function readRolloutPage(
   key: WorkloadKey,
   flags: GetFlags,
 ): Promise<CliOutput> {
-  const [loaded, freshness] = await Promise.all([readRolloutOverview(client, temporal, key), readFreshness(client)]);
+  const [loaded, freshness] = await Promise.all([
+    readRolloutOverview(client, temporal, key),
+    readFreshnessAndPlayers(client, key.namespace),
+  ]);
   const players = findPlayers(freshness, loaded.workload);
-  const servers = loaded.servers && addServerPlayers(freshness, loaded.servers);
+  const servers = loaded.servers && addServerPlayers(freshness, key.namespace, loaded.servers);
   const warnings = await readWarnings(client, loaded.workload, Date.now());
   const overview = {
     ...loaded,

@@ -24,6 +24,7 @@ import { templateFieldsPolicyObjects } from '../../deploy/manifests/template-fie
 import {
   LEASE_READER,
   leaseReaderBinding,
+  metricsReaderRole,
   releaseMemberRole,
   userRoleObjects,
 } from '../../deploy/manifests/user-roles.ts';
@@ -114,10 +115,7 @@ export function addInstallCommand(program: Command): void {
       '--exec-hooks',
       'also grant pods/exec, so that anyone who can write hooks can run commands in the pods of their namespace; pass the same flag to `holdfast controller`; undo with kubectl delete clusterrole,clusterrolebinding holdfast-exec-hooks',
     )
-    .option(
-      '--no-job-hooks',
-      "withhold the permissions for Jobs and logs; leave job out of the controller's --hook-providers",
-    )
+    .option('--job-hooks', "also grant the permissions for Jobs and logs; add job to the controller's --hook-providers")
     .option(
       '--no-agones-sdk',
       'withhold the permissions to create ServiceAccounts and RoleBindings for fleet.agonesSdk',
@@ -174,6 +172,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...userRoleObjects(),
     leaseReaderBinding(),
     releaseMemberRole(),
+    metricsReaderRole(),
     ...hookKindObjects(hooks.kinds),
     ...execHooks,
     ...protection,

@@ -36,6 +36,7 @@ import {
   findPlayers,
   findStaleness,
   readFreshness,
+  readFreshnessAndPlayers,
 } from '../client/overview/freshness.ts';
 import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
@@ -109,7 +110,11 @@ export async function readList(
     case HOOK_RUN.kind:
       return appendMeasurements(renderList(await listHookRuns(client, query), hookRunColumns, namespace), name);
     default:
-      return renderWorkloads(await listWorkloads(client, kind, selection), namespace, await readFreshness(client));
+      return renderWorkloads(
+        await listWorkloads(client, kind, selection),
+        namespace,
+        await readFreshnessAndPlayers(client, namespace),
+      );
   }
 }
 

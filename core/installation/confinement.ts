@@ -11,6 +11,8 @@ export const CLUSTER_RESOURCES: readonly string[] = [
   'nodes',
   'persistentvolumes',
   'storageclasses',
+  'subjectaccessreviews',
+  'tokenreviews',
   'validatingwebhookconfigurations',
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',

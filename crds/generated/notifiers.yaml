@@ -76,7 +76,7 @@ spec:
                   maxLength: 253
                   description: A Secret in the same namespace. Its key `url` has the URL, and the optional key `authorization` the value of that header.
                 host:
-                  description: The only host that the Secret's URL may have, such as `hooks.slack.com`, with its port unless that is the scheme's default. If unset, whoever can write the Secret chooses the host.
+                  description: The only host that the Secret's URL may have, with its port unless that is the scheme's default. Defaults to `hooks.slack.com` for Slack and `discord.com` for Discord. CloudEvents needs it.
                   type: string
                   maxLength: 259
                   pattern: ^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$

@@ -105,6 +105,15 @@ spec:
                         minLength: 1
                         maxLength: 253
                         description: A Secret in the Release's namespace. Its key `kubeconfig` has a kubeconfig with an inline token or certificate.
+                      hosts:
+                        description: The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, the Secret names them.
+                        minItems: 1
+                        maxItems: 4
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 259
+                          pattern: ^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$
                       namespace:
                         description: The namespace of the members there. Defaults to the Release's.
                         type: string

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type HOLDFAST_API_VERSION, HOLDFAST_GROUP, RELEASE } from '../api.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
-import { dnsLabel, listByKey, objectName } from '../primitives.ts';
+import { dnsLabel, hostAndPort, listByKey, objectName } from '../primitives.ts';
 import { withRules } from '../rule.ts';
 import { UNOBSERVED_STATUS } from '../workload-status.ts';
 import { LOCAL_CLUSTER, MAX_CLUSTERS, MAX_STAGES } from './constants.ts';
@@ -15,6 +15,14 @@ const clusterSchema = withRules(
     kubeconfigSecret: objectName.describe(
       "A Secret in the Release's namespace. Its key `kubeconfig` has a kubeconfig with an inline token or certificate.",
     ),
+    hosts: z
+      .array(hostAndPort)
+      .min(1)
+      .max(4)
+      .optional()
+      .describe(
+        "The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, the Secret names them.",
+      ),
     namespace: dnsLabel.optional().describe("The namespace of the members there. Defaults to the Release's."),
   }),
   [

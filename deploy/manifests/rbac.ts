@@ -19,6 +19,7 @@ import {
   IN_USE_BUDGET,
   NOTIFIER,
   PLAYER_GUARD,
+  PLAYERS_LEASE,
   RELEASE,
   SIDECAR_VERB,
 } from '../../crds/api.ts';
@@ -66,6 +67,12 @@ export const BCS_LOCK_RULES: PolicyRule[] = [
   { ...rule('', ['endpoints'], ['get']), resourceNames: BCS_LOCKS.names },
 ];
 
+/** For every program that serves /metrics, to check its callers. */
+export const METRICS_RULES: PolicyRule[] = [
+  rule('authentication.k8s.io', ['tokenreviews'], ['create']),
+  rule('authorization.k8s.io', ['subjectaccessreviews'], ['create']),
+];
+
 /**
  * No rule allows writing a workload or HookTemplate spec, which users own. The exceptions are write-paused.ts and
  * `FINALIZER_RULES`.
@@ -106,6 +113,8 @@ export const RULES: PolicyRule[] = [
   rule('', ['events'], ['list', 'watch', 'create', 'patch']),
   rule(HOLDFAST_GROUP, [NOTIFIER.plural, PLAYER_GUARD.plural], WATCH),
   rule(HOLDFAST_GROUP, [`${PLAYER_GUARD.plural}/status`], ['update']),
+  // A server-side apply names the object that it creates.
+  { ...rule('coordination.k8s.io', ['leases'], ['create', 'patch', 'delete']), resourceNames: [PLAYERS_LEASE] },
   // To see whether the owner of a guarded pod still wants it gone.
   rule('apps', ['statefulsets'], ['get']),
   rule(HOLDFAST_GROUP, [`${NOTIFIER.plural}/status`], ['patch']),
@@ -116,6 +125,7 @@ export const RULES: PolicyRule[] = [
   rule(HOLDFAST_GROUP, [`${RELEASE.plural}/finalizers`], ['update']),
   ...RELEASE_MEMBER_RULES,
   ...RELEASE_SURVEY_RULES,
+  ...METRICS_RULES,
   {
     ...rule(admissionPolicies.group, [admissionPolicies.plural, admissionPolicyBindings.plural], ['get']),
     resourceNames: [COMMAND_POLICY, CLAIM_POLICY],
@@ -156,7 +166,7 @@ export function rule(group: string, resources: string[], verbs: string[]): Polic
  * The controller's Namespace, ServiceAccount, roles and bindings. The rules of both features are part of the main role,
  * so that a repeated `holdfast install` without a feature withdraws them.
  */
-export function rbacObjects({ jobHooks = true, agonesSdk = true } = {}): KubernetesObject[] {
+export function rbacObjects({ jobHooks = false, agonesSdk = true } = {}): KubernetesObject[] {
   const election = { name: `${NAME}-leader-election`, namespace: NAMESPACE };
   const roleRef = { apiGroup: RBAC_GROUP, kind: 'Role', name: election.name };
   const subjects = [{ kind: 'ServiceAccount', name: NAME, namespace: NAMESPACE }];

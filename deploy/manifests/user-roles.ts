@@ -18,6 +18,7 @@ import {
   LEASE_NAME,
   NOTIFIER,
   PLAYER_GUARD,
+  PLAYERS_LEASE,
   RELEASE,
   RELEASE_MEMBER_ROLE,
   SIDECAR_VERB,
@@ -54,6 +55,7 @@ const VIEW_RULES: PolicyRule[] = [
     WATCH,
   ),
   rule(HOLDFAST_GROUP, [COMMAND.plural, RELEASE.plural, NOTIFIER.plural, PLAYER_GUARD.plural], WATCH),
+  { ...rule('coordination.k8s.io', ['leases'], ['list']), resourceNames: [PLAYERS_LEASE] },
 ];
 
 const EDIT_RULES: PolicyRule[] = [
@@ -112,3 +114,12 @@ export const userRoleObjects = (): KubernetesObject[] => [
 /** For the account of a Release in another cluster. It is unbound, so it is installed even without the user roles. */
 export const releaseMemberRole = (): KubernetesObject =>
   clusterRole(RELEASE_MEMBER_ROLE, [...RELEASE_MEMBER_RULES, ...RELEASE_SURVEY_RULES], []);
+
+/** For Prometheus. It is installed even without the user roles, because the chart's ServiceMonitor needs it. */
+export const metricsReaderRole = (): KubernetesObject =>
+  object(
+    `${RBAC_GROUP}/v1`,
+    'ClusterRole',
+    { name: 'holdfast-metrics-reader' },
+    { rules: [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }] },
+  );

@@ -1,9 +1,11 @@
 /** The process of `holdfast admission`. It is apart from the controllers, so that it outlasts their upgrades and Temporal's outages. */
+
 import type { Logger } from 'pino';
 import { Registry } from 'prom-client';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import type { AdmissionProcessConfig } from '../config.ts';
 import { startHealthServer } from '../health-server.ts';
+import { createAccessCheck } from '../metrics/access.ts';
 import { openPlayerQuerier } from '../players/querier.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { readVersion } from '../version.ts';
@@ -38,11 +40,15 @@ export async function startAdmissionProcess(
   const server = await startAdmission(config.admission, ports, registry);
   shutdown.add(() => server.stop());
   // Started last, so a probe passes only once the webhooks are served.
-  const health = await startHealthServer(config.listen, {
-    unhealthy: () => [],
-    unready: () => [],
-    metrics: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
-  });
+  const health = await startHealthServer(
+    config.listen,
+    {
+      unhealthy: () => [],
+      unready: () => [],
+      metrics: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
+    },
+    createAccessCheck(client, log),
+  );
   shutdown.add(() => health.stop());
   log.info({ url: health.url, version }, 'holdfast admission is ready');
 }

@@ -51,24 +51,24 @@ const EXEC_HOOKS = setting(
 const HOOK_DENY_ENDPOINTS = setting(
   '--hook-deny-endpoints',
   'endpoints',
-  TEMPORAL_KEYWORD,
+  `${TEMPORAL_KEYWORD},*:7233,*:7243`,
   listOf(parseEndpointRule, 'is not host:port, *:port or temporal'),
   "comma-separated endpoints that hooks must never connect to, as host:port or *:port; `temporal` means the port of Temporal's address and the ports 7233, 7243 and 8233 of its host",
 );
 const HOOK_PROVIDERS = setting(
   '--hook-providers',
   'names',
-  SELECTABLE_PROVIDERS.join(','),
+  'web,prometheus,kubernetes,rcon',
   listOf(
     (item) => SELECTABLE_PROVIDERS.find((name) => name === item),
     `is not one of ${SELECTABLE_PROVIDERS.join(', ')} (exec is enabled by --exec-hooks)`,
   ),
-  'comma-separated providers that hooks may use, besides exec and players; spec.players needs rcon for RCON, and web for headers, body or tls',
+  'comma-separated providers that hooks may use, besides exec and players; job needs `holdfast install --job-hooks`; spec.players needs rcon for RCON, and web for headers, body or tls',
 );
 const JOB_SERVICE_ACCOUNTS = setting(
   '--hook-job-service-accounts',
   'names',
-  '*',
+  'default',
   listOf((item) => (SERVICE_ACCOUNT_RULE.test(item) ? item : undefined), 'is not name or namespace/name'),
   'comma-separated ServiceAccounts that the Jobs of hooks may use, as name or namespace/name; the name * means any',
 );

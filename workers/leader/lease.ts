@@ -4,7 +4,6 @@ import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { formatServed } from '../../core/installation/confinement.ts';
 import { describeTooOld, leaderVersionOf } from '../../core/installation/versions.ts';
-import { formatPlayerTotals, formatServerPlayers, type PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import {
   LEADER_POD_REVISION_ANNOTATION,
@@ -55,7 +54,6 @@ export function createLeaseLock(
   namespace: string,
   podRevision = '',
   listStaleStatuses: () => readonly StaleStatus[] = () => [],
-  countPlayers: () => readonly PlayerTotal[] = () => [],
   listServedKeys: () => readonly string[] | undefined = () => undefined,
 ): LeaseLock {
   const ref = { namespace, name: LEASE_NAME };
@@ -76,7 +74,6 @@ export function createLeaseLock(
       // A MicroTime has six decimals. The times are only for people: no replica compares them with its clock.
       const now = new Date().toISOString().replace('Z', '000Z');
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
-      const totals = countPlayers();
       const annotations = {
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
         [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ? `${temporalCause} ${holder}` : null,
@@ -84,8 +81,9 @@ export function createLeaseLock(
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
         [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(listStaleStatuses(), holder) ?? null,
         [SERVED_ANNOTATION]: formatServed(listServedKeys(), holder) ?? null,
-        [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, holder) ?? null,
-        [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, holder) ?? null,
+        // A leader of 0.8.0 may have left these, where everybody can read them.
+        [PLAYER_TOTALS_ANNOTATION]: null,
+        [SERVER_PLAYERS_ANNOTATION]: null,
       };
       const body = {
         metadata: { annotations },

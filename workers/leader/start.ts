@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Logger, Stores } from '../../activities/ports.ts';
-import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Metrics } from '../metrics/registry.ts';
@@ -19,7 +18,6 @@ interface Dependencies {
   log: Logger;
   temporalHealth: TemporalHealthCheck;
   staleStatusTracker: StaleStatusTracker;
-  countPlayers: () => PlayerTotal[];
   served?: ServedNamespaces;
 }
 
@@ -31,7 +29,7 @@ const areWorkloadsWatched = ({ gameDeployments, gameStatefulSets, pods }: Stores
 export function startLeaderElection(
   client: KubernetesClient,
   { identity, leaderElectionNamespace, podRevision }: ControllerConfig,
-  { stores, metrics, log, temporalHealth, staleStatusTracker, countPlayers, served }: Dependencies,
+  { stores, metrics, log, temporalHealth, staleStatusTracker, served }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
     lock: createLeaseLock(
@@ -39,7 +37,6 @@ export function startLeaderElection(
       leaderElectionNamespace,
       podRevision,
       () => staleStatusTracker.staleStatuses,
-      countPlayers,
       () => served?.listKeys(),
     ),
     // Two processes may have been given the same identity.

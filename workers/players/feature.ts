@@ -26,6 +26,7 @@ import { onLeader } from '../tasks.ts';
 import { announceStops } from './countdown.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
+import { publishPlayers } from './publish.ts';
 import { GUARDED_POD_INDEXES } from './servers.ts';
 
 export function setUpPlayers(context: FeatureContext): Feature {
@@ -58,6 +59,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
     onLeader('player-labels', () => poller.lead()),
+    onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
     // Only the admission server takes a pod out of the budget before its eviction.
     onLeader('protection-labels', () => keepLabels(ports, (workload) => hasBudget && isEnforced(workload))),
@@ -75,5 +77,5 @@ export function setUpPlayers(context: FeatureContext): Feature {
       onLeader('eviction-namespaces', () => keepNamespaceList(ports, unlisted)),
       onLeader('disruption-budgets', () => keepBudgets(ports, budgets)),
     );
-  return { tasks, workers: () => [], controllers: () => [], countPlayers };
+  return { tasks, workers: () => [], controllers: () => [] };
 }

@@ -21,7 +21,7 @@ export function createMemberClusters(options: RemoteAccess): MemberClusters {
     const onChange = (): void => listeners.emit(TOPIC, releaseNamespace);
     if (remote === undefined) return new NamespaceConnection({ client, log, namespace: releaseNamespace, onChange });
     const secret = { namespace: releaseNamespace, name: remote.kubeconfigSecret };
-    return new RemoteCluster({ ...options, secret, namespace: remote.namespace, onChange });
+    return new RemoteCluster({ ...options, secret, namespace: remote.namespace, hosts: remote.hosts, onChange });
   }
 
   async function closeUnusedSince(time: number): Promise<void> {
@@ -33,7 +33,9 @@ export function createMemberClusters(options: RemoteAccess): MemberClusters {
   const sweeper = setInterval(() => void closeUnusedSince(performance.now() - IDLE_TIMEOUT_MS), SWEEP_INTERVAL_MS);
   return {
     get(ref) {
-      const key = [ref.releaseNamespace, ref.remote?.kubeconfigSecret, ref.remote?.namespace].join('/');
+      const key = [ref.releaseNamespace, ref.remote?.kubeconfigSecret, ref.remote?.namespace, ref.remote?.hosts].join(
+        '/',
+      );
       const cluster = entries.get(key)?.cluster ?? connect(ref);
       entries.set(key, { cluster, usedAt: performance.now() });
       // A late caller must not leave watches that keep the process alive.

@@ -16,7 +16,7 @@ import { MissingSecretError } from '../../../kubernetes/secret-key.ts';
 import type { Logger } from '../../ports.ts';
 import { NamespaceConnection, UNREACHABLE_AFTER_MS } from './connection.ts';
 import { UNREACHABLE } from './problems.ts';
-import { type Confinement, checkRoute, checkServed, type NetworkRules } from './route.ts';
+import { type Confinement, checkHosts, checkRoute, checkServed, type NetworkRules } from './route.ts';
 import type { MemberCluster } from './types.ts';
 
 export interface RemoteAccess extends NetworkRules {
@@ -31,6 +31,7 @@ export interface RemoteAccess extends NetworkRules {
 interface RemoteOptions extends RemoteAccess {
   secret: { namespace: string; name: string };
   namespace: string;
+  hosts?: string[];
   onChange(): void;
 }
 
@@ -50,6 +51,7 @@ export class RemoteCluster implements MemberCluster {
     this.#follower = new KubeconfigFollower<NamespaceConnection, ClusterProblem>(secret, {
       ...options,
       async checkRoute(kubeconfig) {
+        if (options.hosts) checkHosts(kubeconfig, options.hosts);
         if (options.confinement) await checkServed(kubeconfig, options.namespace, options.confinement);
         return await checkRoute(kubeconfig, options);
       },

@@ -1,4 +1,5 @@
 /** Applies the network rules of hooks to a kubeconfig, whose author could otherwise reach what hooks may not. */
+import { isAtHost } from '../../../core/util/url-host.ts';
 import { endpointOf, InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
 import type { Route } from '../../../kubernetes/kubeconfig-follower.ts';
 import type { ProxySettings } from '../../../kubernetes/proxy.ts';
@@ -26,6 +27,16 @@ export async function checkRoute(kubeconfig: string, { guard, proxies }: Network
   const proxy = new URL(endpoint.proxyUrl);
   await guard.resolve(proxy).catch(refuse('proxy-url'));
   return { server, lookup: guard.lookupFor(proxy) };
+}
+
+/** Keeps whoever can write the Secret to the hosts that the Release names. @throws InvalidKubeconfigError. */
+export function checkHosts(kubeconfig: string, hosts: readonly string[]): void {
+  const { server, proxyUrl = server } = endpointOf(kubeconfig);
+  for (const [field, url] of Object.entries({ server: URL.parse(server), 'proxy-url': URL.parse(proxyUrl) }))
+    if (url === null || !hosts.some((host) => isAtHost(url, host)))
+      throw new InvalidKubeconfigError(
+        `${field} is not at one of the cluster's hosts in spec.clusters: ${hosts.join(', ')}`,
+      );
 }
 
 export interface Confinement {

@@ -6,7 +6,7 @@ export interface ClusterRef {
   /** The namespace of the Release, and so of the Secret. */
   releaseNamespace: string;
   /** Absent for the Release's own namespace. */
-  remote?: { kubeconfigSecret: string; namespace: string };
+  remote?: { kubeconfigSecret: string; namespace: string; hosts?: string[] };
 }
 
 export interface MemberCluster {

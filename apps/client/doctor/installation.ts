@@ -158,7 +158,7 @@ export function describeReinstall({ namespace, release, features }: Installation
   const flags = [
     features.deployments && `--deployments=${features.deployments}`,
     features.execHooks && '--exec-hooks',
-    features.jobHooks === false && '--no-job-hooks',
+    features.jobHooks && '--job-hooks',
     features.agonesSdk === false && '--no-agones-sdk',
     features.writePaused && '--write-paused',
     features.deleteProtection && '--delete-protection',

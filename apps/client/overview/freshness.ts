@@ -3,7 +3,7 @@
 import { formatErrorLine } from '../../../core/errors.ts';
 import { parseServed } from '../../../core/installation/confinement.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
-import { type PublishedTotals, parsePlayerTotals, parseServerPlayers } from '../../../core/outcome/player-totals.ts';
+import { PLAYERS_EXPIRE_MS, type PublishedPlayers, parsePlayers } from '../../../core/outcome/player-totals.ts';
 import {
   NO_STALE_STATUSES,
   type PublishedStaleStatuses,
@@ -15,9 +15,8 @@ import { OUTAGE_FINDING } from '../../../core/workload/outage/status.ts';
 import {
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
-  PLAYER_TOTALS_ANNOTATION,
+  PLAYERS_LEASE,
   SERVED_ANNOTATION,
-  SERVER_PLAYERS_ANNOTATION,
   STALE_STATUSES_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../../crds/api.ts';
@@ -35,9 +34,8 @@ export interface Freshness extends PublishedStaleStatuses {
   outage?: Staleness;
   /** Why nothing is known. The statuses are then shown as they are stored. */
   unknown?: string;
-  players?: PublishedTotals;
-  /** Of occupied servers, by `shortUidOf`. */
-  serverPlayers?: ReadonlyMap<string, number>;
+  /** By namespace. Only `readFreshnessAndPlayers` sets it. */
+  players?: ReadonlyMap<string | undefined, PublishedPlayers>;
   /** By `servedKeyOf`. Absent if all namespaces are served. */
   served?: ReadonlySet<string>;
 }
@@ -53,24 +51,51 @@ const CONTRADICTED: Staleness = {
 };
 const FAR_BEHIND: Staleness = { reason: 'Contradicted', message: 'The controller is behind with very many statuses' };
 
-/** One request, whatever the size of the cluster. Never throws. */
-export async function readFreshness(client: KubernetesClient): Promise<Freshness> {
+/** From the watch cache, because etcd would have to read the Lease of every node. */
+async function listLeases(
+  client: KubernetesClient,
+  name: string,
+  namespace?: string,
+): Promise<[Lease[], serverNowMs: number]> {
   let serverNowMs = Number.NaN;
   const onServerTime = (ms: number): void => {
     serverNowMs = ms;
   };
+  const selection = { namespace, fieldSelector: `metadata.name=${name}`, mayBeStale: true };
+  const { items } = await client.list(leases, { ...selection, timeoutMs: TIMEOUT_MS, onServerTime });
+  return [items, serverNowMs];
+}
+
+/** One request, whatever the size of the cluster. Never throws. */
+export async function readFreshness(client: KubernetesClient): Promise<Freshness> {
   try {
-    // In all namespaces, because the user need not know where Holdfast is installed. From the watch cache, because
-    // etcd would have to read the Lease of every node.
-    const selection = { fieldSelector: `metadata.name=${LEASE_NAME}`, mayBeStale: true };
-    const { items } = await client.list(leases, { ...selection, timeoutMs: TIMEOUT_MS, onServerTime });
-    return judgeLeases(items, serverNowMs);
+    // In all namespaces, because the user need not know where Holdfast is installed.
+    return judgeLeases(...(await listLeases(client, LEASE_NAME)));
   } catch (error) {
     const problem = isApiError(error, 'forbidden')
       ? 'you lack the ClusterRole holdfast-lease-reader'
       : formatErrorLine(error);
     return { ...NO_STALE_STATUSES, unknown: `the leader's Lease cannot be read: ${problem}` };
   }
+}
+
+/** For one namespace, or for all. Counts that cannot be read are unknown. Never throws. */
+export async function readFreshnessAndPlayers(
+  client: KubernetesClient,
+  namespace: string | undefined,
+): Promise<Freshness> {
+  const [freshness, counts] = await Promise.all([
+    readFreshness(client),
+    listLeases(client, PLAYERS_LEASE, namespace).catch(() => undefined),
+  ]);
+  return counts === undefined ? freshness : addPlayers(freshness, ...counts);
+}
+
+export function addPlayers(freshness: Freshness, found: readonly Lease[], serverNowMs: number): Freshness {
+  if (freshness.outage?.reason === 'NoLeader') return freshness;
+  const current = found.filter((lease) => serverNowMs - renewedAtMs(lease) <= PLAYERS_EXPIRE_MS);
+  const players = new Map(current.map(({ metadata }) => [metadata.namespace, parsePlayers(metadata.annotations)]));
+  return { ...freshness, players };
 }
 
 /** Of the Leases that are being renewed, the oldest counts, so that a user cannot overrule it with one in their namespace. */
@@ -87,15 +112,11 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
   }
   const { annotations = {} } = lease.metadata;
   const served = parseServed(annotations[SERVED_ANNOTATION]);
-  const staleStatuses = {
+  return {
     ...parseStaleStatuses(annotations[STALE_STATUSES_ANNOTATION]),
     ...(served && { served }),
+    ...(annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true' && { outage: WITHOUT_TEMPORAL }),
   };
-  // A server's count depends neither on Temporal nor on a status.
-  const serverPlayers = parseServerPlayers(annotations[SERVER_PLAYERS_ANNOTATION]);
-  if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true')
-    return { ...staleStatuses, serverPlayers, outage: WITHOUT_TEMPORAL };
-  return { ...staleStatuses, serverPlayers, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION]) };
 }
 
 /** The API server stamps the managed fields with its own clock. `renewTime` is from the leader's. */
@@ -122,14 +143,22 @@ export function findStaleness(freshness: Freshness, object: KubernetesObject): S
 
 /** Undefined without `spec.players`, and while the count is unknown or the status stale. */
 export const findPlayers = (freshness: Freshness, object: KubernetesObject): PlayerCount | undefined =>
-  findStaleness(freshness, object) === undefined ? freshness.players?.get(shortUidOf(object)) : undefined;
+  findStaleness(freshness, object) === undefined
+    ? freshness.players?.get(object.metadata.namespace)?.totals.get(shortUidOf(object))
+    : undefined;
 
-/** Adds the count of each server that has a known one. */
-export const addServerPlayers = ({ serverPlayers, outage }: Freshness, servers: readonly Server[]): Server[] =>
+/** Adds the count of each server that has a known one. That depends neither on Temporal nor on a status. */
+export const addServerPlayers = (
+  { players, outage }: Freshness,
+  namespace: string,
+  servers: readonly Server[],
+): Server[] =>
   servers.map((server) => {
     // Nobody keeps the labels up to date without a leader.
     if (server.state === 'empty' && outage?.reason !== 'NoLeader') return { ...server, players: 0 };
-    return server.state === 'occupied' ? { ...server, players: serverPlayers?.get(server.key) } : server;
+    return server.state === 'occupied'
+      ? { ...server, players: players?.get(namespace)?.servers.get(server.key) }
+      : server;
   });
 
 export const describeStaleness = ({ message }: Staleness): string => `The status is stale. ${message}`;

@@ -4,7 +4,7 @@ import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts'
 import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';
 import { type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { typeOf } from '../kinds.ts';
-import { type Freshness, readFreshness } from './freshness.ts';
+import { type Freshness, readFreshnessAndPlayers } from './freshness.ts';
 import { isInOverview, type OverviewObject, toRows } from './rows.ts';
 import { withFreshness } from './stale-row.ts';
 import type { Row, TargetKind } from './types.ts';
@@ -32,13 +32,15 @@ export async function readOverview(
   selection: Selection,
   fallback?: string,
 ): Promise<Overview> {
-  const freshness = readFreshness(client);
+  const freshness = readFreshnessAndPlayers(client, selection.namespace);
+  let narrowedFreshness: Promise<Freshness> | undefined;
   const results = await Promise.all(
     kinds.map(async (kind) => {
       const first = await readKind(client, kind, selection, freshness);
       const isNarrowed = fallback !== undefined && isApiError(first, 'forbidden');
+      if (isNarrowed) narrowedFreshness ??= readFreshnessAndPlayers(client, fallback);
       const result = isNarrowed
-        ? await readKind(client, kind, { ...selection, namespace: fallback }, freshness)
+        ? await readKind(client, kind, { ...selection, namespace: fallback }, narrowedFreshness!)
         : first;
       return { kind, isNarrowed, rows: Array.isArray(result) ? result : undefined, result };
     }),

@@ -10,7 +10,7 @@ import { readTarget, toConditionRows, toFacts } from './object-page.ts';
 import type { Sources } from './sources.ts';
 
 export function buildGuardPage(sources: Sources, key: TargetKey): GuardPage | ProblemPage | undefined {
-  const freshness = askFreshness(sources);
+  const freshness = askFreshness(sources, key.namespace);
   const found = readTarget(sources, playerGuards, key);
   if (found === undefined || 'type' in found) return found;
   if (freshness === undefined) return undefined;

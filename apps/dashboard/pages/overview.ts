@@ -34,7 +34,7 @@ export async function buildOverview(
     namespace,
     rows: Object.fromEntries(rows.map((row) => [`${row.kind}/${row.namespace}/${row.name}`, row])),
     forbiddenKinds: forbidden.map(([kind]) => kind),
-    unverified: askFreshness(sources)?.unknown,
+    unverified: askFreshness(sources, namespace)?.unknown,
   };
 }
 
@@ -53,7 +53,7 @@ export async function listMemberKinds(
 
 async function listRows(sources: Sources, kind: TargetKind, selection: Selection): Promise<Listing<Row>> {
   const listing = sources.list(typeOf(kind) as ResourceType<OverviewObject>, selection);
-  const freshness = askFreshness(sources);
+  const freshness = askFreshness(sources, selection.namespace);
   if (listing.state !== 'ready') return listing;
   if (freshness === undefined) return { state: 'loading' };
   const objects = listing.data.filter(isInOverview);

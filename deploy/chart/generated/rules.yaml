@@ -165,6 +165,16 @@ controller:
     verbs:
       - update
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+      - patch
+      - delete
+    resourceNames:
+      - holdfast-players
+  - apiGroups:
       - apps
     resources:
       - statefulsets
@@ -293,6 +303,18 @@ controller:
       - list
       - watch
   - apiGroups:
+      - authentication.k8s.io
+    resources:
+      - tokenreviews
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingadmissionpolicies
@@ -394,6 +416,19 @@ leaderElection:
       - patch
     resourceNames:
       - holdfast
+metrics:
+  - apiGroups:
+      - authentication.k8s.io
+    resources:
+      - tokenreviews
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
 execHooks:
   - apiGroups:
       - ""
@@ -883,6 +918,8 @@ confined:
     - nodes
     - persistentvolumes
     - storageclasses
+    - subjectaccessreviews
+    - tokenreviews
     - validatingwebhookconfigurations
     - validatingadmissionpolicies
     - validatingadmissionpolicybindings

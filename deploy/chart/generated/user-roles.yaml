@@ -50,6 +50,14 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - list
+    resourceNames:
+      - holdfast-players
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

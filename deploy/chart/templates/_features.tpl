@@ -1,6 +1,6 @@
-{{/* Not empty if the controller runs the hook provider `job`. Without its flag, it runs all providers. */}}
+{{/* Not empty if the controller runs the hook provider `job`. */}}
 {{- define "holdfast.hasJobHooks" -}}
-{{- $providers := dig "providers" (list "job") (.Values.hooks | default dict) | join "," }}
+{{- $providers := dig "providers" list (.Values.hooks | default dict) | join "," }}
 {{- range regexFindAll `--hook-providers[= ]\S*` (join " " .Values.extraArgs) -1 }}
   {{- $providers = . }}
 {{- end }}

@@ -36,6 +36,12 @@ subjects:
 {{- end }}
 {{- end }}
 
+{{/* Lets a program other than the controller check the callers of its /metrics. Takes the root and the account. */}}
+{{- define "holdfast.grantMetricsReviews" -}}
+{{- $rules := ((first .).Files.Get "generated/rules.yaml" | fromYaml).metrics }}
+{{- include "holdfast.boundRole" (dict "root" (first .) "name" (printf "%s-metrics" (last .)) "account" (last .) "rules" $rules) }}
+{{- end }}
+
 {{/*
 Grants rules wherever Holdfast serves. Takes root, name, account and rules, and optionally more namespaces as alsoIn.
 With a list of namespaces, each gets a Role, and the ClusterRole keeps only the resources that have no namespace.

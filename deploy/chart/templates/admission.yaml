@@ -12,6 +12,7 @@ kind: ServiceAccount
 metadata:
   name: holdfast-admission
   {{- include "holdfast.metadata" . | nindent 2 }}
+{{- include "holdfast.grantMetricsReviews" (list . $account) }}
 ---
 {{- end }}
 apiVersion: v1

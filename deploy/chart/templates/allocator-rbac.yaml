@@ -6,6 +6,7 @@ kind: ServiceAccount
 metadata:
   name: holdfast-allocator
   {{- include "holdfast.metadata" . | nindent 2 }}
+{{- include "holdfast.grantMetricsReviews" (list . "holdfast-allocator") }}
 {{- range uniq .Values.allocator.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

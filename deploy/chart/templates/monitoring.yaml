@@ -12,7 +12,33 @@ spec:
     {{- include "holdfast.selector" "controller" | nindent 4 }}
   ports:
     - { name: metrics, port: 10251, targetPort: metrics }
+---
+{{ .Files.Get "generated/metrics-reader-role.yaml" }}
 {{- if .Values.serviceMonitor.enabled }}
+---
+# An account of its own, because Prometheus' token can do more, and many operators forbid a ServiceMonitor to use it.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: holdfast-metrics-reader
+  {{- include "holdfast.metadata" . | nindent 2 }}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata:
+  name: holdfast-metrics-reader
+  annotations: { kubernetes.io/service-account.name: holdfast-metrics-reader }
+  {{- include "holdfast.metadata" . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: holdfast-metrics-reader
+  labels: {{ include "holdfast.labels" . | fromYaml | toJson }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-metrics-reader }
+subjects:
+  - { kind: ServiceAccount, name: holdfast-metrics-reader, namespace: {{ quote .Release.Namespace }} }
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -30,6 +56,11 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval }}
+      scheme: https
+      # Each process signs its own certificate.
+      tlsConfig: { insecureSkipVerify: true }
+      authorization:
+        credentials: { name: holdfast-metrics-reader, key: token }
       # Keeps the workload's namespace in the `namespace` label.
       honorLabels: true
 {{- end }}

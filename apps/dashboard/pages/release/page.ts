@@ -45,7 +45,7 @@ export async function buildReleasePage(
   key: TargetKey,
   context: PageContext,
 ): Promise<ReleasePage | ProblemPage | undefined> {
-  const freshness = askFreshness(sources);
+  const freshness = askFreshness(sources, key.namespace);
   const found = readTarget(sources, releases, key);
   if (found === undefined || 'type' in found) return found;
   if (freshness === undefined) return undefined;

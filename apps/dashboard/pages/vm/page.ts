@@ -41,7 +41,7 @@ import type { Sources } from '../sources.ts';
 import { listVmActions } from './actions.ts';
 
 export function buildVmPage(sources: Sources, key: TargetKey, context: PageContext): VmPage | ProblemPage | undefined {
-  const freshness = askFreshness(sources);
+  const freshness = askFreshness(sources, key.namespace);
   const found = readTarget(sources, computeNodes, key);
   if (found === undefined || 'type' in found) return found;
   if (freshness === undefined) return undefined;

@@ -82,7 +82,7 @@ export async function buildWorkloadPage(
   key: WorkloadKey,
   context: PageContext,
 ): Promise<WorkloadPage | ProblemPage | undefined> {
-  const freshness = askFreshness(sources);
+  const freshness = askFreshness(sources, key.namespace);
   const loaded = key.kind === 'Deployment' ? await loadDeployment(sources, key) : loadGameWorkload(sources, key);
   if (loaded === undefined || 'type' in loaded) return loaded;
   if (freshness === undefined) return undefined;
