@@ -80,7 +80,7 @@ services:
   prometheus:
     image: prom/prometheus:v3.5.0
     volumes:
-      - ./deploy/compose/prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ./deploy/compose:/etc/prometheus:ro
       - metrics:/prometheus
     extra_hosts: ["host.docker.internal:host-gateway"]
     ports: ["127.0.0.1:9090:9090"]

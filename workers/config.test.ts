@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import type { UserFacingError } from '../core/errors.ts';
 import { type Flags, readConfig, SETTINGS } from './config.ts';
 
@@ -63,15 +65,18 @@ describe('hook access rules', () => {
     expect(kinds).toEqual([]);
   });
 
-  test("deny Temporal's endpoints, and permit every provider but exec and every ServiceAccount, by default", () => {
-    expect(readConfig({}, {}).hooks).toMatchObject({
-      endpointRules: ['temporal'],
-      providerPolicy: {
-        providers: ['web', 'prometheus', 'kubernetes', 'rcon', 'job'],
-        execHooks: false,
-        jobServiceAccounts: ['*'],
-      },
-      defaultDialect: 'Holdfast',
+  test("are the chart's by default, so hooks run no Job", () => {
+    const { hooks } = parse(readFileSync(new URL('../deploy/chart/values.yaml', import.meta.url), 'utf8'));
+    const flags = Object.entries(hooks).map(([name, value]) => [
+      `hook-${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`,
+      String(value),
+    ]);
+    const defaults = readConfig({}, {}).hooks;
+    expect(defaults).toEqual(readConfig(Object.fromEntries(flags), {}).hooks);
+    expect(defaults.providerPolicy).toEqual({
+      providers: ['web', 'prometheus', 'kubernetes', 'rcon'],
+      execHooks: false,
+      jobServiceAccounts: ['default'],
     });
   });
 

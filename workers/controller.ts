@@ -199,7 +199,8 @@ function openCluster(config: ControllerConfig, shutdown: Shutdown, onThrottle?: 
 async function waitForCluster(check: () => Promise<string>, state: HealthState, log: Logger, signal: AbortSignal) {
   const isTransient = (error: unknown) => error instanceof UserFacingError && error.isTransient;
   const onProblem = (problem: string) => {
-    state.clusterProblem = problem;
+    // The cause can name a namespace, and anybody can read the probes.
+    state.clusterProblem = 'The Kubernetes API server cannot be used: see the log';
     log.warn({ problem }, 'waiting for the API server');
   };
   const clusterUid = await retryTransientErrors(check, { isTransient, onProblem, signal });
@@ -223,7 +224,7 @@ async function checkCluster(
 
 /** The state that the health probes report. Filled in during startup. */
 interface HealthState {
-  /** The last error while waiting for the API server. */
+  /** Set while waiting for the API server. */
   clusterProblem?: string;
   stores?: Stores;
   workers?: TaskWorkers;

@@ -23,7 +23,7 @@ const REQUEST: SendRequest = {
 function setUp(secret: Record<string, string> | ApiError, agents = new HookAgents(), host?: string) {
   onTestFinished(() => agents.close());
   const get = async ({ kind }: { kind: string }) => {
-    if (kind === 'Notifier') return notifier({ host });
+    if (kind === 'Notifier') return notifier({ host: host ?? URL.parse('url' in secret ? secret.url : '')?.host });
     if (secret instanceof ApiError) throw secret;
     return { data: Object.fromEntries(Object.entries(secret).map(([key, value]) => [key, btoa(value)])) };
   };
@@ -109,6 +109,18 @@ test.each([
   const ports = { ...setUp({ url }).ports, agents: { check: async () => {} } };
   const receiver = await resolveReceiver(ports, notifier({ host }), SIGNAL);
   expect('reason' in receiver ? receiver.reason : undefined).toBe(reason);
+});
+
+test.each([
+  ['Slack', 'https://hooks.slack.com/a', undefined],
+  ['Discord', 'https://discord.com/api/webhooks/a', undefined],
+  ['Slack', 'https://chat.example/a', expect.stringContaining('is not hooks.slack.com, which spec.host requires')],
+  ['Discord', 'https://hooks.slack.com/a', expect.stringContaining('is not discord.com')],
+  ['CloudEvents', 'https://chat.example/a', 'spec.host: Required for the format CloudEvents'],
+] as const)('without spec.host, %s and the URL %s', async (format, url, message) => {
+  const ports = { ...setUp({ url }).ports, agents: { check: async () => {} } };
+  const receiver = await resolveReceiver(ports, notifier({ format }), SIGNAL);
+  expect('message' in receiver ? receiver.message : undefined).toEqual(message);
 });
 
 test('sends nothing for an earlier Notifier of the name', async () => {

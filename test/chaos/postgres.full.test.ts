@@ -1,10 +1,12 @@
 /** Temporal's production server on PostgreSQL: a database that fails on its own, and a limit on workflow IDs. */
+
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { API_VERSION } from '../../crds/api.ts';
 import { childEnvironment } from '../../tools/devstack/child-environment.ts';
+import { readMetrics } from '../../tools/devstack/metrics.ts';
 import { POSTGRES_PREREQUISITE } from '../../tools/devstack/temporal-postgres.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
@@ -21,7 +23,7 @@ describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
     await (await fetch(new URL(path, chaos.operator.readyUrl))).text();
 
   const waitForTemporalUp = (value: number): Promise<unknown> =>
-    eventually(`holdfast_temporal_up is ${value}`, () => readEndpoint('/metrics'), {
+    eventually(`holdfast_temporal_up is ${value}`, () => readMetrics(chaos.fixture.stack, chaos.operator.readyUrl), {
       until: (text) => text.includes(`\nholdfast_temporal_up ${value}\n`),
     });
 

@@ -1,8 +1,10 @@
 /** Temporal's database answers reads and refuses writes. */
+
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { readMetrics } from '../../tools/devstack/metrics.ts';
 import { POSTGRES_USER } from '../../tools/devstack/postgres.ts';
 import { run } from '../../tools/devstack/run.ts';
 import type { Devstack } from '../../tools/devstack/stack.ts';
@@ -70,7 +72,7 @@ async function expectOutage(postgres: boolean, setRefusing: SetRefusing): Promis
     await installation.kubectl(['delete', 'pods', '--all', '--force', '--wait=false']);
     await waitForPods(installation, 9);
     await expect.poll(() => read('/readyz')).toContain(CAUSE);
-    expect(await read('/metrics')).toContain('\nholdfast_temporal_database_failing 1\n');
+    expect(await readMetrics(installation.stack, controller.url)).toContain('\nholdfast_temporal_database_failing 1\n');
     expect(controller.tail(200)).toContain(CAUSE);
     await expect.poll(async () => (await installation.holdfast(['doctor'])).stdout).toMatch(/leader .*its database/);
   };
@@ -86,7 +88,7 @@ async function expectOutage(postgres: boolean, setRefusing: SetRefusing): Promis
 
   await setRefusing(installation.stack, false);
   await controller.whenReady();
-  expect(await read('/metrics')).toContain('\nholdfast_temporal_database_failing 0\n');
+  expect(await readMetrics(installation.stack, controller.url)).toContain('\nholdfast_temporal_database_failing 0\n');
   // Only a workflow scales in.
   await installation.kubectl(['scale', ...WORKLOADS, '--replicas=2']);
   await waitForPods(installation, 6);

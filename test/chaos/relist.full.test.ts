@@ -1,4 +1,5 @@
 /** The pod watch expires in a restart of the API server, and the list that follows does not get past its first page. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { isFree } from '../../core/claims/claim.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
@@ -7,6 +8,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/
 import { gameDeployments, pods } from '../../kubernetes/resource-types.ts';
 import { runConcurrently } from '../../tools/bench/concurrency.ts';
 import { buildFleet, tryClaim } from '../../tools/bench/fleet/matchmaker.ts';
+import { readMetrics } from '../../tools/devstack/metrics.ts';
 import { createNamespace, makePod } from '../integration/kubernetes/objects.ts';
 import { checkAuditLog } from '../support/audit/checker.ts';
 import { eventually } from '../support/eventually.ts';
@@ -50,7 +52,7 @@ test('lost pods and claimed servers are replaced, and a rollout runs, while the 
   const fleet = await startFleet(client);
   const losePod = async () => client.delete(pods, (await workload.pods())[0]!.metadata, { gracePeriodSeconds: 0 });
   const readMetric = async (name: string) => {
-    const text = await (await fetch(new URL('/metrics', readyUrl))).text();
+    const text = await readMetrics(fixture.stack, readyUrl);
     return text
       .split('\n')
       .find((line) => line.startsWith(`${name} `))

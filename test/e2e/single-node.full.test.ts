@@ -126,12 +126,12 @@ describeWith(REAL_NODE_PREREQUISITES, 'the installation for a single node', () =
     await expect.poll(listOnNode).not.toContain('holdfast-temporal-0');
     await expect.poll(countSaves).toBeGreaterThan(0);
     const countRefusals = async () => {
-      const [name] = await listOnNode();
-      const metrics = await cluster.kubectl(
-        'get',
-        `--raw=/api/v1/namespaces/holdfast-system/pods/${name}:10251/proxy/metrics`,
+      const metrics = await cluster.kubectl('get', '--raw=/metrics');
+      return Number(
+        /^apiserver_admission_webhook_rejection_count\{error_type="no_error",name="last-replica.*\} (\d+)$/m.exec(
+          metrics,
+        )?.[1],
       );
-      return Number(/plugin="last-replica",result="refused"\} (\d+)/.exec(metrics)?.[1]);
     };
     // The drain asks every 5 s, so this is well past the time for which any drain is held.
     await expect.poll(countRefusals).toBeGreaterThan(10);

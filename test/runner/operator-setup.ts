@@ -1,5 +1,7 @@
 /** Starts the stack and the controller of `useSharedOperator()`, once for all files. */
+
 import type { TestProject } from 'vitest/node';
+import { SELECTABLE_PROVIDERS } from '../../core/hooks/provider-policy.ts';
 import { type OperatorOptions, withOperator } from '../../tools/devstack/operator.ts';
 import { readAuditLog } from '../support/audit/audit-log.ts';
 import { commandsFor } from '../support/commands.ts';
@@ -10,8 +12,8 @@ const FLAGS = ['--deployments=opt-in'];
 const OPTIONS: OperatorOptions = {
   nodes: 3 + Object.keys(CORDONED_NODES).length,
   prepare: async () => ({
-    install: [...FLAGS, '--write-paused'],
-    controller: [...FLAGS, '--agones-sdk-image=holdfast:test'],
+    install: [...FLAGS, '--write-paused', '--job-hooks'],
+    controller: [...FLAGS, '--agones-sdk-image=holdfast:test', `--hook-providers=${SELECTABLE_PROVIDERS}`],
   }),
   useServiceAccount: true,
   log: () => {},

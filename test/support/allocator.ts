@@ -1,4 +1,5 @@
 /** An allocator in the test's process, and clients that share no code with it. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { Agent, fetch } from 'undici';
 import { readAllocatorConfig } from '../../apps/allocator/config.ts';
 import { startAllocator } from '../../apps/allocator/process.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { readMetrics } from '../../tools/devstack/metrics.ts';
 import { createLog } from '../../workers/log.ts';
 import { Shutdown } from '../../workers/shutdown.ts';
 import { type Certificate, makeCertificate } from './certificates.ts';
@@ -136,7 +138,7 @@ export async function runAllocator(client: KubernetesClient, flags: Record<strin
     allocate: (request: object = {}, id?: string) =>
       connection.post('/gameserverallocation', request, id === undefined ? {} : { 'Idempotency-Key': id }),
     release: (id: string) => connection.post('/release', { id }),
-    metrics: async () => await (await fetch(`${healthUrl}/metrics`)).text(),
+    metrics: (stack: { dir: string }) => readMetrics(stack, healthUrl),
     [Symbol.asyncDispose]: () => shutdown.run(),
   };
 }

@@ -21,7 +21,7 @@ interface AuditEvent {
 }
 
 /** Their writes are periodic, so they would count against the slower contender. */
-const PERIODIC_RESOURCES = ['leases', 'nodes'];
+const PERIODIC_RESOURCES = ['leases', 'nodes', 'tokenreviews', 'subjectaccessreviews'];
 const CONTENDER_CLIENTS = ['holdfast', ARGO_PROCESS, ...NATIVE_CONTROLLERS];
 
 const CONFLICT = ' (conflict)';

@@ -1,7 +1,7 @@
 /** Counts the plans, waves and heartbeats of Holdfast's game workloads. */
-import { metricsAddressOf, type Operator } from '../devstack/operator.ts';
+import type { Operator } from '../devstack/operator.ts';
 import { countHeartbeats, toCalls } from './capacity/usage.ts';
-import { scrape } from './prometheus-text.ts';
+import { scrape, scrapeController } from './prometheus-text.ts';
 
 export interface Planning {
   plans: number;
@@ -13,7 +13,7 @@ export interface Planning {
 /** The totals since the controller started. Undefined if it is not running. */
 export async function readPlanning({ controller, stack }: Operator): Promise<Planning | undefined> {
   if (!controller.isRunning) return undefined;
-  const own = await scrape(metricsAddressOf(controller));
+  const own = await scrapeController({ stack, controller });
   const temporal = await scrape(`127.0.0.1:${stack.ports.temporalMetrics}`);
   return {
     plans: own.find(({ name }) => name === 'holdfast_plan_duration_seconds_count')?.value ?? 0,

@@ -1,4 +1,6 @@
 /** Reads a Prometheus endpoint of a local process. */
+import { readMetrics } from '../devstack/metrics.ts';
+import { metricsAddressOf, type Operator } from '../devstack/operator.ts';
 
 export interface Sample {
   name: string;
@@ -10,6 +12,17 @@ export async function scrape(address: string): Promise<Sample[]> {
   const response = await fetch(`http://${address}/metrics`);
   if (!response.ok) throw new Error(`http://${address}/metrics answered with status ${response.status}`);
   return parseSamples(await response.text());
+}
+
+/** `--pairs` also measures release 0.8.0, which has no HTTPS. */
+export async function scrapeController({
+  stack,
+  controller,
+}: Pick<Operator, 'stack' | 'controller'>): Promise<Sample[]> {
+  const address = metricsAddressOf(controller);
+  const plain = await fetch(`http://${address}/metrics`);
+  const text = await plain.text();
+  return parseSamples(plain.ok ? text : await readMetrics(stack, address));
 }
 
 /** Label values keep their escapes. */

@@ -61,3 +61,19 @@ it('keeps a cluster while it is asked for, and stops polling its Secret afterwar
   await vi.advanceTimersByTimeAsync(60_000);
   expect(get).not.toHaveBeenCalled();
 });
+
+it.each([
+  ['server', { server: 'https://other.example' }],
+  ['server', { server: 'https://eu.example:6443' }],
+  ['proxy-url', { server: 'https://eu.example', 'proxy-url': 'http://other.example' }],
+])('refuses a %s that the Release does not name, also while another Release uses it', async (field, cluster) => {
+  const { clusters } = setUp(async () => ({ data: { kubeconfig: btoa(kubeconfigFor(cluster)) } }));
+  const named = (...hosts: string[]) => clusters.get({ ...REF, remote: { ...REF.remote, hosts } });
+  const [strict, wide] = [named('eu.example'), named('eu.example', 'eu.example:6443', 'other.example')];
+  await vi.advanceTimersByTimeAsync(0);
+  expect(strict.state).toMatchObject({
+    reason: 'InvalidKubeconfig',
+    message: expect.stringContaining(`${field} is not at one of`),
+  });
+  expect(wide.state).toEqual({ state: 'connecting' });
+});

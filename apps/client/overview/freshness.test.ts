@@ -1,16 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import {
-  formatPlayerTotals,
-  formatServerPlayers,
-  MAX_SERVERS,
-  MAX_TOTALS,
-  type PlayerTotal,
-} from '../../../core/outcome/player-totals.ts';
+import { formatPlayers, MAX_SERVERS, MAX_TOTALS, type PlayerTotal } from '../../../core/outcome/player-totals.ts';
 import { formatStaleStatuses, MAX_STALE_STATUSES, type StaleStatus } from '../../../core/outcome/stale-statuses.ts';
 import {
   LEADER_VERSION_ANNOTATION,
   PLAYER_TOTALS_ANNOTATION,
-  SERVER_PLAYERS_ANNOTATION,
   STALE_STATUSES_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../../crds/api.ts';
@@ -18,11 +11,14 @@ import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { ApiError } from '../../../kubernetes/errors.ts';
 import type { Lease } from '../../../kubernetes/resource-types.ts';
 import { iso, NOW } from '../../../test/support/fixtures/pods.ts';
-import { addServerPlayers, findPlayers, findStaleness, judgeLeases, readFreshness } from './freshness.ts';
+import { addPlayers, addServerPlayers, findPlayers, findStaleness, judgeLeases, readFreshness } from './freshness.ts';
 import { withFreshness } from './stale-row.ts';
 import type { Row, Status } from './types.ts';
 
-const anObject = (uid: string, kind = 'GameDeployment') => ({ kind, metadata: { name: 'lobby', uid } });
+const anObject = (uid: string, kind = 'GameDeployment') => ({
+  kind,
+  metadata: { namespace: 'games', name: 'lobby', uid },
+});
 const LOBBY = anObject('1234abcd-0');
 const HOUR_MS = 3_600_000;
 
@@ -99,47 +95,55 @@ describe('a row', () => {
   });
 });
 
-describe('the players in the Lease', () => {
-  const aTotal = (players: number, workload = LOBBY) => ({ workload, players, servers: { silent: 1 } }) as PlayerTotal;
-  const counting = (totals = [aTotal(7)]) => ({
-    [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, 'a'),
-  });
+describe("the players in a namespace's Lease", () => {
+  const { namespace } = LOBBY.metadata;
+  const aTotal = (players: number, workload = LOBBY, uids: string[] = []) =>
+    ({
+      workload,
+      players,
+      servers: { silent: 1 },
+      occupied: uids.map((uid) => ({ pod: anObject(uid), players: 5 })),
+    }) as PlayerTotal;
+  const counting = (totals = [aTotal(7)], ageSeconds = 25, metadata = {}) => {
+    const lease = aLease(ageSeconds, formatPlayers(totals));
+    return { ...lease, metadata: { ...lease.metadata, namespace, ...metadata } };
+  };
+  const read = (leader: Lease, counts: Lease) => addPlayers(judgeLeases([leader], NOW), [counts], NOW);
   const others = Array.from({ length: MAX_TOTALS }, (_, index) => aTotal(3, anObject(String(index))));
+  const malformed = { annotations: { [PLAYER_TOTALS_ANNOTATION]: '1234abcd:many:0' } };
 
   test.each([
-    ['a leader that counts', aLease(2, counting()), 7],
-    ['nobody playing', aLease(2, counting([aTotal(0)])), 0],
-    ['a busy one of too many workloads', aLease(2, counting([...others, aTotal(7)])), 7],
-    ['a quiet one of too many workloads', aLease(2, counting([aTotal(1), ...others])), undefined],
-    ['no leader', aLease(16, counting()), undefined],
-    ['a contradicted status', aLease(2, { ...counting(), ...withStale([contradicted()]) }), undefined],
-    ['a malformed entry', aLease(2, { [PLAYER_TOTALS_ANNOTATION]: '1234abcd:many:0 a' }), undefined],
-  ])('%s', (_, lease, count) => {
-    expect(findPlayers(judgeLeases([lease], NOW), LOBBY)).toEqual(
+    ['a leader that counts', aLease(2), counting(), 7],
+    ['nobody playing', aLease(2), counting([aTotal(0)]), 0],
+    ['a busy one of too many workloads', aLease(2), counting([...others, aTotal(7)]), 7],
+    ['a quiet one of too many workloads', aLease(2), counting([aTotal(1), ...others]), undefined],
+    ['no leader', aLease(16), counting(), undefined],
+    ['a leader that fails to write them', aLease(2), counting(undefined, 61), undefined],
+    ['a copy in another namespace', aLease(2), counting(undefined, 0, { namespace: 'other' }), undefined],
+    ['a contradicted status', aLease(2, withStale([contradicted()])), counting(), undefined],
+    ['a malformed entry', aLease(2), counting([], 0, malformed), undefined],
+  ])('%s', (_, leader, counts, count) => {
+    expect(findPlayers(read(leader, counts), LOBBY)).toEqual(
       count === undefined ? undefined : { count, silentServers: 1 },
     );
   });
 
-  const withServers = (...uids: string[]) =>
-    ({ occupied: uids.map((uid) => ({ pod: anObject(uid), players: 5 })) }) as PlayerTotal;
-  const listing = (totals: PlayerTotal[]) => ({
-    [SERVER_PLAYERS_ANNOTATION]: formatServerPlayers(totals, 'a'),
-  });
-  const fleet = withServers(...Array.from({ length: MAX_SERVERS }, (_, index) => String(index)));
+  const busy = aTotal(5, LOBBY, ['busy']);
+  const fleet = aTotal(
+    5,
+    LOBBY,
+    Array.from({ length: MAX_SERVERS }, (_, index) => String(index)),
+  );
 
   test.each([
-    ['beside a fleet that fills the annotation', aLease(2, listing([fleet, withServers('busy')])), [5, 0]],
-    ['that is left out', aLease(2, listing([fleet])), [undefined, 0]],
-    ['without a leader', aLease(16, listing([withServers('busy')])), [undefined, undefined]],
-  ])('an occupied server %s, and an empty one', (_, lease, counts) => {
-    const servers = addServerPlayers(judgeLeases([lease], NOW), [
+    ['beside a fleet that fills the annotation', aLease(2), [fleet, busy], [5, 0]],
+    ['that is left out', aLease(2), [fleet], [undefined, 0]],
+    ['without a leader', aLease(16), [busy], [undefined, undefined]],
+  ])('an occupied server %s, and an empty one', (_, leader, totals, counts) => {
+    const servers = addServerPlayers(read(leader, counting(totals)), namespace, [
       { name: 'lobby-0', key: 'busy', state: 'occupied' },
       { name: 'lobby-1', key: 'idle', state: 'empty' },
     ]);
     expect(servers.map(({ players }) => players)).toEqual(counts);
-  });
-
-  test('there is no annotation without spec.players, or in a released Lease', () => {
-    expect([formatPlayerTotals([], 'a'), formatPlayerTotals([aTotal(7)], '')]).toEqual([undefined, undefined]);
   });
 });

@@ -1,8 +1,10 @@
 /** The plugins behind a real API server. The devstack's Kubernetes components act as admin, who is not exempt. */
+
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { stateOf } from '../../../core/claims/claim.ts';
 import { CLAIMED_AT_ANNOTATION } from '../../../crds/api.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { stopNode } from '../../../tools/devstack/nodes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -227,7 +229,7 @@ describe('HookTemplates', () => {
     const applied = cluster.apply(invalid);
     await expect(applied).rejects.toThrow('spec.metrics[0].successCondition: ');
     await expect(applied).rejects.toThrow('spec.metrics[0].provider.web.jsonPath: ');
-    const metrics = await (await fetch(`${server.url}/metrics`)).text();
+    const metrics = await readMetrics(installation.stack, server.url);
     expect(metrics).toContain('holdfast_admission_requests_total{plugin="hook-templates",result="refused"} 1');
   });
 

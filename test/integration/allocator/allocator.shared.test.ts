@@ -49,7 +49,7 @@ test('one ID gets one server from two replicas, and a repeated release leaves th
   await expect.poll(() => a.allocate(ofFleet('duel'), 'third')).toMatchObject({ gameServerName: rest.gameServerName });
   expect(await a.release(id)).toEqual({ status: 200, gameServerNames: [] });
   expect(await holdersOf('duel', 'third')).toEqual([rest.gameServerName]);
-  expect(await b.metrics()).toContain(
+  expect(await b.metrics(cluster.stack)).toContain(
     `requests_total{namespace="${cluster.namespace}",method="allocate",code="resource_exhausted"} 1`,
   );
 });

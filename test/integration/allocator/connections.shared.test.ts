@@ -109,7 +109,7 @@ test('bad requests get their codes, and a namespace that cannot be watched affec
   expect(await allocator.post('/release', { namespace })).toMatchObject({ status: 400, message: 'id: is required' });
   expect(await allocator.post('/other', {})).toMatchObject({ status: 404, code: 5 });
   await expect.poll(() => allocator.allocate({ namespace })).toMatchObject({ status: 429, code: 8 });
-  expect(await allocator.metrics()).toContain('holdfast_allocator_watch_up{namespace="gone"} 0');
+  expect(await allocator.metrics(cluster.stack)).toContain('holdfast_allocator_watch_up{namespace="gone"} 0');
 });
 
 test('while the API server hangs, a request ends at its deadline, and stays open until its work has ended', async () => {
@@ -119,8 +119,8 @@ test('while the API server hangs, a request ends at its deadline, and stays open
   // A deadline can pass before its request has arrived.
   do expect(await allocator.grpc('Allocate', {}, 'late', Date.now() + 300)).toMatchObject({ code: 4 });
   while (get.mock.calls.length === 0);
-  expect(await allocator.metrics()).toMatch(/^holdfast_allocator_open_requests [1-9]/m);
+  expect(await allocator.metrics(cluster.stack)).toMatch(/^holdfast_allocator_open_requests [1-9]/m);
   outage.reject(new ApiError('connection reset', { reason: 'network', sent: true }));
-  await expect.poll(allocator.metrics).toContain('holdfast_allocator_open_requests 0\n');
+  await expect.poll(() => allocator.metrics(cluster.stack)).toContain('holdfast_allocator_open_requests 0\n');
   await expect.poll(() => allocator.allocate()).toMatchObject({ code: 8 });
 });

@@ -18,6 +18,8 @@ export function useAllocators(cluster: SharedOperator) {
     claimant = await createClaimant(cluster.stack, namespace, 'allocator');
     await cluster.kubectl('create', 'role', 'leases', '--resource=leases', '--verb=get,list,create,patch,delete');
     await cluster.kubectl('create', 'rolebinding', 'leases', '--role=leases', `--user=${claimant.user}`);
+    const reviews = ['--clusterrole=system:auth-delegator', `--user=${claimant.user}`];
+    await cluster.kubectl('create', 'clusterrolebinding', `reviews-${namespace}`, ...reviews);
     await eventually('Leases are allowed', () =>
       cluster.kubectl('auth', 'can-i', 'create', 'leases', `--as=${claimant.user}`),
     );

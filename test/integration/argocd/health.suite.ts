@@ -197,7 +197,12 @@ function testOtherKinds(argo: ArgoCdFixture) {
     const app = await createApplication(argo, 'health-others');
     const aNotifier = (name: string) => ({
       ...{ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Notifier', metadata: { name } },
-      spec: { format: 'Slack', secretName: name, selector: { matchLabels: { team: 'none' } } },
+      spec: {
+        format: 'Slack',
+        secretName: name,
+        host: new URL(argo.url).host,
+        selector: { matchLabels: { team: 'none' } },
+      },
     });
     await app.kubectl('create', 'secret', 'generic', 'good', `--from-literal=url=${argo.url}/unused`);
     await app.commit([

@@ -15,6 +15,7 @@ import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import type { PatchBody } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { logPathIn } from '../../../tools/devstack/stack-files.ts';
 import { writeKubeconfig } from '../../support/claimant.ts';
@@ -30,7 +31,7 @@ let metricsUrl: string;
 beforeAll(async () => {
   fixture = await GameFixture.join();
   const log = readFileSync(logPathIn(inject('sharedStack').dir, 'controller'), 'utf8');
-  metricsUrl = `${/"url":"(http:\/\/127\.0\.0\.1:\d+)/.exec(log)![1]}/metrics`;
+  metricsUrl = /"url":"(http:\/\/127\.0\.0\.1:\d+)/.exec(log)![1]!;
 });
 afterAll(() => fixture?.close());
 
@@ -40,7 +41,7 @@ async function readCounters(ns: GameNamespace): Promise<Record<string, number>> 
     `^holdfast_fleet_(\\w+)_total{namespace="${ns.name}",name="match"(?:,reason="(\\w+)")?} (.*)`,
     'gm',
   );
-  const lines = [...(await (await fetch(metricsUrl)).text()).matchAll(series)];
+  const lines = [...(await readMetrics(inject('sharedStack'), metricsUrl)).matchAll(series)];
   return Object.fromEntries(
     lines.filter(([, , , value]) => value !== '0').map(([, name, reason, value]) => [reason ?? name, Number(value)]),
   );
@@ -121,7 +122,9 @@ describe.concurrent('a match', () => {
     expect(status).toMatchObject({ fleet: { free: 0, claimed: 1 }, replicas: 0, unavailableReplicas: 0 });
     const types = ['Ready', 'Available'].filter((type) => findCondition(status?.conditions, type, 'True'));
     expect([types, uidsOf(await ns.pods())]).toEqual([['Ready', 'Available'], uidsOf([pod])]);
-    expect(await (await fetch(metricsUrl)).text()).toMatch(new RegExp(`namespace="${ns.name}".*state="reserved"} 1`));
+    expect(await readMetrics(inject('sharedStack'), metricsUrl)).toMatch(
+      new RegExp(`namespace="${ns.name}".*state="reserved"} 1`),
+    );
 
     await call('allocated');
     await fleet.untilFree({ 'game:1': 1 });

@@ -1,6 +1,8 @@
 /** The CLI on a Release and on its members. The tests follow one another through three versions. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ReleaseHistory } from '../../../apps/client/release/history.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { getHealth } from '../argocd/argocd.ts';
@@ -144,7 +146,7 @@ test('status follows a new version through an abort and a retry', async () => {
   expect(await holdfast('status release/shards')).toMatch(/^4: .*\(ReleaseAborted\).* set a new spec.version/);
   expect(await holdfast('get release/shards')).toContain('✘ 0 first Aborted');
   expect(await healthOf('release/shards')).toBe('Degraded Failed');
-  expect(await (await fetch(`${controller.url}/metrics`)).text()).toContain(
+  expect(await readMetrics(installation.stack, controller.url)).toContain(
     'holdfast_release_stalled{namespace="default",name="shards",reason="ReleaseAborted"} 1',
   );
   expect(await holdfast('retry release/shards')).toMatch(/^0: /);

@@ -1,6 +1,8 @@
 /** Runs `holdfast vm migrate` as a user with a namespace token and no route to Temporal, against simulated agents. */
+
 import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { BEHAVIOR_LABEL } from '../compute-node/simulated-transfer.ts';
@@ -21,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => plane?.stop());
 
 const holdfast = (line: string) => plane.holdfast(...line.split(' '), ...userFlags);
-const metrics = async () => (await fetch(`${plane.controllers[0]?.url}/metrics`)).text();
+const metrics = () => readMetrics(plane.stack, plane.controllers[0]!.url);
 
 async function createVm(name: string, behavior = 'none'): Promise<{ source: string; target: string }> {
   await plane.createVm(name, { network: { mode: 'User' }, podLabels: { [BEHAVIOR_LABEL]: behavior } });

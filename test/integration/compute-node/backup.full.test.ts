@@ -1,8 +1,10 @@
 /** Backups in a member cluster, with two controller replicas and simulated agents. The tests depend on their order. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { ABANDON_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
 import { BEHAVIOR_LABEL, CHECKSUM } from './simulated-transfer.ts';
@@ -97,7 +99,7 @@ test('an object that is restored without its status, or with an older one, keeps
   await east.kubectl('patch', 'computenodebackup/monday', '--subresource=status', '--type=json', '-p', patch);
   await whenBackup(east, 'monday', expected);
   await whenBackupHas(west, 'monday', ['PersistentVolumeClaim']);
-  const metrics = await (await fetch(`${east.controllers[0]?.url}/metrics`)).text();
+  const metrics = await readMetrics(east.stack, east.controllers[0]!.url);
   expect(metrics).toContain('holdfast_computenode_backups{phase="Failed"} 2');
 });
 

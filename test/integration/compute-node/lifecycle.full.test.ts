@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ABANDON_ANNOTATION, DEFINITION_ANNOTATION, FINALIZER } from '../../../core/compute-node/names.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { resumeNode, stopNode } from '../../../tools/devstack/nodes.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -32,7 +33,7 @@ test('a minimal VM runs, and deleting it leaves nothing', async () => {
     placement: { cluster: 'local', state: 'Bound' },
   });
   expect((await plane.findVm('minimal'))?.metadata.finalizers).toEqual([FINALIZER]);
-  expect(await (await fetch(`${plane.controllers[0]?.url}/metrics`)).text()).toContain(
+  expect(await readMetrics(plane.stack, plane.controllers[0]!.url)).toContain(
     'holdfast_computenodes{cluster="local",phase="Running"} 1',
   );
   await plane.deleteVms('minimal');

@@ -80,7 +80,7 @@ test('a broken schedule names its field, and reaches the Notifier', async ({ exp
   await expect(apply('broken', { selector: { matchLabels: { 'a b': 'c' } } })).rejects.toThrow('spec.selector');
   const { url, requests } = await startReceiver();
   await applySecret('webhook', { url });
-  const spec = { format: 'CloudEvents', secretName: 'webhook' };
+  const spec = { format: 'CloudEvents', secretName: 'webhook', host: new URL(url).host };
   await plane.apply({ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Notifier', metadata: { name: 'ops' }, spec });
   // Only Temporal rejects this time zone.
   for (const [field, value] of Object.entries({ cron: '0 25 * * *', timeZone: 'europe/berlin' })) {

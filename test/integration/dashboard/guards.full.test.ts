@@ -67,7 +67,12 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     await cluster.kubectl('create', 'secret', 'generic', 'webhook', `--from-literal=url=${receiver.url}`);
     await cluster.apply({
       ...{ apiVersion: HOLDFAST_API_VERSION, kind: 'Notifier', metadata: { name: 'ops' } },
-      spec: { format: 'CloudEvents', secretName: 'webhook', selector: { matchLabels: { team: 'core' } } },
+      spec: {
+        format: 'CloudEvents',
+        secretName: 'webhook',
+        host: new URL(receiver.url).host,
+        selector: { matchLabels: { team: 'core' } },
+      },
     });
     await cluster.waitFor('notifier/ops', 'Ready');
     await cluster.apply(DEPLOYMENT);

@@ -1,8 +1,10 @@
 /** What `holdfast get`, `holdfast plan`, the gauge and the dashboard show of the same servers. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM } from '../../../tools/devstack/chromium.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { metricsAddressOf } from '../../../tools/devstack/operator.ts';
 import { findSeriousViolations, NO_PROBLEMS } from '../../support/browser.ts';
 import { useOperator } from '../../support/operator.ts';
@@ -52,8 +54,8 @@ describeWith([CHROMIUM], 'showing players', () => {
       players,
       servers: { occupied: [name] },
     });
-    const metrics = await fetch(`http://${metricsAddressOf(cluster.controller)}/metrics`);
-    expect(await metrics.text()).toMatch(/^holdfast_players\{.*name="lobby"\} 12$/m);
+    const metrics = await readMetrics(cluster.stack, metricsAddressOf(cluster.controller));
+    expect(metrics).toMatch(/^holdfast_players\{.*name="lobby"\} 12$/m);
 
     const { apiVersion, kind, spec } = await cluster.get('gamedeployment/lobby');
     spec.template.spec.containers[0].image = 'game:2';

@@ -25,7 +25,13 @@ async function createCountdown(name: string, secondsBefore: number[]) {
 async function createDiscordNotifier(name: string): Promise<() => number> {
   target.respond(`/discord-${name}`, () => ({ status: 204 }));
   await cluster.kubectl('create', 'secret', 'generic', name, `--from-literal=url=${target.origin}/discord-${name}`);
-  const spec = { format: 'Discord', secretName: name, events: ['Countdown'], selector: { matchLabels: { name } } };
+  const spec = {
+    format: 'Discord',
+    secretName: name,
+    host: new URL(target.origin).host,
+    events: ['Countdown'],
+    selector: { matchLabels: { name } },
+  };
   await cluster.apply({ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Notifier', metadata: { name }, spec });
   await cluster.waitFor(`notifier/${name}`, 'Ready');
   return () => target.requestCount(`/discord-${name}`);

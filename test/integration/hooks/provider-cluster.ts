@@ -41,7 +41,9 @@ export class ProviderCluster {
   static async open(components: ComponentName[], kinds: ResourceType[] = []): Promise<ProviderCluster> {
     const stack = await startTestCluster(components);
     const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
-    const manifests = [...rbacObjects(), ...hookKindObjects(kinds)].map((object) => stringify(object)).join('---\n');
+    const manifests = [...rbacObjects({ jobHooks: true }), ...hookKindObjects(kinds)]
+      .map((object) => stringify(object))
+      .join('---\n');
     writeFileSync(join(stack.dir, 'rbac.yaml'), manifests);
     // Files that share the API server apply these at the same time, which only server-side apply survives.
     await runKubectl(stack, 'apply', '--server-side', '-f', join(stack.dir, 'rbac.yaml'));

@@ -100,7 +100,7 @@ describe('rendering', () => {
       execHooks: { enabled: true },
       deployments: { mode: 'opt-in', nativeControllerUsers: ['a "quoted" name', 'system:other'] },
     });
-    const flags = [`--hook-kinds=${HOOK_KINDS}`, '--delete-protection', '--exec-hooks'];
+    const flags = [`--hook-kinds=${HOOK_KINDS}`, '--delete-protection', '--exec-hooks', '--job-hooks'];
     flags.push('--deployments=opt-in', '--native-controller-users=a "quoted" name,system:other');
     const documents = parseAllDocuments(await cluster.holdfast('install', '--dry-run', ...flags));
     const wanted = documents.map((document) => document.toJS()).filter(({ kind }) => kind !== 'Namespace');

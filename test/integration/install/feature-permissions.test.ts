@@ -34,7 +34,7 @@ test.each([
   [{}, SDK],
   [NO_SDK, []],
   [{ ...NO_SDK, hooks: { providers: ['job'] } }, JOBS],
-  [{ ...NO_SDK, hooks: null }, JOBS],
+  [{ ...NO_SDK, hooks: null }, []],
   [{ ...NO_SDK, extraArgs: ['--hook-providers', 'web,job'] }, JOBS],
 ])('without lookup, %j grants %j', async (values, granted) => {
   const objects = await renderChart(cluster, { crds: { install: false }, ...values });

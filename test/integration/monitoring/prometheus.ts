@@ -1,7 +1,9 @@
 /** A Prometheus with the configuration that the Prometheus Operator would derive from the chart's objects. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { readAdminToken } from '../../../tools/devstack/credentials.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { respondsOk } from '../../../tools/devstack/servers.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
@@ -19,7 +21,8 @@ export async function startChartPrometheus(stack: Devstack): Promise<ChartPromet
   const values = { serviceMonitor: { enabled: true, interval: '1s' }, prometheusRule: { enabled: true } };
   const objects = await renderChart(commandsFor(stack.env), values);
   const { name: service, namespace } = objects['Service/holdfast-metrics'].metadata;
-  const [{ port: endpoint, interval, honorLabels }] = objects['ServiceMonitor/holdfast'].spec.endpoints;
+  const [{ port: endpoint, interval, honorLabels, scheme, tlsConfig }] =
+    objects['ServiceMonitor/holdfast'].spec.endpoints;
   const address = `127.0.0.1:${(await findPorts(['web'])).web}`;
   const pathOf = (name: string) => join(stack.dir, `chart-prometheus-${name}`);
   const scrape = (controllerUrls: string[]) => {
@@ -33,7 +36,14 @@ export async function startChartPrometheus(stack: Devstack): Promise<ChartPromet
     global: { scrape_interval: interval, evaluation_interval: interval },
     rule_files: [pathOf('rules.yaml')],
     scrape_configs: [
-      { job_name: service, honor_labels: honorLabels, file_sd_configs: [{ files: [pathOf('targets.json')] }] },
+      {
+        job_name: service,
+        honor_labels: honorLabels,
+        scheme,
+        tls_config: { insecure_skip_verify: tlsConfig.insecureSkipVerify },
+        authorization: { credentials: readAdminToken(stack.dir) },
+        file_sd_configs: [{ files: [pathOf('targets.json')] }],
+      },
       // Another program, whose `process_*` metrics no panel may show.
       { job_name: 'prometheus', static_configs: [{ targets: [address] }] },
     ],

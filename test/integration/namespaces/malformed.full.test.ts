@@ -1,10 +1,12 @@
 /** The controller scans all namespaces at once, so an error on one team's object would stop that work for all teams. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as keys from '../../../core/well-known-keys.ts';
 import * as api from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { metricsAddressOf } from '../../../tools/devstack/operator.ts';
 import { run } from '../../../tools/devstack/run.ts';
 import { Random } from '../../model/random.ts';
@@ -69,7 +71,7 @@ test("malformed labels and annotations of one team's objects cause no unexpected
   for (const image of ['game:1', 'game:2']) {
     await cluster.exec('kubectl', ['apply', '-n', 'other', '-f', '-'], gameDeployment('lobby', { image }));
     await cluster.holdfast('status', 'gamedeployment/lobby', '-n', 'other', '--timeout=10m');
-    expect((await fetch(`http://${metricsAddressOf(cluster.controller)}/metrics`)).status).toBe(200);
+    expect(await readMetrics(cluster.stack, metricsAddressOf(cluster.controller))).toContain('holdfast_');
     expect(await cluster.holdfast('get', '--all-namespaces')).toContain('lobby');
     // A new leader scans every object.
     if (image === 'game:1') await cluster.controller.restart();

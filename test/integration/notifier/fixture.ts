@@ -26,7 +26,7 @@ export function notifierIn(cluster: KubernetesClient, namespace: string) {
   const create = (spec: Partial<NotifierSpec> = {}): Promise<Notifier> =>
     cluster.create(notifiers, {
       ...({ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Notifier', metadata } as const),
-      spec: { format: 'CloudEvents', secretName: 'webhook', ...spec },
+      spec: { format: 'CloudEvents', secretName: 'webhook', host: '127.0.0.1', ...spec },
     });
   return {
     hasStatus,
@@ -36,7 +36,7 @@ export function notifierIn(cluster: KubernetesClient, namespace: string) {
     delete: (): Promise<unknown> => cluster.delete(notifiers, metadata),
     async connect({ url }: WebhookReceiver, spec?: Partial<NotifierSpec>): Promise<void> {
       await writeSecret({ url, authorization: WEBHOOK_TOKEN });
-      await create(spec);
+      await create({ host: new URL(url).host, ...spec });
       await hasReason('Configured');
     },
   };

@@ -1,4 +1,5 @@
 /** Notifiers on real servers, with the controller's own permissions and receivers on loopback. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DENIED_BY_DEFAULT } from '../../../activities/hooks/http/addresses.ts';
@@ -6,6 +7,8 @@ import { readAttention, withoutAttention } from '../../../core/outcome/attention
 import type { StatusWait } from '../../../crds/waiting.ts';
 import { buildEventObject, EVENT_SOURCE, eventTimes, referenceTo } from '../../../kubernetes/event-format.ts';
 import { events, gameDeployments, namespaces } from '../../../kubernetes/resource-types.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
+import { metricsAddressOf } from '../../../tools/devstack/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../support/webhook-receiver.ts';
@@ -58,24 +61,22 @@ async function setUp(namespace: string) {
   };
 }
 
-const readMetrics = async (): Promise<string> => {
-  const { args } = operator.controller.spec;
-  return await (await fetch(`http://${args[args.indexOf('--listen') + 1]}/metrics`)).text();
-};
-
 const resultOf = (workflowId = ''): Promise<unknown> => operator.temporal.workflow.getHandle(workflowId).result();
 
 test('Ready names the field as soon as the Secret is missing, incomplete or refused', async () => {
   const { notifier } = await setUp('setup');
   const receiver = await startReceiver();
-  await notifier.create();
+  const denied = receiver.url.replace('127.0.0.1', DENIED_HOST);
+  await notifier.create({ host: new URL(denied).host });
   expect(await notifier.hasReason('SecretMissing')).toBe('spec.secretName: Secret webhook does not exist.');
   await notifier.writeSecret({ address: receiver.url });
   expect(await notifier.hasReason('InvalidSecret')).toBe('spec.secretName: Secret webhook has no key url.');
-  await notifier.writeSecret({ url: receiver.url.replace('127.0.0.1', DENIED_HOST) });
+  await notifier.writeSecret({ url: denied });
   expect(await notifier.hasReason('AddressDenied')).toMatch(/^spec.secretName: .*--hook-deny/);
   await notifier.writeSecret({ url: receiver.url });
-  await notifier.hasReason('Configured');
+  expect(await notifier.hasReason('HostMismatch')).toContain('which spec.host requires');
+  await notifier.delete();
+  await notifier.connect(receiver);
   expect(receiver.requests).toEqual([]);
 });
 
@@ -141,7 +142,11 @@ test('retries after 429, 500 and no answer, and reports a refusal', async () => 
     'Could not send "GameDeployment retries/lobby was aborted": the receiver answered 404',
   );
   await expect(resultOf(status?.lastFailure?.workflowId)).rejects.toThrow('Workflow execution failed');
-  expect((await readMetrics()).match(/^holdfast_notifications_total.*"retries".*$/gm)).toEqual([
+  expect(
+    (await readMetrics(operator.stack, metricsAddressOf(operator.controller))).match(
+      /^holdfast_notifications_total.*"retries".*$/gm,
+    ),
+  ).toEqual([
     'holdfast_notifications_total{namespace="retries",name="ops",result="delivered"} 1',
     'holdfast_notifications_total{namespace="retries",name="ops",result="retrying"} 3',
     'holdfast_notifications_total{namespace="retries",name="ops",result="failed"} 1',
@@ -155,7 +160,9 @@ test('deleting a Notifier ends its retries and its metrics', async () => {
   const { status } = await notifier.hasStatus('retries', ({ lastAttempt }) => lastAttempt?.result === 'Retrying');
   await notifier.delete();
   expect(await resultOf(status?.lastAttempt?.workflowId)).toBe('NotifierDeleted');
-  expect(await readMetrics()).not.toMatch(/^holdfast_notifications_total.*"deleted"/m);
+  expect(await readMetrics(operator.stack, metricsAddressOf(operator.controller))).not.toMatch(
+    /^holdfast_notifications_total.*"deleted"/m,
+  );
 });
 
 test('an event reaches no Notifier in another namespace, and reports no object of another', async () => {
@@ -271,7 +278,7 @@ test('no history, status, event, log or metric of the tests above has a URL, a t
     ...histories,
     await operator.kubectl('get', 'notifiers,events', '--all-namespaces', '--output=json'),
     readFileSync(operator.controller.spec.logPath, 'utf8'),
-    await readMetrics(),
+    await readMetrics(operator.stack, metricsAddressOf(operator.controller)),
   ].join();
   for (const text of [WEBHOOK_PATH, WEBHOOK_TOKEN, RESPONSE_BODY]) expect(output).not.toContain(text);
   expect(histories.join()).not.toContain('127.0.0.');

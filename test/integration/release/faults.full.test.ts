@@ -2,7 +2,9 @@
  * A release keeps its order and completes, whatever state a fault finds it in. Each state has a Release of its own, so
  * one fault covers them all.
  */
+
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -159,7 +161,7 @@ test('so does one that is deleted while no controller runs, even if its workflow
 
 test('kill -9 of the leader of two replicas, whose Commands arrive late', async () => {
   const leads = async ({ readyUrl }: Operator): Promise<boolean> =>
-    (await (await fetch(new URL('/metrics', readyUrl))).text()).includes('\nholdfast_doorbell_elected 1\n');
+    (await readMetrics(fixture.stack, readyUrl)).includes('\nholdfast_doorbell_elected 1\n');
   await eventually('the first replica leads', () => leads(operators[0]!));
   await addOperator();
   await runThrough('failover', 'release', async () => {

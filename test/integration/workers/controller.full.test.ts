@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { Client, Connection } from '@temporalio/client';
 import { request } from 'undici';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
@@ -245,7 +246,7 @@ describe('once it is installed', () => {
       /bkbcs_gamedeployment_pod_create_duration_seconds_count\{.*status="success"\} 3/,
     ]) {
       const until = (text: string) => sample.test(text);
-      await eventually(`metrics have ${sample}`, () => fetchText(`${controller.url}/metrics`), { until });
+      await eventually(`metrics have ${sample}`, () => readMetrics(installation.stack, controller.url), { until });
     }
     await controller.stop();
     expect(await controller.exited).toEqual({ code: 0, signal: null });
@@ -292,7 +293,7 @@ describe('once it is installed', () => {
   test('another controller takes over when the leader is killed', async () => {
     const both = [await start(), await start()];
     const isLeader = async ({ url }: { url: string }) =>
-      (await fetchText(`${url}/metrics`)).includes('holdfast_doorbell_elected 1');
+      (await readMetrics(installation.stack, url)).includes('holdfast_doorbell_elected 1');
     const leader = await eventually('a leader is elected', async () => {
       const results = await Promise.all(both.map(isLeader));
       return both[results.indexOf(true)];

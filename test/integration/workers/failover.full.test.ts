@@ -1,7 +1,8 @@
 /** After a failover, the new leader sends reconcile requests only for workloads with missed changes (docs/adr/0007). */
+
 import { Client, Connection } from '@temporalio/client';
-import { request } from 'undici';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../../workflows/cluster-identity/start.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
@@ -62,7 +63,7 @@ const listPods = async (name: Name): Promise<string[]> =>
 
 /** `holdfast_bells_total` counts reconcile requests, and `rung` means sent. */
 async function countResyncRequests({ url }: { url: string }): Promise<string> {
-  const text = await (await request(`${url}/metrics`)).body.text();
+  const text = await readMetrics(installation.stack, url);
   return /^holdfast_bells_total\{reason="resync",result="rung"\} (\d+)$/m.exec(text)?.[1] ?? '0';
 }
 

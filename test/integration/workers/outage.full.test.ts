@@ -1,6 +1,8 @@
 /** Outage mode with several controllers. test/chaos/outages.test.ts covers a single one with a paused canary. */
+
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTcpRelay } from '../kubernetes/tcp-relay.ts';
 import { gameDeployment, Installation } from './installation.ts';
@@ -33,7 +35,7 @@ async function spawn(overrides: Record<string, string> = {}): Promise<Controller
 }
 
 async function exports({ url }: Controller, sample: string): Promise<boolean> {
-  return (await (await fetch(`${url}/metrics`)).text()).includes(`\n${sample}\n`);
+  return (await readMetrics(installation.stack, url)).includes(`\n${sample}\n`);
 }
 
 /** Waits until exactly `count` pods exist, all ready. Returns their UIDs. */

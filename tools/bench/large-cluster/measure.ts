@@ -2,14 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { metricsAddressOf, type Operator, type OperatorFlags } from '../../devstack/operator.ts';
+import type { Operator, OperatorFlags } from '../../devstack/operator.ts';
 import type { ServerProcess } from '../../devstack/process.ts';
 import { sampleDuring, waitFor } from '../../devstack/wait.ts';
 import { withSimulatedCluster } from '../cluster.ts';
 import type { RunOptions } from '../contenders.ts';
 import { readCpuTime, readMemoryMb } from '../cpu-time.ts';
 import { PROBE_FLAGS, readCollectedMemory } from '../heap.ts';
-import { scrape } from '../prometheus-text.ts';
+import { scrapeController } from '../prometheus-text.ts';
 import { median } from '../statistics.ts';
 import { type SimulatedApiServer, startSimulatedApiServer } from './api-server.ts';
 import { createSamplePod } from './pods.ts';
@@ -180,8 +180,8 @@ async function measureRelist({ operator, cluster, nextWorkload }: Scenario): Pro
   return { seconds, laterSeconds, listSeconds, peakMb: await readMemoryMb([operator.controller], 'VmHWM') };
 }
 
-async function areCachesFresh({ controller }: Operator): Promise<boolean> {
-  const samples = await scrape(metricsAddressOf(controller));
+async function areCachesFresh({ controller, stack }: Operator): Promise<boolean> {
+  const samples = await scrapeController({ stack, controller });
   return samples.every(({ name, value }) => name !== 'holdfast_store_fresh' || value === 1);
 }
 

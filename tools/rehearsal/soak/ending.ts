@@ -5,9 +5,8 @@ import { ALLOCATOR_LEASE_NAMESPACE } from '../../../core/installation/allocator.
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { Condition, KubernetesObject } from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
-import { scrape } from '../../bench/prometheus-text.ts';
+import { scrapeController } from '../../bench/prometheus-text.ts';
 import type { Operator } from '../../devstack/operator.ts';
-import { metricsAddressOf } from '../../devstack/operator.ts';
 import { MEMBER_SORTS, SORT_NAMES } from './mix.ts';
 import { findTokens, type Names } from './names.ts';
 import type { ProbeClient } from './probe-client.ts';
@@ -89,9 +88,7 @@ export async function findOpenWorkflows({ temporal }: Operator): Promise<string[
 }
 
 export async function findMetricSeries(operator: Operator): Promise<string[]> {
-  const series = (await scrape(metricsAddressOf(operator.controller))).map(
-    ({ name, labels }) => name + JSON.stringify(labels),
-  );
+  const series = (await scrapeController(operator)).map(({ name, labels }) => name + JSON.stringify(labels));
   return series.filter((each) => findTokens(each).length > 0);
 }
 

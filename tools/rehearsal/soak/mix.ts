@@ -148,7 +148,11 @@ export function buildSharedObjects(origin: string): Manifest[] {
     template('healthy', {}),
     template('drained', { interval: '2s', failureLimit: 100, successfulLimit: 1 }),
     { type: types.secrets, metadata: { name: 'ops' }, stringData: { url: `${origin}/notify` } },
-    { type: types.notifiers, metadata: { name: 'ops' }, spec: { format: 'CloudEvents', secretName: 'ops' } },
+    {
+      type: types.notifiers,
+      metadata: { name: 'ops' },
+      spec: { format: 'CloudEvents', secretName: 'ops', host: new URL(origin).host },
+    },
     { type: types.releases, metadata: { name: RELEASE_NAME }, spec: { version: '1', stages } },
   ];
 }

@@ -6,9 +6,9 @@ import { COPY_LABEL } from '../../../core/config-maps/copies.ts';
 import { ALLOCATOR_LEASE_NAMESPACE } from '../../../core/installation/allocator.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { readMemoryMb } from '../../bench/cpu-time.ts';
-import { scrape } from '../../bench/prometheus-text.ts';
+import { scrapeController } from '../../bench/prometheus-text.ts';
 import { sum } from '../../bench/statistics.ts';
-import { metricsAddressOf, type Operator } from '../../devstack/operator.ts';
+import type { Operator } from '../../devstack/operator.ts';
 import type { ServerProcess } from '../../devstack/process.ts';
 import type { ProbeClient, Probes } from './probe-client.ts';
 import type { Values } from './series.ts';
@@ -37,10 +37,10 @@ async function readProcess(server: ServerProcess, probe: ProbeClient): Promise<V
   };
 }
 
-async function readController({ controller }: Operator, probe: ProbeClient): Promise<Values> {
+async function readController({ controller, stack }: Operator, probe: ProbeClient): Promise<Values> {
   return {
     ...(await readProcess(controller, probe)),
-    metricSeries: (await scrape(metricsAddressOf(controller))).length,
+    metricSeries: (await scrapeController({ stack, controller })).length,
   };
 }
 

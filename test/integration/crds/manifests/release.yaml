@@ -4,7 +4,7 @@ metadata:
   name: shards
 spec:
   version: "1.42"
-  clusters: [{ name: eu, kubeconfigSecret: eu, namespace: games }]
+  clusters: [{ name: eu, kubeconfigSecret: eu, hosts: ["eu.example:6443"], namespace: games }]
   stages:
     - name: test
       selector:
