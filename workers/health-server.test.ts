@@ -13,7 +13,7 @@ useTestClock('ticking');
 
 const LOOPBACK = (networkInterfaces().lo ?? []).map(({ family }) => (family === 'IPv6' ? '[::1]' : '127.0.0.1'));
 const source = { unhealthy: () => [], unready: () => [], metrics: async () => ({ contentType: '', text: 'lobby' }) };
-const checkAccess: CheckAccess = async (token) => token as Verdict;
+const checkAccess: CheckAccess = async (token, address) => (address === '127.0.0.1' ? (token as Verdict) : 'busy');
 
 test.each(LOOPBACK)('serves probes on %s if the host is empty', async (host) => {
   const server = await startHealthServer({ host: '', port: 0 }, source, checkAccess);

@@ -1,6 +1,6 @@
 /** The server for /metrics, /healthz and /readyz. One port takes both HTTP, for the probes, and HTTPS, for tokens. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { createServer as createTcpServer, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
 import { HOOK_REFUSAL, isHookRequest } from '../activities/hooks/http/hook-header.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
@@ -40,23 +40,25 @@ export async function startHealthServer(
   source: HealthSource,
   checkAccess: CheckAccess,
 ): Promise<HealthServer> {
-  const http = createServer((request, response) => {
+  const server = createServer((request, response) => {
     if (isHookRequest(request)) return sendText(response, 403, HOOK_REFUSAL);
     void handleRequest(request, response, source, checkAccess).catch((error: unknown) =>
       sendText(response, 500, formatErrorLine(error)),
     );
   });
+  // The HTTP server gets a connection once its first byte has shown whether it needs TLS.
+  const serve = server.listeners('connection')[0]!.bind(server);
   const sockets = new Set<Socket>();
   let context: Promise<SecureContext> | undefined;
   const route = async (socket: Socket): Promise<void> => {
     const start: Buffer | null = socket.read(1);
     if (start === null) return void socket.destroy();
     socket.unshift(start);
-    if (start[0] !== TLS_HANDSHAKE) return void http.emit('connection', socket);
+    if (start[0] !== TLS_HANDSHAKE) return void serve(socket);
     context ??= createSelfSigned();
-    http.emit('connection', new TLSSocket(socket, { isServer: true, secureContext: await context }));
+    serve(new TLSSocket(socket, { isServer: true, secureContext: await context }));
   };
-  const server = createTcpServer({ noDelay: true }, (socket) => {
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
     const close = (): void => void socket.destroy();
     sockets.add(socket.on('error', close).once('close', () => sockets.delete(socket)));
     socket.setTimeout(IDLE_MS, close).once('readable', () => route(socket).catch(close));

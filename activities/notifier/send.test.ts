@@ -155,7 +155,7 @@ test.each([
 ])('names the field of a bad Secret: %j', async (secret, reason, text) => {
   const lookUp = () => Promise.reject(Object.assign(new Error('unknown'), { code: 'ENOTFOUND' }));
   const { ports } = setUp(secret, new HookAgents({ lookUp }));
-  expect(await resolveReceiver(ports, notifier(), SIGNAL)).toEqual({
+  expect(await resolveReceiver(ports, notifier({ host: 'chat.test' }), SIGNAL)).toEqual({
     reason,
     message: `spec.secretName: Secret webhook ${text}`,
   });
