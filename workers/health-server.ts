@@ -55,6 +55,8 @@ export async function startHealthServer(
     if (start === null) return void socket.destroy();
     socket.unshift(start);
     if (start[0] !== TLS_HANDSHAKE) return void serve(socket);
+    // Or a handshake that its client gives up would stay open.
+    socket.allowHalfOpen = false;
     context ??= createSelfSigned();
     serve(new TLSSocket(socket, { isServer: true, secureContext: await context }));
   };
