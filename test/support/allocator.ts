@@ -10,6 +10,7 @@ import { readAllocatorConfig } from '../../apps/allocator/config.ts';
 import { startAllocator } from '../../apps/allocator/process.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { readMetrics } from '../../tools/devstack/metrics.ts';
+import type { Devstack } from '../../tools/devstack/stack.ts';
 import { createLog } from '../../workers/log.ts';
 import { Shutdown } from '../../workers/shutdown.ts';
 import { type Certificate, makeCertificate } from './certificates.ts';
@@ -138,7 +139,7 @@ export async function runAllocator(client: KubernetesClient, flags: Record<strin
     allocate: (request: object = {}, id?: string) =>
       connection.post('/gameserverallocation', request, id === undefined ? {} : { 'Idempotency-Key': id }),
     release: (id: string) => connection.post('/release', { id }),
-    metrics: (stack: { dir: string }) => readMetrics(stack, healthUrl),
+    metrics: (stack: Devstack) => readMetrics(stack, healthUrl),
     [Symbol.asyncDispose]: () => shutdown.run(),
   };
 }

@@ -32,10 +32,10 @@ export function writeCredentials(dir: string, port: number, host?: string): Cred
 
 /** The credentials of the stack in `dir`, which another process may have started. */
 export function readCredentials(dir: string, port: number, host = '127.0.0.1'): Credentials {
-  return { ...filesIn(dir), token: readAdminToken(dir), server: `https://${host}:${port}` };
+  const files = filesIn(dir);
+  const token = readFileSync(files.tokenFile, 'utf8').split(',')[0] ?? '';
+  return { ...files, token, server: `https://${host}:${port}` };
 }
-
-export const readAdminToken = (dir: string): string => readFileSync(filesIn(dir).tokenFile, 'utf8').split(',')[0] ?? '';
 
 type CredentialFiles = Omit<Credentials, 'token' | 'server'>;
 

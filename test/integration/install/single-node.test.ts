@@ -34,11 +34,12 @@ test("there are two pods, and the controller has the admission server's settings
     Object.keys(usual)
       .filter((name) => !(name in small) && !name.startsWith('Job/'))
       .sort(),
-  ).toEqual(
-    ['Deployment', 'NetworkPolicy', 'PodDisruptionBudget', 'ServiceAccount'].map(
+  ).toEqual([
+    ...['ClusterRole', 'ClusterRoleBinding'].map((kind) => `${kind}/holdfast-admission-metrics`),
+    ...['Deployment', 'NetworkPolicy', 'PodDisruptionBudget', 'ServiceAccount'].map(
       (kind) => `${kind}/holdfast-admission`,
     ),
-  );
+  ]);
   const configuration = 'ValidatingWebhookConfiguration/holdfast';
   expect(small[configuration].webhooks).toEqual(usual[configuration].webhooks);
 

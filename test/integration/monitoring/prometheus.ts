@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { readAdminToken } from '../../../tools/devstack/credentials.ts';
+import { readAdminToken } from '../../../tools/devstack/metrics.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { respondsOk } from '../../../tools/devstack/servers.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
@@ -41,7 +41,7 @@ export async function startChartPrometheus(stack: Devstack): Promise<ChartPromet
         honor_labels: honorLabels,
         scheme,
         tls_config: { insecure_skip_verify: tlsConfig.insecureSkipVerify },
-        authorization: { credentials: readAdminToken(stack.dir) },
+        authorization: { credentials: readAdminToken(stack) },
         file_sd_configs: [{ files: [pathOf('targets.json')] }],
       },
       // Another program, whose `process_*` metrics no panel may show.
