@@ -44,8 +44,8 @@ export async function installWebhooks(
     clientConfig.url = `https://${listen}${clientConfig.service.path}`;
     delete clientConfig.service;
   }
-  const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'].flatMap(
-    (kind) => objects[`${kind}/holdfast-admission`] ?? [],
+  const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'].flatMap((kind) =>
+    ['holdfast-admission', 'holdfast-admission-metrics'].flatMap((name) => objects[`${kind}/${name}`] ?? []),
   );
   const forGuards = Object.keys(objects).flatMap((key) =>
     /^(ClusterRole|Validating).*\/holdfast-(guards|one-server-per-world)$/.test(key) ? objects[key] : [],
