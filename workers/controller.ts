@@ -25,6 +25,7 @@ import { checkLeaseAccess } from './leader/lease.ts';
 import { StaleStatusTracker } from './leader/stale-status-tracker.ts';
 import { startLeaderElection } from './leader/start.ts';
 import { Manager } from './manager.ts';
+import { createAccessCheck } from './metrics/access.ts';
 import {
   createMetrics,
   exposeOutageMode,
@@ -76,7 +77,9 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   shutdown.add(() => temporalHealth.stop());
   const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
   const state: HealthState = { temporalHealth };
-  const server = await startHealthServer(config.listen, createHealthSource(state, metrics));
+  // A separate client, so that scrapes do not wait behind the writes of a large rollout.
+  const checkAccess = createAccessCheck(openCluster(config, shutdown), log);
+  const server = await startHealthServer(config.listen, createHealthSource(state, metrics), checkAccess);
   shutdown.add(() => server.stop());
   log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
 
@@ -96,7 +99,6 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
     ...ports,
     temporalHealth,
     staleStatusTracker,
-    countPlayers: () => manager.countPlayers(),
   });
   shutdown.add(() => election.stop());
 
@@ -197,7 +199,8 @@ function openCluster(config: ControllerConfig, shutdown: Shutdown, onThrottle?: 
 async function waitForCluster(check: () => Promise<string>, state: HealthState, log: Logger, signal: AbortSignal) {
   const isTransient = (error: unknown) => error instanceof UserFacingError && error.isTransient;
   const onProblem = (problem: string) => {
-    state.clusterProblem = problem;
+    // The cause can name a namespace, and anybody can read the probes.
+    state.clusterProblem = 'The Kubernetes API server cannot be used: see the log';
     log.warn({ problem }, 'waiting for the API server');
   };
   const clusterUid = await retryTransientErrors(check, { isTransient, onProblem, signal });
@@ -221,7 +224,7 @@ async function checkCluster(
 
 /** The state that the health probes report. Filled in during startup. */
 interface HealthState {
-  /** The last error while waiting for the API server. */
+  /** Set while waiting for the API server. */
   clusterProblem?: string;
   stores?: Stores;
   workers?: TaskWorkers;

@@ -172,6 +172,16 @@ controller:
     verbs:
       - update
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+      - patch
+      - delete
+    resourceNames:
+      - holdfast-players
+  - apiGroups:
       - apps
     resources:
       - statefulsets
@@ -300,6 +310,18 @@ controller:
       - list
       - watch
   - apiGroups:
+      - authentication.k8s.io
+    resources:
+      - tokenreviews
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingadmissionpolicies
@@ -401,6 +423,19 @@ leaderElection:
       - patch
     resourceNames:
       - holdfast
+metrics:
+  - apiGroups:
+      - authentication.k8s.io
+    resources:
+      - tokenreviews
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
 execHooks:
   - apiGroups:
       - ""
@@ -890,6 +925,8 @@ confined:
     - nodes
     - persistentvolumes
     - storageclasses
+    - subjectaccessreviews
+    - tokenreviews
     - validatingwebhookconfigurations
     - validatingadmissionpolicies
     - validatingadmissionpolicybindings
