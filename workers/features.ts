@@ -7,6 +7,7 @@ import { setUpNotifiers } from './notifier/feature.ts';
 import { setUpPlayers } from './players/feature.ts';
 import { setUpPrewarming } from './prewarm/feature.ts';
 import { setUpReleases } from './release/feature.ts';
+import { setUpTrialVolume } from './temporal/built-in/trial-volume.ts';
 import { setUpWorkloads } from './workload/feature.ts';
 
 // These two are off by default, and their code is loaded only if they are on.
@@ -26,4 +27,5 @@ export const FEATURES: readonly FeatureSetup[] = [
   setUpCommands,
   setUpReleases,
   setUpNotifiers,
+  setUpTrialVolume,
 ];

@@ -183,6 +183,13 @@ export const TASKS = {
     writes: "starts a workflow for each message, and writes the Notifier's status",
   },
 
+  // The installation
+  'trial-volume': {
+    runsOn: 'leader',
+    file: 'temporal/built-in/trial-volume.ts',
+    writes: "deletes the trial Temporal's oldest closed runs, and writes the size and annotations of its claim",
+  },
+
   // Tasks that write no object
   'bare-selector-warnings': { runsOn: 'leader', file: 'bare-selectors.ts' },
   'config-warnings': { runsOn: 'leader', file: 'config-maps/warnings.ts' },

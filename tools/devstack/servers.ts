@@ -272,7 +272,6 @@ function describeTemporal({ dir, ports, binaries }: ServerContext): ServerComman
       // On a single server, task queue partitions only add forwarding overhead.
       '--dynamic-config-value=matching.numTaskqueueReadPartitions=1',
       '--dynamic-config-value=matching.numTaskqueueWritePartitions=1',
-      '--dynamic-config-value=matching.enableFairness=true',
       // As in the chart: closes the connections of a controller that has gone silent.
       '--dynamic-config-value=frontend.keepAliveTime="3s"',
       '--dynamic-config-value=frontend.keepAliveTimeout="5s"',

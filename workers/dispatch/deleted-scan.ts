@@ -17,8 +17,9 @@ export interface DeletedScanPorts {
 
 /** Time for a new object to get its workflow, and for a status to show that a rollout has ended. */
 const SETTLE_MS = 1_000;
-/** Temporal's shortest retention. A run that was last seen longer ago may have closed and expired. */
-const MIN_RETENTION_MS = 3_600_000;
+/** How long a closed run is kept at least, even on a full volume. One that was last seen longer ago may have closed and gone. */
+export const MIN_KEPT_MS = 120_000;
+const MAX_LIST_AGE_MS = 1_800_000;
 /** A restarted workflow can be deleted again before any scan sees it. Some never start, as for a rejected template. */
 const MAX_CHECKS = 3;
 
@@ -26,6 +27,8 @@ export function createDeletedScan(ports: DeletedScanPorts, controllers: readonly
   const { temporal, nowMs } = ports;
   const types = controllers.flatMap(typesOf);
   let listed = { runs: [] as Run[], atMs: Number.NEGATIVE_INFINITY };
+  /** When those runs were last known to be open. */
+  let seenAtMs = listed.atMs;
   /** For each workflow that should run and is not listed, how many scans in a row have looked for it. */
   const checks = new ScanCounter();
   const isDue = (id: string): boolean => checks.get(id) < MAX_CHECKS;
@@ -33,7 +36,7 @@ export function createDeletedScan(ports: DeletedScanPorts, controllers: readonly
     (await temporal.workflow.count(queryOf(types, filter))).count;
   // Without the second count, a new run would hide a deleted one.
   const isListCurrent = async (): Promise<boolean> =>
-    nowMs() - listed.atMs < MIN_RETENTION_MS / 2 &&
+    nowMs() - listed.atMs < MAX_LIST_AGE_MS &&
     !findMissing(controllers, listed.runs).some(isDue) &&
     (await count(RUNNING)) === listed.runs.length &&
     (await count(`${RUNNING} AND StartTime > '${new Date(listed.atMs).toISOString()}'`)) === 0;
@@ -41,9 +44,12 @@ export function createDeletedScan(ports: DeletedScanPorts, controllers: readonly
     everyMs: SCAN_INTERVAL_MS,
     failureMessage: 'failed to scan for deleted workflows',
     async find() {
-      if (await isListCurrent()) return [];
       const atMs = nowMs();
-      const before = atMs - listed.atMs < MIN_RETENTION_MS ? listed.runs : [];
+      if (await isListCurrent()) {
+        seenAtMs = atMs;
+        return [];
+      }
+      const before = atMs - seenAtMs < MIN_KEPT_MS ? listed.runs : [];
       const runs = await listRuns(temporal, types, RUNNING);
       const suspects = new Set(findMissing(controllers, runs).filter(isDue));
       if (suspects.size > 0) await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
@@ -57,6 +63,7 @@ export function createDeletedScan(ports: DeletedScanPorts, controllers: readonly
         unlisted.map((workflowId) => ({ workflowId })),
       );
       listed = { runs, atMs };
+      seenAtMs = atMs;
       checks.record(missing);
       for (const id of deleted) if (keyOf(controllers, id) === id) ports.onHistoryLost(id);
       return [...new Set([...absent, ...deleted].flatMap((id) => keyOf(controllers, id) ?? []))];

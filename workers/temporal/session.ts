@@ -8,7 +8,6 @@ import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeaturePorts, Temporal } from '../feature.ts';
 import { temporalLogger } from '../log.ts';
 import type { Shutdown } from '../shutdown.ts';
-import { setTrialRetention } from './built-in/trial-retention.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, readTemporalOptions, type TemporalTarget } from './connection.ts';
 import { DatabaseError, explainMissingNamespace } from './errors.ts';
@@ -133,7 +132,6 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
     await writeCheck.run();
     if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);
     else await checkSearchAttributes(temporal);
-    if (config.trialVolumeSize !== '') await setTrialRetention(temporal, config.trialVolumeSize);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(target);
     const close = () => Promise.all([closeUnlessInUse(connections.native), temporal.close()]).then(() => undefined);

@@ -32,6 +32,7 @@ spec:
       containers:
         - name: temporal
           {{- include "holdfast.container" $trial.image | nindent 10 }}
+          command: {{ list "sh" "-c" (.Files.Get "temporal/trial-start.sh") "temporal" | toJson }}
           args:
             - server
             - start-dev
@@ -53,8 +54,6 @@ spec:
             # A dead node closes no connection. Without these pings, its controller's open polls would swallow tasks for a minute.
             - --dynamic-config-value=frontend.keepAliveTime="3s"
             - --dynamic-config-value=frontend.keepAliveTimeout="5s"
-            # Kubernetes namespaces take turns in the task queues.
-            - --dynamic-config-value=matching.enableFairness=true
           env:
             - { name: HOME, value: /tmp }
             # Temporal does not start without a user name, and an assigned ID has none.
@@ -63,7 +62,7 @@ spec:
             # By default Go lets its heap double between collections. Unlike a limit, this cannot make it collect without pause.
             - { name: GOGC, value: "40" }
             {{- end }}
-            # For the `temporal` CLI in `kubectl exec`.
+            # For trial-start.sh, and the `temporal` CLI in `kubectl exec`.
             - { name: TEMPORAL_NAMESPACE, value: {{ quote .Values.temporal.namespace }} }
           # The kubelet cannot reach loopback.
           startupProbe:

@@ -1,0 +1,91 @@
+/** The trial's server as the chart starts it, on a small file system, with a controller that has the chart's size. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Client, Connection } from '@temporalio/client';
+import { expect, onTestFinished } from 'vitest';
+import { TRIAL_CLAIM, VOLUME_KEY } from '../../../core/installation/trial-volume.ts';
+import { findPorts } from '../../../tools/devstack/ports.ts';
+import { rolloutId } from '../../../workflows/ids.ts';
+import { commandsFor } from '../../support/commands.ts';
+import { mountSmallStorage } from '../vm-agent/small-storage.ts';
+import { gameDeployment, Installation } from '../workers/installation.ts';
+import { renderChart } from './render-chart.ts';
+
+export const MIB = 2 ** 20;
+export const CLAIM = [`pvc/${TRIAL_CLAIM}`, '--namespace=holdfast-system'];
+
+export async function openTrial(sizeMiB: number) {
+  const volume = await mountSmallStorage(sizeMiB);
+  const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
+  const installation = await Installation.open({ components, audit: 'metadata' });
+  onTestFinished(() => installation.close());
+  const { stack } = installation;
+  await stack.process('temporal').stop();
+  const { grpc, http } = await findPorts(['grpc', 'http']);
+  const address = `127.0.0.1:${grpc}`;
+  const cluster = commandsFor({ ...stack.env, TEMPORAL_ADDRESS: address });
+  await cluster.holdfast('install');
+  const chart = await renderChart(cluster, { trialTemporal: { storage: { size: `${sizeMiB}Mi` } } });
+  const { template, volumeClaimTemplates } = chart['StatefulSet/holdfast-temporal'].spec;
+  await cluster.apply({ ...volumeClaimTemplates[0], metadata: { namespace: 'holdfast-system', name: TRIAL_CLAIM } });
+
+  // The image's programs are those of busybox.
+  const bin = join(stack.dir, 'busybox');
+  mkdirSync(bin);
+  execFileSync('busybox', ['--install', '-s', bin]);
+  const connection = Connection.lazy({ address });
+  onTestFinished(() => connection.close());
+  const describeNamespace = () => connection.workflowService.describeNamespace({ namespace: 'default' });
+  const [{ command, args }] = template.spec.containers;
+  const relocate = (text: string) => text.replaceAll('/data', volume).replaceAll('7243', `${http}`);
+  const server = await stack.startProcess({
+    name: 'trial-temporal',
+    command: join(bin, command[0]),
+    args: [...command.slice(1), ...args].map(relocate).concat(`--port=${grpc}`, '--headless'),
+    env: { PATH: `${bin}:${dirname(stack.binaries.temporal)}`, TEMPORAL_NAMESPACE: 'default' },
+    isReady: async () => Boolean(await describeNamespace()),
+  });
+  const [{ env }] = chart['Deployment/holdfast'].spec.template.spec.containers;
+  const size = env.find(({ name }: { name: string }) => name === 'HOLDFAST_TRIAL_VOLUME_SIZE');
+  const controller = await installation.controller({ TEMPORAL_ADDRESS: address, [size.name]: size.value });
+  onTestFinished(() => controller.kill());
+  return {
+    ...{ cluster, volume, server, controller, stack, describeNamespace },
+    temporal: new Client({ connection }),
+    async readMetric(name: string): Promise<number> {
+      const text = await (await fetch(`${controller.url}/metrics`)).text();
+      return Number(new RegExp(`^${name}(?:{.*})? (.*)`, 'm').exec(text)?.[1]);
+    },
+    async readDatabase() {
+      const report = (await describeNamespace()).namespaceInfo?.data?.[VOLUME_KEY];
+      return {
+        usedMiB: Number.parseInt(report ?? '', 10) / MIB,
+        fileMiB: statSync(join(volume, 'temporal.db')).size / MIB,
+      };
+    },
+  };
+}
+
+export type Trial = Awaited<ReturnType<typeof openTrial>>;
+
+/** Returns a function that expects the canary at its step and in its first run, and then completes it. */
+export async function pauseCanary({ cluster, temporal }: Trial): Promise<() => Promise<void>> {
+  const workload = 'gamedeployment/canary';
+  await cluster.apply(gameDeployment('canary', 'game:1', { canary: { steps: [{ partition: '67%' }, { pause: {} }] } }));
+  await cluster.waitFor(workload, 'Ready');
+  await cluster.setImage(workload, 'game:2');
+  await cluster.waitFor(workload, 'Paused');
+  const read = async () => {
+    const { currentStepIndex, updatedReplicas } = (await cluster.get(workload)).status;
+    const id = rolloutId({ kind: 'GameDeployment', namespace: 'default', name: 'canary' });
+    const { runId, status } = await temporal.workflow.getHandle(id).describe();
+    return { currentStepIndex, updatedReplicas, runId, status: status.name };
+  };
+  const paused = await read();
+  return async () => {
+    expect(await read()).toEqual({ ...paused, currentStepIndex: 1, updatedReplicas: 1, status: 'RUNNING' });
+    await cluster.holdfast('resume', workload);
+    await cluster.waitFor(workload, 'Ready');
+  };
+}

@@ -1,0 +1,46 @@
+/** Makes room in Temporal's database. A shorter retention would not, because it applies only to runs that close later. */
+import type { Client } from '@temporalio/client';
+import { KEPT_SINCE_KEY } from '../../../core/installation/trial-volume.ts';
+import { MIN_KEPT_MS } from '../../dispatch/deleted-scan.ts';
+import { GRPC, grpcErrorOf } from '../errors.ts';
+
+const closedBefore = (timeMs: number): string =>
+  `ExecutionStatus != 'Running' AND CloseTime < '${new Date(timeMs).toISOString()}'`;
+
+/** The time by which `share` of the runs had closed. SQLite's lists cannot be ordered, so this bisects with counts. */
+async function findCutoffMs({ workflow }: Client, share: number, nowMs: number): Promise<number | undefined> {
+  const count = async (timeMs: number): Promise<number> => (await workflow.count(closedBefore(timeMs))).count;
+  let [low, high] = [0, nowMs - MIN_KEPT_MS];
+  const wanted = Math.min(await count(high), Math.ceil(share * (await count(nowMs))));
+  if (wanted === 0) return undefined;
+  while (high - low > 1_000) {
+    const middle = Math.floor((low + high) / 2);
+    if ((await count(middle)) < wanted) low = middle;
+    else high = middle;
+  }
+  return high;
+}
+
+/** Deletes `share` of the closed runs, from the oldest. Returns false if none is old enough. */
+export async function deleteOldestRuns(
+  client: Client,
+  share: number,
+  sinceMs: number,
+  nowMs: number,
+): Promise<boolean> {
+  const { workflowService, options } = client;
+  const { namespace } = options;
+  const cutoffMs = await findCutoffMs(client, share, nowMs);
+  if (cutoffMs === undefined) return false;
+  // This comes first, so that an audit never claims to be complete where it is not.
+  const data = { [KEPT_SINCE_KEY]: new Date(Math.max(sinceMs, cutoffMs)).toISOString() };
+  await workflowService.updateNamespace({ namespace, updateInfo: { data } });
+  for await (const { workflowId, runId } of client.workflow.list({ query: closedBefore(cutoffMs) }))
+    await workflowService
+      .deleteWorkflowExecution({ namespace, workflowExecution: { workflowId, runId } })
+      .catch((error: unknown) => {
+        // The list lags behind deletions.
+        if (grpcErrorOf(error)?.code !== GRPC.notFound) throw error;
+      });
+  return true;
+}
