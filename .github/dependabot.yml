@@ -12,6 +12,10 @@ updates:
       others:
         exclude-patterns: ["@temporalio/*"]
         update-types: [minor, patch]
+  - package-ecosystem: docker-compose
+    directory: /
+    schedule:
+      interval: monthly
   - package-ecosystem: github-actions
     directory: /
     schedule:

@@ -14,6 +14,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Temporal's database is full, read-only or unavailable. Rollouts, scale-in and hooks are stopped.
+      - alert: HoldfastTemporalVolumeFilling
+        expr: max(holdfast_temporal_volume_used_ratio) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Temporal's volume is nearly full, although old runs give way. Raise trialTemporal.storage.size.
+      - alert: HoldfastAuditShort
+        expr: min(holdfast_audit_reach_seconds) < 86400
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: The audit reaches back only {{ $value | humanizeDuration }}. Raise trialTemporal.storage.size to keep more.
       - alert: HoldfastOutageMode
         expr: max(holdfast_outage_mode) == 1
         for: 1m

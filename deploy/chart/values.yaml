@@ -63,11 +63,10 @@ trialTemporal:
     tag: 1.7.0
     digest: ""
     pullPolicy: IfNotPresent
-  # Cannot be changed by an upgrade.
   storage:
-    # A new installation keeps finished workflows for one day per 150Mi, and at most 30 days.
+    # The oldest finished workflows give way when it runs short. An upgrade can enlarge it. See docs/reference/temporal.md.
     size: 5Gi
-    # Defaults to the cluster's default StorageClass.
+    # Defaults to the cluster's default StorageClass. Cannot be changed by an upgrade.
     className: ""
   resources:
     requests: { cpu: 100m, memory: 256Mi }

@@ -2,9 +2,6 @@
 # or a worker that starts right after their registration fails its startup check.
 system.forceSearchAttributesCacheRefreshOnRead:
   - value: true
-# Kubernetes namespaces take turns in the task queues.
-matching.enableFairness:
-  - value: true
 # A dead node closes no connection. Without these pings, its controller's open polls would swallow tasks for a minute.
 frontend.keepAliveTime:
   - value: 3s

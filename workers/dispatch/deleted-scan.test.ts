@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { aController, FakeTemporal, type ListedRun, runsOf } from '../../test/support/fixtures/dispatch.ts';
 import type { Controller } from './controller.ts';
-import { createDeletedScan } from './deleted-scan.ts';
+import { createDeletedScan, MIN_KEPT_MS } from './deleted-scan.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const ROLLOUT = `${LOBBY}/rollout`;
@@ -74,8 +74,15 @@ test('does not report a run that retention may have removed', async () => {
   const { world, scan } = setUp([LOBBY]);
   await scan();
   world.running = [{ type: 'workload', workflowId: LOBBY, runId: 'next' }];
-  await vi.advanceTimersByTimeAsync(3_600_000);
+  await vi.advanceTimersByTimeAsync(MIN_KEPT_MS);
   expect([await scan(), world.lost]).toEqual([[], []]);
+});
+
+test('reports a deleted run after a long rest', async () => {
+  const { world, scan } = setUp([LOBBY]);
+  while (Date.now() < 2 * MIN_KEPT_MS) await scan();
+  world.running = [];
+  expect([await scan(), world.lost]).toEqual([[LOBBY], [LOBBY]]);
 });
 
 test('gives up on a rollout that never starts', async () => {

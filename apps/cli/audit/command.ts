@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { UserFacingError } from '../../../core/errors.ts';
 import { readAudit } from '../../client/audit/read.ts';
 import { AUDITED_KINDS, type AuditScope, isAuditedKind, selectRuns } from '../../client/audit/scope.ts';
-import { createAuditSource } from '../../client/audit/temporal-source.ts';
+import { createAuditSource, type Retention } from '../../client/audit/temporal-source.ts';
 import type { AuditEntry, AuditRange, RunSelection } from '../../client/audit/types.ts';
 import { findOtherCluster } from '../../client/commands/other-cluster.ts';
 import { NO_TEMPORAL_ADDRESS, requireTemporal } from '../../client/connections.ts';
@@ -102,7 +102,7 @@ function audit(request: Request): Promise<void> {
     const temporal = requireTemporal(connected);
     await refuseOtherCluster(flags, temporal);
     const source = createAuditSource(temporal);
-    const header = toHeader(range, await source.readRetentionMs());
+    const header = toHeader(range, await source.readRetention());
     const printer = choosePrinter(format, scope.namespace === undefined);
     const { next, isEmpty } = await printPage(request, header, printer, readAudit(source, runs, range));
     if (format !== 'table') return;
@@ -123,11 +123,10 @@ async function refuseOtherCluster(flags: AuditFlags, temporal: Client): Promise<
 
 const toTime = (ms: number): string => new Date(ms).toISOString();
 
-const toHeader = ({ sinceMs, untilMs }: AuditRange, retentionMs: number | undefined): AuditHeader => ({
+const toHeader = ({ sinceMs, untilMs }: AuditRange, kept: Retention | undefined): AuditHeader => ({
   since: sinceMs === undefined ? null : toTime(sinceMs),
   until: untilMs === undefined ? null : toTime(untilMs),
-  retention:
-    retentionMs === undefined ? null : { seconds: retentionMs / 1000, completeSince: toTime(Date.now() - retentionMs) },
+  retention: kept === undefined ? null : { seconds: kept.periodMs / 1000, completeSince: toTime(kept.sinceMs) },
 });
 
 /** Nothing is written before the first entries have been read, so an early failure prints only its error. */

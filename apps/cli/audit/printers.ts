@@ -58,5 +58,5 @@ export function describeRetention({ retention }: AuditHeader): string {
   if (retention === null) return 'Temporal did not say how long it keeps closed runs, so older entries may be gone.';
   const days = Number((retention.seconds / 86_400).toFixed(2));
   const period = `${days} day${days === 1 ? '' : 's'}`;
-  return `Temporal keeps closed runs for ${period}, so entries before ${toSeconds(retention.completeSince)} may be gone.`;
+  return `Temporal keeps closed runs for at most ${period}, and entries before ${toSeconds(retention.completeSince)} may be gone.`;
 }

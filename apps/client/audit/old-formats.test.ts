@@ -28,7 +28,7 @@ async function audit(...runs: StoredRun[]): Promise<string[]> {
       yield (run as StoredRun).history;
     },
     readLastEventMs: async () => Number.POSITIVE_INFINITY,
-    readRetentionMs: async () => undefined,
+    readRetention: async () => undefined,
   };
   const selection = selectRuns({ namespace: 'games', kind: 'GameDeployment', name: 'lobby' });
   const messages: string[] = [];

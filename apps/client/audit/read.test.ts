@@ -36,7 +36,7 @@ async function read(range: AuditRange, limit = Number.POSITIVE_INFINITY, runsPer
       yield historyOf(run);
     },
     readLastEventMs: async ({ startMs }) => startMs + 5 * MINUTE,
-    readRetentionMs: async () => undefined,
+    readRetention: async () => undefined,
   };
   const entries: AuditEntry[] = [];
   for await (const entry of readAudit(source, selectRuns({}), range, runsPerBatch))

@@ -1,9 +1,16 @@
 /** The calls that an audit makes to Temporal. Each has a deadline, and reads one page. */
 import type { Client } from '@temporalio/client';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
+import { keptSinceMs } from '../../../core/installation/trial-volume.ts';
 import { decode } from './event-facts.ts';
 import { toMs } from './position.ts';
 import type { HistoryEvent, Run } from './types.ts';
+
+export interface Retention {
+  periodMs: number;
+  /** Later than the period says, if a trial's volume has run short. */
+  sinceMs: number;
+}
 
 export interface AuditSource {
   /** In no particular order. A run that closes meanwhile can appear twice. */
@@ -12,7 +19,7 @@ export interface AuditSource {
   readHistory(run: Run): AsyncIterable<HistoryEvent[]>;
   readLastEventMs(run: Run): Promise<number>;
   /** Undefined if Temporal does not say. */
-  readRetentionMs(): Promise<number | undefined>;
+  readRetention(): Promise<Retention | undefined>;
 }
 
 const CALL_TIMEOUT_MS = 60_000;
@@ -69,11 +76,14 @@ export function createAuditSource({
       const times = (page?.history?.events ?? []).map(({ eventTime }) => toMs(eventTime));
       return times.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...times);
     },
-    async readRetentionMs() {
+    async readRetention() {
       const described = await call('read the retention', () => service.describeNamespace({ namespace })).catch(
         () => {},
       );
-      return toMs(described?.config?.workflowExecutionRetentionTtl) || undefined;
+      const periodMs = toMs(described?.config?.workflowExecutionRetentionTtl);
+      return periodMs
+        ? { periodMs, sinceMs: keptSinceMs(described?.namespaceInfo?.data, periodMs, Date.now()) }
+        : undefined;
     },
   };
 }

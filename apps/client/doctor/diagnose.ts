@@ -28,6 +28,7 @@ import { checkTemporal } from './temporal.ts';
 import { checkTemporalAuth } from './temporal-auth.ts';
 import { checkTemporalCertificates } from './temporal-certificates.ts';
 import { checkTemporalPods, findTemporalServer } from './temporal-pods.ts';
+import { checkTemporalVolume } from './temporal-volume.ts';
 import { checkVmDrains } from './vm-drains.ts';
 import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
 import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
@@ -77,6 +78,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     temporal: () => withTemporal((temporal) => checkTemporal(context, temporal)),
     'temporal-pods': async () => checkTemporalPods(context, await temporalServer),
     'temporal-tls': async () => checkTemporalCertificates(context, await temporalServer),
+    'temporal-volume': async () => checkTemporalVolume(context, await temporalServer, await leader),
     allocator: () => checkAllocator(context),
     nodes: () => checkNodes(context),
     flux: () => checkFlux(context),

@@ -6,6 +6,9 @@ metadata:
   {{- include "holdfast.metadata" . | nindent 2 }}
 rules:
   {{- include "holdfast.temporalCertificateRules" . | nindent 2 }}
+  {{- if eq (include "holdfast.temporalKind" .) "trial" }}
+  - { apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [data-holdfast-temporal-0], verbs: [patch] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

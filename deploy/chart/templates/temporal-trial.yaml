@@ -95,5 +95,7 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: { storage: {{ quote $trial.storage.size }} }
+          {{- /* A StatefulSet's template cannot change, so it keeps its size. The controller enlarges the claim. */}}
+          {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast-temporal" | dig "spec" "volumeClaimTemplates" (list dict) | first }}
+          requests: { storage: {{ dig "spec" "resources" "requests" "storage" $trial.storage.size $installed | quote }} }
 {{- end }}

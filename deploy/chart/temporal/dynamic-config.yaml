@@ -5,8 +5,6 @@ system.forceSearchAttributesCacheRefreshOnRead: [{ value: true }]
 # Partitions only add latency at Holdfast's rate of tasks.
 matching.numTaskqueueReadPartitions: [{ value: 1 }]
 matching.numTaskqueueWritePartitions: [{ value: 1 }]
-# Kubernetes namespaces take turns in the task queues. Tasks that are queued when this changes are kept.
-matching.enableFairness: [{ value: true }]
 # A dead node closes no connection. Without these pings, its controller's open polls would swallow tasks for a minute.
 frontend.keepAliveTime: [{ value: 3s }]
 frontend.keepAliveTimeout: [{ value: 5s }]

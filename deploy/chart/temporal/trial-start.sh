@@ -28,13 +28,13 @@ report_usage() {
   # On a node's own disk, the free space changes all the time.
   state="$used $((used * 100 / capacity))"
   [ "$state" != "$reported" ] || return
-  wget -q -Y off -T 10 -O /dev/null --post-data "{\"updateInfo\":{\"data\":{\"holdfast.dev/volume\":\"$used $capacity\"}}}" \
+  wget -q -Y off -O /dev/null --header 'Content-Type: application/json' \
+    --post-data "{\"updateInfo\":{\"data\":{\"holdfast.dev/volume\":\"$used $capacity\"}}}" \
     "http://127.0.0.1:7243/api/v1/namespaces/$TEMPORAL_NAMESPACE/update" && reported=$state
 }
 
 keep_reserve
-while sleep 5; do
-  keep_reserve
-  report_usage
-done &
+# Two loops, because a report may hang while the volume is full.
+while sleep 5; do keep_reserve; done &
+while sleep 5; do report_usage; done &
 exec temporal "$@"

@@ -181,7 +181,7 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     expect([...(await entriesOf('-A', '--until', time)), ...(await entriesOf('-A', '--since', time))]).toEqual(all);
     const { stderr } = await cluster.tryHoldfast('audit', '--limit', '2');
     expect(stderr).toContain(`holdfast audit -n default --limit 2 --after ${all[1]!.position}\n`);
-    expect(stderr).toContain('Temporal keeps closed runs for 30 days');
+    expect(stderr).toContain('Temporal keeps closed runs for at most 30 days');
   });
 
   test('says where retention ends, and works without that permission and without a kubeconfig', async () => {

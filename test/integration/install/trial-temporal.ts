@@ -15,7 +15,8 @@ import { renderChart } from './render-chart.ts';
 export const MIB = 2 ** 20;
 export const CLAIM = [`pvc/${TRIAL_CLAIM}`, '--namespace=holdfast-system'];
 
-export async function openTrial(sizeMiB: number) {
+/** With `startsAs080`, the server's first start is that of 0.8.0: with fairness, and without the chart's script. */
+export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
   const volume = await mountSmallStorage(sizeMiB);
   const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
   const installation = await Installation.open({ components, audit: 'metadata' });
@@ -30,6 +31,9 @@ export async function openTrial(sizeMiB: number) {
   const { template, volumeClaimTemplates } = chart['StatefulSet/holdfast-temporal'].spec;
   await cluster.apply({ ...volumeClaimTemplates[0], metadata: { namespace: 'holdfast-system', name: TRIAL_CLAIM } });
 
+  // The doctor looks for it. Its pod is kwok's, so the server below stands in.
+  await cluster.apply(chart['StatefulSet/holdfast-temporal']);
+
   // The image's programs are those of busybox.
   const bin = join(stack.dir, 'busybox');
   mkdirSync(bin);
@@ -39,13 +43,21 @@ export async function openTrial(sizeMiB: number) {
   const describeNamespace = () => connection.workflowService.describeNamespace({ namespace: 'default' });
   const [{ command, args }] = template.spec.containers;
   const relocate = (text: string) => text.replaceAll('/data', volume).replaceAll('7243', `${http}`);
-  const server = await stack.startProcess({
+  const flags = [...args.map(relocate), `--port=${grpc}`, '--headless'];
+  const spec = {
     name: 'trial-temporal',
     command: join(bin, command[0]),
-    args: [...command.slice(1), ...args].map(relocate).concat(`--port=${grpc}`, '--headless'),
+    args: [...command.slice(1).map(relocate), ...flags],
     env: { PATH: `${bin}:${dirname(stack.binaries.temporal)}`, TEMPORAL_NAMESPACE: 'default' },
     isReady: async () => Boolean(await describeNamespace()),
-  });
+  };
+  const old = {
+    command: stack.binaries.temporal,
+    args: [...flags, '--dynamic-config-value=matching.enableFairness=true'],
+  };
+  const server = await stack.startProcess({ ...spec, ...(startsAs080 && old) });
+  // For the next start.
+  Object.assign(server.spec, spec);
   const [{ env }] = chart['Deployment/holdfast'].spec.template.spec.containers;
   const size = env.find(({ name }: { name: string }) => name === 'HOLDFAST_TRIAL_VOLUME_SIZE');
   const controller = await installation.controller({ TEMPORAL_ADDRESS: address, [size.name]: size.value });

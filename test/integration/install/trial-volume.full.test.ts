@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
@@ -10,40 +10,38 @@ const SIZE_MIB = 64;
 
 /** Stores a closed run of 1 MiB. */
 async function storeRun({ temporal }: Trial, workflowId: string): Promise<void> {
-  const run = await temporal.workflow.start('ballast', { workflowId, taskQueue: 'none', args: ['x'.repeat(MIB)] });
-  await run.terminate();
+  const handle = await temporal.workflow.start('ballast', { workflowId, taskQueue: 'none', args: ['x'.repeat(MIB)] });
+  await handle.terminate();
 }
 
 describeWith([ROOT], "the trial Temporal's volume", () => {
   test('recovers by itself after it was full, and only the oldest closed runs give way', async () => {
-    const trial = await openTrial(SIZE_MIB);
-    const { cluster, controller, server, temporal, volume } = trial;
-    const expectCanaryAtItsStep = await pauseCanary(trial);
+    const trial = await openTrial(SIZE_MIB, { startsAs080: true });
+    const { cluster, server, temporal, volume } = trial;
     const readDays = async () =>
       Number((await trial.describeNamespace()).config?.workflowExecutionRetentionTtl?.seconds) / 86_400;
+    const expectCanaryAtItsStep = await pauseCanary(trial);
     expect(await readDays()).toBe(30);
-    await cluster.exec('temporal', ['operator', 'namespace', 'update', '--namespace=default', '--retention=24h']);
+    await cluster.exec('temporal', ['operator', 'namespace', 'update', '--namespace=default', '--retention=48h']);
     for (let index = 0; index < 30; index++) await storeRun(trial, `ballast-${index}`);
+    await server.restart();
+    expect(existsSync(join(volume, 'reserve'))).toBe(true);
 
-    // Something else takes the rest while the server is down, and has not even left room for the write-ahead log.
+    // Something else takes the rest while the server is down.
     await server.stop();
     expect(() => writeFileSync(join(volume, 'other'), Buffer.alloc(SIZE_MIB * MIB))).toThrow('ENOSPC');
     await server.start();
     const exists = async (id: string) => (await temporal.workflow.count(`WorkflowId = '${id}'`)).count > 0;
     await eventually('the oldest run is gone', async () => !(await exists('ballast-0')));
-    await eventually('there is room', () => trial.readMetric('holdfast_temporal_volume_used_ratio'), {
-      until: (ratio) => ratio <= 0.75,
-    });
+    await expect.poll(() => trial.readMetric('holdfast_temporal_volume_used_ratio')).toBeLessThanOrEqual(0.75);
     expect(await exists('ballast-29')).toBe(true);
-    expect(await readDays()).toBe(1);
+    expect(await readDays()).toBe(2);
 
     const { retention } = JSON.parse(await cluster.holdfast('audit', '--output=json'));
     expect(Date.now() - Date.parse(retention.completeSince)).toBeLessThan(3_600_000);
     await expect
       .poll(async () => (await cluster.tryHoldfast('doctor')).stdout)
-      .toMatch(/audit reaches back only \d+[sm]\b/);
+      .toMatch(/audit\s+reaches\s+back\s+\d+[sm]\b/);
     await expectCanaryAtItsStep();
-    void controller;
-    void rmSync;
   });
 });

@@ -7,10 +7,13 @@ import { addDebianPrograms } from './debian-programs.ts';
 
 /** For temporalio/temporal, the trial Temporal. */
 export const temporalImage: ImageDefinition = {
-  debianPackages: ['libc6'],
+  debianPackages: ['libc6', 'busybox-static'],
   async addFiles(root, signal) {
     const { temporal } = await buildBinaries(['temporal'], log, { signal });
     copyFileSync(temporal, join(root, 'usr/local/bin/temporal'));
+    // For the chart's trial-start.sh.
+    for (const name of ['sh', 'df', 'head', 'od', 'rm', 'sleep', 'tail', 'wget'])
+      symlinkSync('busybox', join(root, 'usr/bin', name));
   },
   entrypoint: ['temporal'],
 };

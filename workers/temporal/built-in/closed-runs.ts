@@ -1,8 +1,27 @@
-/** Makes room in Temporal's database. A shorter retention would not, because it applies only to runs that close later. */
+/** Which closed runs the trial Temporal keeps. A shorter retention makes no room, because it applies only to later runs. */
 import type { Client } from '@temporalio/client';
-import { KEPT_SINCE_KEY } from '../../../core/installation/trial-volume.ts';
+import { msToTs } from '@temporalio/common';
+import { KEPT_SINCE_KEY, keptSinceMs, VOLUME_KEY } from '../../../core/installation/trial-volume.ts';
 import { MIN_KEPT_MS } from '../../dispatch/deleted-scan.ts';
 import { GRPC, grpcErrorOf } from '../errors.ts';
+
+const DAY_MS = 86_400_000;
+
+/** The server creates its namespace with a retention of one day, and has no flag for that. The first call ever raises it. */
+export async function readNamespace(client: Client, nowMs: number): Promise<{ report?: string; sinceMs: number }> {
+  const { namespace } = client.options;
+  const { config, namespaceInfo } = await client.workflowService.describeNamespace({ namespace });
+  const data = namespaceInfo?.data ?? {};
+  const retentionMs = Number(config?.workflowExecutionRetentionTtl?.seconds) * 1_000;
+  const sinceMs = keptSinceMs(data, retentionMs, nowMs);
+  if (data[KEPT_SINCE_KEY] === undefined)
+    await client.workflowService.updateNamespace({
+      namespace,
+      updateInfo: { data: { [KEPT_SINCE_KEY]: new Date(sinceMs).toISOString() } },
+      ...(retentionMs === DAY_MS && { config: { workflowExecutionRetentionTtl: msToTs(30 * DAY_MS) } }),
+    });
+  return { report: data[VOLUME_KEY], sinceMs };
+}
 
 const closedBefore = (timeMs: number): string =>
   `ExecutionStatus != 'Running' AND CloseTime < '${new Date(timeMs).toISOString()}'`;

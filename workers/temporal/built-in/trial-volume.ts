@@ -1,28 +1,19 @@
 /** The leader keeps room on the trial Temporal's volume, and says on its claim how far back the closed runs reach. */
 import type { Client } from '@temporalio/client';
-import { msToTs } from '@temporalio/common';
 import { toBytes } from '../../../core/compute-node/placement/requests.ts';
-import {
-  KEPT_SINCE_KEY,
-  keptSinceMs,
-  TRIAL_CLAIM,
-  USED_PERCENT_ANNOTATION,
-  VOLUME_KEY,
-} from '../../../core/installation/trial-volume.ts';
+import { KEPT_SINCE_KEY, TRIAL_CLAIM, USED_PERCENT_ANNOTATION } from '../../../core/installation/trial-volume.ts';
 import { requestedSizeOf } from '../../../core/pods/volume-sizes.ts';
 import { compareQuantities } from '../../../core/util/quantity.ts';
-import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
-import { mergePatch, type Patch } from '../../../kubernetes/patches.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims } from '../../../kubernetes/resource-types.ts';
 import type { Feature, FeatureContext } from '../../feature.ts';
 import { sampledGauges } from '../../metrics/sampled-gauge.ts';
 import { type Requeue, startLoop } from '../../reconcile-loop.ts';
 import { onLeader } from '../../tasks.ts';
-import { deleteOldestRuns } from './closed-runs.ts';
+import { deleteOldestRuns, readNamespace } from './closed-runs.ts';
 
 const INTERVAL_MS = 5_000;
 const CLAIM_INTERVAL_MS = 60_000;
-const DAY_MS = 86_400_000;
 /** Above the first share of the volume, runs are deleted down to the second. The rest is for bursts. */
 const USAGE = { limit: 0.75, goal: 0.7 };
 
@@ -32,25 +23,40 @@ interface VolumeState {
 }
 
 export function setUpTrialVolume({ config, ports }: FeatureContext): Feature | undefined {
-  const size = config.trialVolumeSize;
-  if (size === '') return undefined;
-  const claimRef = { namespace: config.leaderElectionNamespace, name: TRIAL_CLAIM };
-  const temporal = Promise.withResolvers<Client>();
-  /** Only while this process leads, and Temporal's pod has reported. */
+  const { client, nowMs } = ports;
+  /** Only while this process leads, and once Temporal's pod has reported. */
   let known: VolumeState | undefined;
-  /** The report that the last deletions answered. It changes only once they have reached the database's file. */
-  let answered: string | undefined;
+  const gauge = (name: string, help: string, read: (state: VolumeState) => number): unknown =>
+    sampledGauges(ports.metrics.registry)(name, help, ['claim'], () =>
+      known ? [[{ claim: TRIAL_CLAIM }, read(known)]] : [],
+    );
+  gauge('holdfast_temporal_volume_used_ratio', "The used share of the trial Temporal's volume.", ({ usage }) => usage);
+  gauge(
+    'holdfast_audit_reach_seconds',
+    'How far back the trial Temporal has all runs.',
+    ({ sinceMs }) => (nowMs() - sinceMs) / 1_000,
+  );
 
-  async function makeRoom(client: Client): Promise<void> {
-    const { report, sinceMs } = await readNamespace(client, ports.nowMs());
+  const storage = config.trialVolumeSize;
+  if (storage === '') return undefined;
+  const claimRef = { namespace: config.leaderElectionNamespace, name: TRIAL_CLAIM };
+  const connected = Promise.withResolvers<Client>();
+  /** The report at the end of the last deletions. It does not show them all yet. */
+  let outdated: string | undefined;
+
+  async function makeRoom(temporal: Client): Promise<void> {
+    const { report, sinceMs } = await readNamespace(temporal, nowMs());
     if (report === undefined) return;
     const [used = 0, capacity = 0] = report.split(' ').map(Number);
-    // A claim on a node's own disk has no limit but this.
-    const usage = used / Math.min(capacity, toBytes(size));
+    // A claim on a node's own disk has no limit but its size.
+    const usage = used / Math.min(capacity, toBytes(storage));
     known = { usage, sinceMs };
-    if (!(usage > USAGE.limit) || report === answered) return;
-    if (await deleteOldestRuns(client, 1 - USAGE.goal / usage, sinceMs, ports.nowMs()))
-      answered = (await readNamespace(client, ports.nowMs())).report;
+    if (
+      usage > USAGE.limit &&
+      report !== outdated &&
+      (await deleteOldestRuns(temporal, 1 - USAGE.goal / usage, sinceMs, nowMs()))
+    )
+      outdated = (await readNamespace(temporal, nowMs())).report;
   }
 
   /** Needs no Temporal, which a volume that is too small may have stopped. */
@@ -60,69 +66,39 @@ export function setUpTrialVolume({ config, ports }: FeatureContext): Feature | u
       [KEPT_SINCE_KEY]: known ? new Date(known.sinceMs).toISOString() : null,
     };
     const afterMs = known ? CLAIM_INTERVAL_MS : INTERVAL_MS;
-    const patch = (body: Patch): Promise<PersistentVolumeClaim> =>
-      ports.client.patch(persistentVolumeClaims, claimRef, body, { signal });
-    const claim = await patch(mergePatch({}, { metadata: { annotations } }));
-    if (compareQuantities(requestedSizeOf(claim), size) < 0)
-      await patch(mergePatch(claim.metadata, { spec: { resources: { requests: { storage: size } } } }));
+    const claim = await client.patch(persistentVolumeClaims, claimRef, mergePatch({}, { metadata: { annotations } }), {
+      signal,
+    });
+    const growth = mergePatch(claim.metadata, { spec: { resources: { requests: { storage } } } });
+    if (compareQuantities(requestedSizeOf(claim), storage) < 0)
+      await client.patch(persistentVolumeClaims, claimRef, growth, { signal });
     return { afterMs };
   }
 
-  async function syncRuns(signal: AbortSignal): Promise<Requeue> {
-    const client = await temporal.promise;
-    await client.withAbortSignal(signal, () => makeRoom(client));
-    return { afterMs: INTERVAL_MS };
+  function start(): () => void {
+    const stop = startLoop({
+      log: ports.log,
+      failureMessage: "failed to make room on Temporal's volume; retrying",
+      list: () => [claimRef, { name: 'closed runs' }],
+      async reconcile({ name }, signal) {
+        if (name === TRIAL_CLAIM) return await syncClaim(signal);
+        const temporal = await connected.promise;
+        await temporal.withAbortSignal(signal, () => makeRoom(temporal));
+        return { afterMs: INTERVAL_MS };
+      },
+    });
+    return () => {
+      stop();
+      known = undefined;
+    };
   }
 
-  const gauge = (name: string, help: string, read: (state: VolumeState) => number): unknown =>
-    sampledGauges(ports.metrics.registry)(name, help, ['claim'], () =>
-      known ? [[{ claim: TRIAL_CLAIM }, read(known)]] : [],
-    );
-  gauge(
-    'holdfast_temporal_volume_used_ratio',
-    "The share of the trial Temporal's volume that is in use.",
-    ({ usage }) => usage,
-  );
-  gauge(
-    'holdfast_audit_reach_seconds',
-    'How far back the trial Temporal has all closed runs.',
-    ({ sinceMs }) => (ports.nowMs() - sinceMs) / 1_000,
-  );
   return {
-    tasks: [
-      onLeader('trial-volume', () => {
-        const stop = startLoop({
-          log: ports.log,
-          failureMessage: "failed to make room on Temporal's volume; retrying",
-          list: () => [claimRef, { name: 'closed runs' }],
-          reconcile: (key, signal) => (key.name === TRIAL_CLAIM ? syncClaim(signal) : syncRuns(signal)),
-        });
-        return () => {
-          stop();
-          known = undefined;
-        };
-      }),
-    ],
-    workers({ client }) {
-      temporal.resolve(client);
+    tasks: [onLeader('trial-volume', start)],
+    workers(temporal) {
+      connected.resolve(temporal.client);
       return [];
     },
     controllers: () => [],
   };
-}
-
-/** The server creates its namespace with a retention of one day, and has no flag for that. The first call raises it. */
-async function readNamespace(client: Client, nowMs: number): Promise<{ report?: string; sinceMs: number }> {
-  const { namespace } = client.options;
-  const { config, namespaceInfo } = await client.workflowService.describeNamespace({ namespace });
-  const data = namespaceInfo?.data ?? {};
-  const retentionMs = Number(config?.workflowExecutionRetentionTtl?.seconds) * 1_000;
-  const sinceMs = keptSinceMs(data, retentionMs, nowMs);
-  if (data[KEPT_SINCE_KEY] === undefined)
-    await client.workflowService.updateNamespace({
-      namespace,
-      updateInfo: { data: { [KEPT_SINCE_KEY]: new Date(sinceMs).toISOString() } },
-      ...(retentionMs === DAY_MS && { config: { workflowExecutionRetentionTtl: msToTs(30 * DAY_MS) } }),
-    });
-  return { report: data[VOLUME_KEY], sinceMs };
 }
