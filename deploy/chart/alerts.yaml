@@ -21,11 +21,11 @@ groups:
         annotations:
           summary: Temporal's volume is nearly full, although old runs give way. Raise trialTemporal.storage.size.
       - alert: HoldfastAuditShort
-        expr: min(holdfast_audit_reach_seconds) < 86400
+        expr: round(min(holdfast_audit_reach_seconds) / 3600) < 24
         for: 15m
         labels: { severity: info }
         annotations:
-          summary: The audit reaches back only {{ $value | humanizeDuration }}. Raise trialTemporal.storage.size to keep more.
+          summary: The audit reaches back only {{ $value }} hours. Raise trialTemporal.storage.size to keep more.
       - alert: HoldfastOutageMode
         expr: max(holdfast_outage_mode) == 1
         for: 1m

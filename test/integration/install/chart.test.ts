@@ -362,6 +362,12 @@ if (IS_FULL)
       expect((await cluster.get('deployment/holdfast-admission', NAMESPACE)).spec.replicas).toBe(replicas);
     });
 
+    test("passes a larger size of the trial's volume to the controller, which may enlarge the claim", async () => {
+      await upgrade(CHART, { trialTemporal: { storage: { size: '20Gi' } } });
+      const [{ env }] = (await cluster.get('deployment/holdfast', NAMESPACE)).spec.template.spec.containers;
+      expect(env).toContainEqual({ name: 'HOLDFAST_TRIAL_VOLUME_SIZE', value: '20Gi' });
+    });
+
     test('upgrades the CRDs', async () => {
       const next = join(stack.dir, 'next-chart');
       cpSync(CHART, next, { recursive: true });

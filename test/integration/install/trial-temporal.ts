@@ -28,9 +28,24 @@ export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
   const cluster = commandsFor({ ...stack.env, TEMPORAL_ADDRESS: address });
   await cluster.holdfast('install');
   const chart = await renderChart(cluster, { trialTemporal: { storage: { size: `${sizeMiB}Mi` } } });
-  const { template, volumeClaimTemplates } = chart['StatefulSet/holdfast-temporal'].spec;
-  await cluster.apply({ ...volumeClaimTemplates[0], metadata: { namespace: 'holdfast-system', name: TRIAL_CLAIM } });
-
+  const { template } = chart['StatefulSet/holdfast-temporal'].spec;
+  // The claim is from an installation with a smaller size.
+  const growing = { metadata: { name: 'growing' }, provisioner: 'example.com/none', allowVolumeExpansion: true };
+  await cluster.apply({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...growing });
+  const storage = { storageClassName: 'growing', accessModes: ['ReadWriteOnce'] };
+  const small = { storage: '1Mi' };
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'trial' },
+    spec: { ...storage, capacity: small, hostPath: { path: volume } },
+  });
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'holdfast-system', name: TRIAL_CLAIM },
+    spec: { ...storage, resources: { requests: small } },
+  });
   // The doctor looks for it. Its pod is kwok's, so the server below stands in.
   await cluster.apply(chart['StatefulSet/holdfast-temporal']);
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { ROOT } from '../vm-agent/small-storage.ts';
-import { MIB, openTrial, pauseCanary, type Trial } from './trial-temporal.ts';
+import { CLAIM, MIB, openTrial, pauseCanary, type Trial } from './trial-temporal.ts';
 
 const SIZE_MIB = 64;
 
@@ -22,6 +22,7 @@ describeWith([ROOT], "the trial Temporal's volume", () => {
       Number((await trial.describeNamespace()).config?.workflowExecutionRetentionTtl?.seconds) / 86_400;
     const expectCanaryAtItsStep = await pauseCanary(trial);
     expect(await readDays()).toBe(30);
+    await expect.poll(async () => (await cluster.get(...CLAIM)).spec.resources.requests.storage).toBe(`${SIZE_MIB}Mi`);
     await cluster.exec('temporal', ['operator', 'namespace', 'update', '--namespace=default', '--retention=48h']);
     for (let index = 0; index < 30; index++) await storeRun(trial, `ballast-${index}`);
     await server.restart();

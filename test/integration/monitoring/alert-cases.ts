@@ -40,6 +40,7 @@ const OBJECT = { namespace: 'games', name: 'lobby' };
 const WORKLOAD = { kind: 'GameDeployment', ...OBJECT };
 const CLOSED = { ...WORKLOAD, reason: 'WebhookUnreachable' };
 const GAMES = { namespace: 'games' };
+const CLAIM = { claim: 'data-holdfast-temporal-0' };
 const WEST = { cluster: 'west' };
 
 const waiting = (reason: ReadyReason, values = CLOCK): Series =>
@@ -66,6 +67,10 @@ export const needsNobody = (reason: ReadyReason): AlertCase => silent('NeedsPers
 const controller = [
   fires('WithoutTemporal', 'no replica reaches it', 5, {}, series('temporal_up', {}, ZERO)),
   silent('WithoutTemporal', 'one replica reaches it', series('temporal_up', {}, [ZERO, ONE])),
+  fires('TemporalVolumeFilling', 'it stays', 5, {}, series('temporal_volume_used_ratio', CLAIM, '0.95+0x60')),
+  silent('TemporalVolumeFilling', 'old runs give way', series('temporal_volume_used_ratio', CLAIM, '0.75+0x60')),
+  fires('AuditShort', 'it reaches back an hour', 15, {}, series('audit_reach_seconds', CLAIM, '3600+0x60')),
+  silent('AuditShort', 'the installation is new', series('audit_reach_seconds', CLAIM, '86400+60x60')),
   fires('TemporalDatabaseFailing', 'a replica sees it', 1, {}, series('temporal_database_failing', {}, [ONE, ZERO])),
   silent('TemporalDatabaseFailing', 'it recovers in time', series('temporal_database_failing', {}, '1 0+0x59')),
   fires('OutageMode', 'the leader is in it', 1, {}, series('outage_mode', {}, [ONE, ZERO])),

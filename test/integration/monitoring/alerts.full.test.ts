@@ -19,6 +19,7 @@ import {
   exposeTemporalDatabase,
 } from '../../../workers/metrics/registry.ts';
 import { exposeReleaseMetrics } from '../../../workers/release/metrics.ts';
+import { exposeTrialVolume } from '../../../workers/temporal/built-in/trial-volume.ts';
 import { ROOT } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { ALERT_CASES, type AlertCase, type Labels, needsAttention, needsNobody } from './alert-cases.ts';
@@ -131,6 +132,7 @@ test('the series of the cases have exactly the labels of the exported metrics', 
   metrics.watchStores(stores);
   exposeTemporal(registry, () => true);
   exposeTemporalDatabase(registry, () => false);
+  exposeTrialVolume(registry, () => undefined);
   exposeOutageMode(registry, () => false);
   exposeClosedPaths(registry, () => []);
   exposeVmMetrics(registry, 'full', stores);

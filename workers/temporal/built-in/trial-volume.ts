@@ -1,5 +1,6 @@
 /** The leader keeps room on the trial Temporal's volume, and says on its claim how far back the closed runs reach. */
 import type { Client } from '@temporalio/client';
+import type { Registry } from 'prom-client';
 import { toBytes } from '../../../core/compute-node/placement/requests.ts';
 import { KEPT_SINCE_KEY, TRIAL_CLAIM, USED_PERCENT_ANNOTATION } from '../../../core/installation/trial-volume.ts';
 import { requestedSizeOf } from '../../../core/pods/volume-sizes.ts';
@@ -22,21 +23,25 @@ interface VolumeState {
   sinceMs: number;
 }
 
+export function exposeTrialVolume(registry: Registry, getState: () => VolumeState | undefined): void {
+  const gauge = (name: string, help: string, read: (state: VolumeState) => number): unknown =>
+    sampledGauges(registry)(name, help, ['claim'], () => {
+      const state = getState();
+      return state ? [[{ claim: TRIAL_CLAIM }, read(state)]] : [];
+    });
+  gauge('holdfast_temporal_volume_used_ratio', "The used share of the trial Temporal's volume.", ({ usage }) => usage);
+  gauge(
+    'holdfast_audit_reach_seconds',
+    'How far back all runs are kept.',
+    ({ sinceMs }) => (Date.now() - sinceMs) / 1_000,
+  );
+}
+
 export function setUpTrialVolume({ config, ports }: FeatureContext): Feature | undefined {
   const { client, nowMs } = ports;
   /** Only while this process leads, and once Temporal's pod has reported. */
   let known: VolumeState | undefined;
-  const gauge = (name: string, help: string, read: (state: VolumeState) => number): unknown =>
-    sampledGauges(ports.metrics.registry)(name, help, ['claim'], () =>
-      known ? [[{ claim: TRIAL_CLAIM }, read(known)]] : [],
-    );
-  gauge('holdfast_temporal_volume_used_ratio', "The used share of the trial Temporal's volume.", ({ usage }) => usage);
-  gauge(
-    'holdfast_audit_reach_seconds',
-    'How far back the trial Temporal has all runs.',
-    ({ sinceMs }) => (nowMs() - sinceMs) / 1_000,
-  );
-
+  exposeTrialVolume(ports.metrics.registry, () => known);
   const storage = config.trialVolumeSize;
   if (storage === '') return undefined;
   const claimRef = { namespace: config.leaderElectionNamespace, name: TRIAL_CLAIM };
