@@ -7,7 +7,7 @@ import { expect, onTestFinished } from 'vitest';
 import { TRIAL_CLAIM, VOLUME_KEY } from '../../../core/installation/trial-volume.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
-import { commandsFor } from '../../support/commands.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
 import { mountSmallStorage } from '../vm-agent/small-storage.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { renderChart } from './render-chart.ts';
@@ -15,21 +15,8 @@ import { renderChart } from './render-chart.ts';
 export const MIB = 2 ** 20;
 export const CLAIM = [`pvc/${TRIAL_CLAIM}`, '--namespace=holdfast-system'];
 
-/** With `startsAs080`, the server's first start is that of 0.8.0: with fairness, and without the chart's script. */
-export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
-  const volume = await mountSmallStorage(sizeMiB);
-  const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
-  const installation = await Installation.open({ components, audit: 'metadata' });
-  onTestFinished(() => installation.close());
-  const { stack } = installation;
-  await stack.process('temporal').stop();
-  const { grpc, http } = await findPorts(['grpc', 'http']);
-  const address = `127.0.0.1:${grpc}`;
-  const cluster = commandsFor({ ...stack.env, TEMPORAL_ADDRESS: address });
-  await cluster.holdfast('install');
-  const chart = await renderChart(cluster, { trialTemporal: { storage: { size: `${sizeMiB}Mi` } } });
-  const { template } = chart['StatefulSet/holdfast-temporal'].spec;
-  // The claim is from an installation with a smaller size.
+/** As if from an installation with a smaller size. */
+async function createClaim(cluster: Commands, volume: string): Promise<void> {
   const growing = { metadata: { name: 'growing' }, provisioner: 'example.com/none', allowVolumeExpansion: true };
   await cluster.apply({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...growing });
   const storage = { storageClassName: 'growing', accessModes: ['ReadWriteOnce'] };
@@ -46,8 +33,21 @@ export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
     metadata: { namespace: 'holdfast-system', name: TRIAL_CLAIM },
     spec: { ...storage, resources: { requests: small } },
   });
-  // The doctor looks for it. Its pod is kwok's, so the server below stands in.
-  await cluster.apply(chart['StatefulSet/holdfast-temporal']);
+}
+
+/** With `startsAs080`, the server's first start is that of 0.8.0: with fairness, and without the chart's script. */
+export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
+  const volume = await mountSmallStorage(sizeMiB);
+  const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
+  const installation = await Installation.open({ components, audit: 'metadata' });
+  onTestFinished(() => installation.close());
+  const { stack } = installation;
+  await stack.process('temporal').stop();
+  const { grpc, http } = await findPorts(['grpc', 'http']);
+  const address = `127.0.0.1:${grpc}`;
+  const cluster = commandsFor({ ...stack.env, TEMPORAL_ADDRESS: address });
+  const chart = await renderChart(cluster, { trialTemporal: { storage: { size: `${sizeMiB}Mi` } } });
+  const { template } = chart['StatefulSet/holdfast-temporal'].spec;
 
   // The image's programs are those of busybox.
   const bin = join(stack.dir, 'busybox');
@@ -73,6 +73,10 @@ export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
   const server = await stack.startProcess({ ...spec, ...(startsAs080 && old) });
   // For the next start.
   Object.assign(server.spec, spec);
+  await cluster.holdfast('install');
+  await createClaim(cluster, volume);
+  // The doctor looks for it. Its pod is kwok's, so the server below stands in.
+  await cluster.apply(chart['StatefulSet/holdfast-temporal']);
   const [{ env }] = chart['Deployment/holdfast'].spec.template.spec.containers;
   const size = env.find(({ name }: { name: string }) => name === 'HOLDFAST_TRIAL_VOLUME_SIZE');
   const controller = await installation.controller({ TEMPORAL_ADDRESS: address, [size.name]: size.value });
