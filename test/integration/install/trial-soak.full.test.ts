@@ -7,8 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { claimPod, NO_FREE_POD_EXIT_CODE, unclaimPods } from '../../../apps/client/claims/claim.ts';
-import { KEPT_SINCE_KEY } from '../../../core/installation/trial-volume.ts';
+import { claimPod, NO_FREE_POD_EXIT_CODE } from '../../../apps/client/claims/claim.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -18,8 +17,8 @@ import { gameDeployment } from '../workers/installation.ts';
 import { MIB, openTrial, pauseCanary } from './trial-temporal.ts';
 
 const DURATION_MS = Number(process.env.SOAK_MINUTES ?? 3) * 60_000;
-const SIZE_MIB = Number(process.env.SOAK_MIB ?? 20);
-const MATCH_INTERVAL_MS = 1_500;
+const SIZE_MIB = Number(process.env.SOAK_MIB ?? 16);
+const MATCH_INTERVAL_MS = 750;
 const ROLLOUT_INTERVAL_MS = 10_000;
 
 describeWith([ROOT], 'the trial Temporal', () => {
@@ -36,15 +35,21 @@ describeWith([ROOT], 'the trial Temporal', () => {
     await cluster.apply(hookTemplate('empty', `http://127.0.0.1:${(game.address() as AddressInfo).port}/`));
     const fleet = gameDeployment('match', 'game:1');
     const preDeleteUpdateStrategy = { hook: { templateName: 'empty' } };
-    await cluster.apply({ ...fleet, spec: { ...fleet.spec, fleet: { maxPods: 30 }, preDeleteUpdateStrategy } });
+    await cluster.apply({
+      ...fleet,
+      spec: { ...fleet.spec, fleet: { maxPods: 30, claimSeconds: 1 }, preDeleteUpdateStrategy },
+    });
     await cluster.apply(gameDeployment('lobby', 'game:0', { maxUnavailable: 3 }));
     const expectCanaryAtItsStep = await pauseCanary(trial);
     const client = createKubernetesClient({ kubeconfigPath: trial.stack.env.KUBECONFIG });
     onTestFinished(() => client.close());
 
     const startMs = Date.now();
+    // A slow machine needs longer to fill the volume.
+    const hasGivenWay = async () => (await readMetric('holdfast_audit_reach_seconds')) < 86_400;
     const repeat = async (intervalMs: number, step: () => Promise<void>) => {
-      while (Date.now() < startMs + DURATION_MS) await Promise.all([step(), delay(intervalMs)]);
+      while (Date.now() < startMs + DURATION_MS || !(await hasGivenWay()))
+        await Promise.all([step(), delay(intervalMs)]);
     };
     const playMatch = async () => {
       try {
@@ -54,7 +59,6 @@ describeWith([ROOT], 'the trial Temporal', () => {
         throw error;
       }
       counts.matches += 1;
-      if (counts.matches > 3) await unclaimPods(client, fleet.metadata, `match-${counts.matches - 4}`);
     };
     const rollOut = async () => {
       await cluster.setImage('gamedeployment/lobby', `game:${counts.rollouts + 1}`);
@@ -87,8 +91,6 @@ describeWith([ROOT], 'the trial Temporal', () => {
       recordThirds(),
     ]);
 
-    const keptSince = (await trial.describeNamespace()).namespaceInfo?.data?.[KEPT_SINCE_KEY];
-    expect(Date.parse(keptSince!), 'runs of the soak have given way').toBeGreaterThan(startMs - HANG_LIMIT_MS);
     expect(counts.hooks).toBeGreaterThan(counts.matches / 2);
     expect(await readMetric('holdfast_temporal_up')).toBe(1);
     expect(trial.server.tail(Number.POSITIVE_INFINITY)).not.toContain('disk is full');

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -34,7 +35,11 @@ describeWith([ROOT], "the trial Temporal's volume", () => {
     await server.start();
     const exists = async (id: string) => (await temporal.workflow.count(`WorkflowId = '${id}'`)).count > 0;
     await eventually('the oldest run is gone', async () => !(await exists('ballast-0')));
-    await expect.poll(() => trial.readMetric('holdfast_temporal_volume_used_ratio')).toBeLessThanOrEqual(0.75);
+    await eventually('the database has room', async () => {
+      // Its file shows the deletions only once enough writes have followed.
+      await temporal.workflow.start('write', { workflowId: randomUUID(), taskQueue: 'none' });
+      return (await trial.readMetric('holdfast_temporal_volume_used_ratio')) <= 0.75;
+    });
     expect(await exists('ballast-29')).toBe(true);
     expect(await readDays()).toBe(2);
 
