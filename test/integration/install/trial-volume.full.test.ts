@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
@@ -14,6 +14,9 @@ async function storeRun({ temporal }: Trial, workflowId: string): Promise<void> 
   const handle = await temporal.workflow.start('ballast', { workflowId, taskQueue: 'none', args: ['x'.repeat(MIB)] });
   await handle.terminate();
 }
+
+const fill = ({ volume }: Trial) =>
+  expect(() => writeFileSync(join(volume, 'other'), Buffer.alloc(SIZE_MIB * MIB))).toThrow('ENOSPC');
 
 describeWith([ROOT], "the trial Temporal's volume", () => {
   test('recovers by itself after it was full, and only the oldest closed runs give way', async () => {
@@ -31,7 +34,7 @@ describeWith([ROOT], "the trial Temporal's volume", () => {
 
     // Something else takes the rest while the server is down.
     await server.stop();
-    expect(() => writeFileSync(join(volume, 'other'), Buffer.alloc(SIZE_MIB * MIB))).toThrow('ENOSPC');
+    fill(trial);
     await server.start();
     const exists = async (id: string) => (await temporal.workflow.count(`WorkflowId = '${id}'`)).count > 0;
     await eventually('the oldest run is gone', async () => !(await exists('ballast-0')));
@@ -48,6 +51,14 @@ describeWith([ROOT], "the trial Temporal's volume", () => {
     await expect
       .poll(async () => (await cluster.tryHoldfast('doctor')).stdout)
       .toMatch(/audit\s+reaches\s+back\s+\d+[sm]\b/);
+
+    // The reserve returns with the room, and also helps a server that is running.
+    rmSync(join(volume, 'other'));
+    await expect.poll(() => statSync(join(volume, 'reserve')).size).toBe((SIZE_MIB * MIB) / 8);
+    fill(trial);
+    for (let index = 0; index < 8; index++)
+      await eventually('a run is stored', () => storeRun(trial, randomUUID()).then(() => true));
+    await expect.poll(() => existsSync(join(volume, 'reserve'))).toBe(false);
     await expectCanaryAtItsStep();
   });
 });
