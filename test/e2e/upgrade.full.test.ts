@@ -49,7 +49,6 @@ async function readTemporal(cluster: ChartFixture) {
   return {
     runId: JSON.parse(await eventually('Temporal responds', describe)).workflowExecutionInfo.execution.runId,
     authority: (await cluster.get('secret/holdfast-temporal-ca', SYSTEM)).data,
-    podUid: (await cluster.get('pod/holdfast-temporal-0', SYSTEM)).metadata.uid,
   };
 }
 
