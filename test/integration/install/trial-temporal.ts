@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { expect, onTestFinished } from 'vitest';
 import { TRIAL_CLAIM, VOLUME_KEY } from '../../../core/installation/trial-volume.ts';
+import { readMetrics } from '../../../tools/devstack/metrics.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -85,7 +86,7 @@ export async function openTrial(sizeMiB: number, { startsAs080 = false } = {}) {
     ...{ cluster, volume, server, controller, stack, describeNamespace },
     temporal: new Client({ connection }),
     async readMetric(name: string): Promise<number> {
-      const text = await (await fetch(`${controller.url}/metrics`)).text();
+      const text = await readMetrics(stack, controller.url);
       return Number(new RegExp(`^${name}(?:{.*})? (.*)`, 'm').exec(text)?.[1]);
     },
     async readDatabase() {
