@@ -41,8 +41,9 @@ async function addConfigField(world: World): Promise<void> {
   await world.developer.holdfast('status', fleet.target, '--timeout=3m');
 }
 
+/** The first crash of a canary pod pauses its step. */
 async function waitForFailedStart({ observer }: World): Promise<void> {
   const isReported = async (): Promise<boolean> =>
-    observer.observations.at(-1)?.rows?.[`GameDeployment/${FLEET}`]?.reason === 'PodsFailing';
+    observer.observations.at(-1)?.rows?.[`GameDeployment/${FLEET}`]?.reason === 'PausedByStepBasedHook';
   await waitFor(isReported, { what: 'the report of the failed canary', intervalMs: 1_000, timeoutMs: 120_000 });
 }
