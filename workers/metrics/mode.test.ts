@@ -8,6 +8,7 @@ import { releaseAt } from '../../test/support/fixtures/release-views.ts';
 import { exposeVmMetrics } from '../compute-node/metrics.ts';
 import { createAttemptCounter } from '../notifier/feature.ts';
 import { exposeReleaseMetrics } from '../release/metrics.ts';
+import { exposeTrialVolume } from '../temporal/built-in/trial-volume.ts';
 import type { MetricsMode } from './mode.ts';
 import { exposeClosedPaths } from './paths.ts';
 import { createMetrics, exposeOutageMode, exposeTemporal, exposeTemporalDatabase, type Metrics } from './registry.ts';
@@ -40,6 +41,7 @@ class Fixture {
     this.metrics.watchStores(shared as unknown as Stores);
     exposeTemporal(registry, () => true);
     exposeTemporalDatabase(registry, () => false);
+    exposeTrialVolume(registry, () => undefined);
     exposeOutageMode(registry, () => false);
     exposeClosedPaths(registry, () => []);
     exposeVmMetrics(registry, mode, {

@@ -154,6 +154,7 @@ class Rollouts {
       namespace: 'default',
       observed: { workload: input.workload, input },
       results: { recordVersion() {} },
+      copyIds: new Map(),
     } as unknown as MoveContext;
   }
 

@@ -283,6 +283,7 @@ export class Holdfast {
       tools: { ...this.#ports, fence },
       observed: { workload: this.workload, input: { ...input, hookRuns } },
       results,
+      copyIds: new Map(),
     } as unknown as MoveContext;
     for (const move of plan.moves) {
       this.#begin(move);
