@@ -30,7 +30,7 @@ test.each([3, 5])('with writes of %d s, a leader is elected, stays, and replaces
   const spec = { serviceName: 'lobby', podManagementPolicy: 'Parallel', updateStrategy: { type: 'InplaceUpdate' } };
   const world = aWorld(commandsFor(stack.env), `lobby-${seconds}`, spec, { kind: 'GameStatefulSet' });
   const before = uidsOf(await world.create());
-  await world.kubectl('delete', `pod/lobby-${seconds}-0`, '--force');
+  await world.kubectl('delete', `pod/lobby-${seconds}-0`, '--force', '--wait=false');
   await eventually('the pod is replaced and ready', world.rules, { until: ({ length }) => length === 2 });
 
   expect(uidsOf(await world.pods()).filter((uid) => before.includes(uid))).toHaveLength(1);

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { childEnvironment } from '../../tools/devstack/child-environment.ts';
 import { run } from '../../tools/devstack/run.ts';
+import { waitFor } from '../../tools/devstack/wait.ts';
 import { getDirectly } from './api-reader.ts';
 import { runCli } from './cli.ts';
 import { HANG_LIMIT_MS } from './hang-limit.ts';
@@ -27,6 +28,16 @@ export function commandsFor(stackEnv: Record<string, string | undefined>, namesp
     namespace,
     exec,
     kubectl,
+    /** For a pod that comes back under its name. `kubectl delete` can miss the deletion, and then waits for that of the successor. */
+    async deleteNamedPod(name: string) {
+      const readUid = () => kubectl('get', 'pod', name, '--ignore-not-found', '--output=jsonpath={.metadata.uid}');
+      const uid = await readUid();
+      await kubectl('delete', 'pod', name, '--wait=false');
+      await waitFor(async () => (await readUid()) !== uid, {
+        what: `the deletion of ${name}`,
+        timeoutMs: HANG_LIMIT_MS,
+      });
+    },
     get,
     apply: (object: object) => exec('kubectl', ['apply', '-f', '-'], object),
     applyAs: (manager: string, object: object, ...flags: string[]) =>

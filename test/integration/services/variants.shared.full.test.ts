@@ -58,7 +58,7 @@ test('an edit keeps the node ports and starts no rollout, and a removed template
   await cluster.apply(aSet('edge', undefined));
   await cluster.holdfast('status', 'gsts/edge');
   expect([(await cluster.get('pod/edge-0')).metadata.uid, (await list('edge')).length]).toEqual([pod.metadata.uid, 1]);
-  await cluster.kubectl('delete', 'pod', 'edge-0');
+  await cluster.deleteNamedPod('edge-0');
   await expect.poll(() => list('edge')).toEqual([]);
 });
 

@@ -22,7 +22,7 @@ test('zones share a balancer, and an address outlives its pod until a scale-in',
   expect(await cluster.holdfast('get', 'gsts/zone')).toMatch(/zone-1 +port game 7001, .*ExternalIP 203\.0\.113\.9/);
 
   // A Service that was created again would have no address.
-  await cluster.kubectl('delete', 'pod', 'zone-1');
+  await cluster.deleteNamedPod('zone-1');
   await expect.poll(() => addressOf('zone-1')).toEqual(address);
 
   await cluster.kubectl('scale', 'gamestatefulset/zone', '--replicas=1');

@@ -62,7 +62,7 @@ test('controllers that start during an outage replace pods, also after a failove
   await installation.kubectl(['wait', ...workloads, '--for=condition=Ready', '--timeout=10m']);
   await first.stop();
   installation.stack.process('temporal').freeze();
-  await installation.kubectl(['delete', 'pod', 'ranks-1', '--force']);
+  await installation.kubectl(['delete', 'pod', 'ranks-1', '--force', '--wait=false']);
   const both = [await spawn(), await spawn()] as const;
   await waitForPods('ranks', 3);
   const [leader, follower] = (await exports(both[0], LEADS)) ? both : [both[1], both[0]];
