@@ -184,7 +184,8 @@ describe('while Temporal is unavailable', () => {
 
   test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {
     const first = await start();
-    const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
+    // With observedGeneration, the gate would open before the restart.
+    const annotations = { 'holdfast.dev/kwok-restart-delay': '5s', 'holdfast.dev/kwok-observed-generation': 'false' };
     // Without a Service, only a grace period closes the gate.
     const closesGate = { inPlaceUpdateStrategy: { gracePeriodSeconds: 1 } };
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', closesGate, annotations));
