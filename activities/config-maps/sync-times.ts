@@ -1,6 +1,7 @@
 /** Knows when this replica first saw the kubelet's answer to a delivery. The condition has whole seconds, of the node's clock. */
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
+import { deleteExpired } from '../../core/util/expiry.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 
@@ -11,10 +12,7 @@ export function trackSyncTimes(pods: StoreReader<Pod>, nowMs: () => number): (po
   /** Oldest first. */
   const times = new Map<string, number>();
   const findSinceMs = (pod: Pod): number => {
-    for (const [each, atMs] of times) {
-      if (atMs > nowMs() - KEEP_MS) break;
-      times.delete(each);
-    }
+    deleteExpired(times, nowMs() - KEEP_MS);
     const key = [pod.metadata.uid, imagePatchOf(pod)?.delivery?.untilMs, conditionOf(pod, 'Ready')?.reason].join();
     return times.getOrInsert(key, nowMs());
   };

@@ -1,4 +1,5 @@
 /** Knows which pods the EndpointSlices list as ready, and when each has left them. A slice does not say when it was written. */
+import { deleteExpired } from '../../core/util/expiry.ts';
 import type { Departure } from '../../core/workload/plan/types.ts';
 import type { EndpointSlice } from '../../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -57,10 +58,7 @@ export class Endpoints {
   };
 
   #record(key: string, nowMs: number): void {
-    for (const [each, atMs] of this.#leftAtMs) {
-      if (atMs > nowMs - KEEP_MS) break;
-      this.#leftAtMs.delete(each);
-    }
+    deleteExpired(this.#leftAtMs, nowMs - KEEP_MS);
     this.#leftAtMs.delete(key);
     this.#leftAtMs.set(key, nowMs);
   }

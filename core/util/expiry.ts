@@ -1,0 +1,7 @@
+/** Deletes the entries whose time is `limitMs` or earlier. `times` must be in the order of its values. */
+export function deleteExpired(times: Map<string, number>, limitMs: number): void {
+  for (const [key, atMs] of times) {
+    if (atMs > limitMs) break;
+    times.delete(key);
+  }
+}
