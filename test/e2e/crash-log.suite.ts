@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { streamPage } from '../../apps/dashboard/pages/stream.ts';
 import { applyPatch } from '../../apps/dashboard/protocol/merge-patch.ts';
-import type { PageState, TroubledPod } from '../../apps/dashboard/protocol/pages.ts';
+import type { PageState } from '../../apps/dashboard/protocol/page-state.ts';
+import type { TroubledPod } from '../../apps/dashboard/protocol/pages.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
 import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
 import type { RealNodes } from './fixture.ts';

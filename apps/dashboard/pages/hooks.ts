@@ -17,7 +17,7 @@ import type { HookRun, Measurement, MetricResult } from '../../../crds/hook-run.
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { describeQuery } from '../../client/hooks/query.ts';
-import type { HookCard, MetricPlot, Point } from '../protocol/pages.ts';
+import type { HookCard, MetricPlot, Point } from '../protocol/hook-card.ts';
 import { badgeOf } from './badges.ts';
 
 const MAX_CARDS = 8;

@@ -4,7 +4,7 @@ import { pause } from '../../../kubernetes/deadline.ts';
 import { reviewSelf } from '../../../kubernetes/self-review.ts';
 import type { PageEvent } from '../protocol/api.ts';
 import { createPatch } from '../protocol/merge-patch.ts';
-import type { Content, PageState } from '../protocol/pages.ts';
+import type { Content, PageState } from '../protocol/page-state.ts';
 import type { PageContext } from './context.ts';
 import { buildGuardPage } from './guard.ts';
 import { parseNamespace, parseTarget } from './input.ts';

@@ -1,5 +1,7 @@
 /** The endpoints of the dashboard's server. The page ships with the server, so none of this is a public interface. */
-import type { Action, Edit, Fact, PageState, TargetKey } from './pages.ts';
+
+import type { PageState } from './page-state.ts';
+import type { Action, Edit, Fact, TargetKey } from './pages.ts';
 
 /** GET, with `namespace` for the overview, or `kind`, `namespace` and `name` for one object. Sends `PageEvent`s. */
 export const STREAM_PATH = '/api/stream';

@@ -11,20 +11,10 @@ import type {
   TargetKind,
   Tone,
 } from '../../client/overview/types.ts';
+import type { HookCard } from './hook-card.ts';
 
 export { describePlayers, TARGET_KINDS, TONES } from '../../client/overview/types.ts';
 export type { Badge, ProgressCount, Row, TargetKey, TargetKind, Tone };
-
-export interface PageState {
-  user?: string;
-  cluster?: string;
-  /** Why the content may be out of date. */
-  outage?: string;
-  /** Absent while it loads. */
-  content?: Content;
-}
-
-export type Content = ProblemPage | OverviewPage | WorkloadPage | ReleasePage | VmPage | GuardPage;
 
 export interface ProblemPage {
   type: 'problem';
@@ -139,117 +129,6 @@ export interface ObjectPage extends Row {
   activity: Section<Activity[]>;
   /** A guard has none. */
   workflow?: { id: string; url?: string };
-}
-
-export interface StepRow {
-  parts: string[];
-  /** `past`: it is not known whether the step ran. */
-  state: 'done' | 'skipped' | 'past' | 'current' | 'pending';
-  /** The last command that was sent for this step of this rollout. */
-  command?: Activity;
-}
-
-/** In order of urgency. */
-export const POD_STATES = [
-  'Failing',
-  'In hook',
-  'Updating',
-  'Not ready',
-  'Terminating',
-  'Occupied',
-  'Ready',
-  'Claimed',
-  'Free',
-] as const;
-export type PodState = (typeof POD_STATES)[number];
-
-export type RevisionRole = 'stable' | 'update' | 'invalid' | 'old';
-
-export interface PodRow {
-  name: string;
-  revision: string;
-  state: PodState;
-  detail?: string;
-  /** Of its running containers. */
-  images: string[];
-  node?: string;
-  /** What its game last said, unless `state` tells. */
-  players?: string;
-  /** The IDs of its claims, with commas, unless Holdfast holds the claim itself. */
-  claim?: string;
-  /** Its host ports and the addresses of its node. A free or claimed pod without host ports has its own IPs. */
-  address?: string[];
-  restarts: number;
-  createdAt?: string;
-}
-
-export interface Pods {
-  total: number;
-  revisions: { name: string; role: RevisionRole; images: string[]; counts: Partial<Record<PodState, number>> }[];
-  /** The most urgent ones. */
-  pods: PodRow[];
-}
-
-export interface Point {
-  time: string;
-  verdict: string;
-  value?: string;
-  number?: number;
-  message?: string;
-}
-
-export interface MetricPlot {
-  name: string;
-  badge: Badge;
-  /** What the provider was asked, without credentials. */
-  query?: string;
-  /** Such as `Succeeds if result < 0.05`. */
-  rules: string[];
-  /** The bounds of those conditions that compare the result with a number. */
-  thresholds: number[];
-  measured: number;
-  points: Point[];
-}
-
-export interface HookCard {
-  name: string;
-  title: string;
-  badge: Badge;
-  message?: string;
-  startedAt?: string;
-  metrics: MetricPlot[];
-}
-
-export interface RevisionRow {
-  name: string;
-  number: number;
-  role: RevisionRole;
-  images: string[];
-  changeCause?: string;
-  /** Its template differs from the spec's. */
-  isRestorable: boolean;
-  createdAt: string;
-  outcome?: Badge;
-  startedAt?: string;
-  endedAt?: string;
-  log: Activity[];
-}
-
-export interface Revisions {
-  /** Newest first. */
-  history: RevisionRow[];
-  diff?: { from: string; to: string; text: string };
-}
-
-export interface WorkloadPage extends ObjectPage {
-  type: 'workload';
-  /** The last one is the update of the remaining pods. Empty without canary steps. */
-  steps: StepRow[];
-  backgroundHook?: string;
-  troubledPods: TroubledPod[];
-  pods: Section<Pods>;
-  hooks: Section<HookCard[]>;
-  revisions: Section<Revisions>;
 }
 
 export interface GridCell {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Content } from '../protocol/pages.ts';
+import type { Content } from '../protocol/page-state.ts';
 import { GuardView } from './guard/guard.tsx';
 import { type LivePage, useLivePage } from './live-page.ts';
 import { ObjectFallback } from './object/frame.tsx';

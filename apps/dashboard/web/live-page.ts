@@ -1,7 +1,7 @@
 /** Keeps the state of one page current, and reconnects by itself. */
 import { useEffect, useState } from 'preact/hooks';
 import { applyPatch } from '../protocol/merge-patch.ts';
-import type { Content, PageState } from '../protocol/pages.ts';
+import type { Content, PageState } from '../protocol/page-state.ts';
 import { setServerTime } from './clock.ts';
 import { Refusal, readEvents } from './events.ts';
 

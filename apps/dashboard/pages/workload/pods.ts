@@ -20,7 +20,7 @@ import type { GameWorkloadStatus } from '../../../../crds/game-workload.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../../crds/workload-status.ts';
 import { formatHolders, listAddress } from '../../../client/claims/describe.ts';
-import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/pages.ts';
+import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/workload-page.ts';
 import { hasEndedMatch } from '../diagnosis/pod-trouble.ts';
 import { listRunningImages } from '../running-images.ts';
 

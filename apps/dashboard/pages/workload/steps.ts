@@ -9,7 +9,7 @@ import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Rollout } from '../../../client/overview/rollout.ts';
 import { findSince } from '../../../client/overview/verdict.ts';
 import { formatDuration } from '../../protocol/duration.ts';
-import type { StepRow } from '../../protocol/pages.ts';
+import type { StepRow } from '../../protocol/workload-page.ts';
 import { toActivity } from '../object-page.ts';
 
 /** `commands` are the applied ones, oldest first. `runs` are the workload's own. */

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import type { HookCard, MetricPlot, Section } from '../../protocol/pages.ts';
+import type { HookCard, MetricPlot } from '../../protocol/hook-card.ts';
+import type { Section } from '../../protocol/pages.ts';
 import { StateBadge } from '../parts/badge.tsx';
 import { Card, Loaded } from '../parts/card.tsx';
 import { Message } from '../parts/message.tsx';

@@ -1,6 +1,7 @@
 /** The measurements of one metric over time. Positions across are percentages, so the plot fits any width. */
 import type { JSX } from 'preact';
-import type { MetricPlot, Point, Tone } from '../../protocol/pages.ts';
+import type { MetricPlot, Point } from '../../protocol/hook-card.ts';
+import type { Tone } from '../../protocol/pages.ts';
 import { formatTime } from '../parts/time.tsx';
 import { chooseTicks } from './scale.ts';
 

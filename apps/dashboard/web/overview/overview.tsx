@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { Content, OverviewPage, Row } from '../../protocol/pages.ts';
+import type { Content } from '../../protocol/page-state.ts';
+import type { OverviewPage, Row } from '../../protocol/pages.ts';
 import { Empty, Loading } from '../parts/empty.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import { POD_STATES, type PodState, type Pods, type Section, type Tone } from '../../protocol/pages.ts';
+import type { Section, Tone } from '../../protocol/pages.ts';
+import { POD_STATES, type PodState, type Pods } from '../../protocol/workload-page.ts';
 import { StateBadge } from '../parts/badge.tsx';
 import { Card, Hint, Loaded } from '../parts/card.tsx';
 import { Icon, type IconName } from '../parts/icon.tsx';

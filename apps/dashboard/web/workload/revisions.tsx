@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import type { RevisionRow, Revisions, Section } from '../../protocol/pages.ts';
+import type { Section } from '../../protocol/pages.ts';
+import type { RevisionRow, Revisions } from '../../protocol/workload-page.ts';
 import type { Controls } from '../object/actions.tsx';
 import { Timeline } from '../object/activity.tsx';
 import { StateBadge } from '../parts/badge.tsx';

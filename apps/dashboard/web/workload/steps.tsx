@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import type { StepRow, Tone, WorkloadPage } from '../../protocol/pages.ts';
+import type { Tone } from '../../protocol/pages.ts';
+import type { StepRow, WorkloadPage } from '../../protocol/workload-page.ts';
 import { Sender } from '../object/activity.tsx';
 import { Card } from '../parts/card.tsx';
 import { Icon } from '../parts/icon.tsx';

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { WorkloadPage } from '../../protocol/pages.ts';
+import type { WorkloadPage } from '../../protocol/workload-page.ts';
 import { useControls } from '../object/actions.tsx';
 import { ActivityCard } from '../object/activity.tsx';
 import { TroubledPods, Warnings } from '../object/diagnosis.tsx';

@@ -1,0 +1,85 @@
+/** What a workload's page shows. Times are ISO 8601. */
+
+import type { HookCard } from './hook-card.ts';
+import type { Activity, Badge, ObjectPage, Section, TroubledPod } from './pages.ts';
+
+export interface StepRow {
+  parts: string[];
+  /** `past`: it is not known whether the step ran. */
+  state: 'done' | 'skipped' | 'past' | 'current' | 'pending';
+  /** The last command that was sent for this step of this rollout. */
+  command?: Activity;
+}
+
+/** In order of urgency. */
+export const POD_STATES = [
+  'Failing',
+  'In hook',
+  'Updating',
+  'Not ready',
+  'Terminating',
+  'Occupied',
+  'Ready',
+  'Claimed',
+  'Free',
+] as const;
+export type PodState = (typeof POD_STATES)[number];
+
+export type RevisionRole = 'stable' | 'update' | 'invalid' | 'old';
+
+export interface PodRow {
+  name: string;
+  revision: string;
+  state: PodState;
+  detail?: string;
+  /** Of its running containers. */
+  images: string[];
+  node?: string;
+  /** What its game last said, unless `state` tells. */
+  players?: string;
+  /** The IDs of its claims, with commas, unless Holdfast holds the claim itself. */
+  claim?: string;
+  /** Its host ports and the addresses of its node. A free or claimed pod without host ports has its own IPs. */
+  address?: string[];
+  restarts: number;
+  createdAt?: string;
+}
+
+export interface Pods {
+  total: number;
+  revisions: { name: string; role: RevisionRole; images: string[]; counts: Partial<Record<PodState, number>> }[];
+  /** The most urgent ones. */
+  pods: PodRow[];
+}
+
+export interface RevisionRow {
+  name: string;
+  number: number;
+  role: RevisionRole;
+  images: string[];
+  changeCause?: string;
+  /** Its template differs from the spec's. */
+  isRestorable: boolean;
+  createdAt: string;
+  outcome?: Badge;
+  startedAt?: string;
+  endedAt?: string;
+  log: Activity[];
+}
+
+export interface Revisions {
+  /** Newest first. */
+  history: RevisionRow[];
+  diff?: { from: string; to: string; text: string };
+}
+
+export interface WorkloadPage extends ObjectPage {
+  type: 'workload';
+  /** The last one is the update of the remaining pods. Empty without canary steps. */
+  steps: StepRow[];
+  backgroundHook?: string;
+  troubledPods: TroubledPod[];
+  pods: Section<Pods>;
+  hooks: Section<HookCard[]>;
+  revisions: Section<Revisions>;
+}
