@@ -74,6 +74,7 @@ export const WRITE_PAUSED_ANNOTATION = 'holdfast.dev/write-paused';
 export const PAUSED_AT_ANNOTATION = 'holdfast.dev/paused-at';
 /** On a ControllerRevision: the summary of its finished rollout. */
 export const ROLLOUT_SUMMARY_ANNOTATION = 'holdfast.dev/rollout';
+export const EARLIER_ROLLOUTS_ANNOTATION = 'holdfast.dev/earlier-rollouts';
 /** On a ControllerRevision: its workload's kind. Prevents adoption by a same-named workload of the other kind. */
 export const REVISION_KIND_ANNOTATION = 'holdfast.dev/kind';
 

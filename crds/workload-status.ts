@@ -10,6 +10,7 @@ import { configStatusSchema } from './config.ts';
 import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
+import { stepEvents } from './step-events.ts';
 import { waitingFields } from './waiting.ts';
 
 const PAUSE_REASONS = [
@@ -55,6 +56,7 @@ const canaryStatusSchema = z.object({
     .max(253)
     .optional()
     .describe("Name of the background hook's HookRun, while it runs or its failure pauses the rollout."),
+  stepEvents,
 });
 
 const effectiveStrategySchema = z.object({

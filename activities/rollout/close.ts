@@ -3,9 +3,9 @@
  * retention.
  */
 
-import { summaryText } from '../../core/rollout/summary.ts';
+import { readSummaries, summaryText } from '../../core/rollout/summary.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
+import { EARLIER_ROLLOUTS_ANNOTATION, ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
@@ -13,19 +13,27 @@ import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import type { CloseRolloutRequest } from './types.ts';
 
+/** A rollback goes to a revision that has had a rollout before. */
+const MAX_EARLIER = 2;
+
 /** Does nothing if the revision is gone or has another controller. @throws ApiError (retryable). */
 export async function closeRollout(
   { client }: Pick<Ports, 'client'>,
-  { key, uid, result }: CloseRolloutRequest,
+  { key, uid, result, runId }: CloseRolloutRequest,
   { signal }: Attempt,
 ): Promise<void> {
   const ref = { namespace: key.namespace, name: result.toRevision };
   try {
     const revision = await client.get(controllerRevisions, ref, { signal });
     if (!isControlledBy(revision, { namespace: key.namespace, uid })) return;
-    const annotations = { [ROLLOUT_SUMMARY_ANNOTATION]: summaryText(result) };
+    const text = summaryText({ ...result, runId });
     // An earlier attempt may have written the summary and lost the response.
-    if (revision.metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] === summaryText(result)) return;
+    if (revision.metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] === text) return;
+    const earlier = readSummaries(revision).slice(0, MAX_EARLIER);
+    const annotations = {
+      [ROLLOUT_SUMMARY_ANNOTATION]: text,
+      ...(earlier.length > 0 && { [EARLIER_ROLLOUTS_ANNOTATION]: JSON.stringify({ rollouts: earlier }) }),
+    };
     const patch = mergePatch({ uid: revision.metadata.uid }, { metadata: { annotations } });
     await client.patch(controllerRevisions, ref, patch, { signal });
   } catch (error) {

@@ -59,6 +59,7 @@ export interface CloseRolloutRequest {
   key: RolloutKey;
   uid: string;
   result: RolloutResult;
+  runId?: string;
 }
 
 export interface RolloutActivities {

@@ -20,6 +20,7 @@ import {
   type StepPart,
   sendsAllowances,
 } from './state.ts';
+import { addStepEvent, forgetStepEvents } from './step-events.ts';
 import { addNotice, closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
@@ -61,7 +62,9 @@ export function enterPart(state: RolloutState, stepIndex: number, part: StepPart
   delete state.hook;
   delete state.evidence;
   delete state.beforeEdit;
-  if (part === 'partition') delete state.isInterrupted;
+  if (part !== 'partition') return;
+  delete state.isInterrupted;
+  forgetStepEvents(state, stepIndex);
 }
 
 /** Moves to the next part of this step, or to the next step. */
@@ -69,7 +72,10 @@ export function leavePart(state: RolloutState, nowMs: number): void {
   const next = state.beforeEdit ? 'partition' : NEXT_PART[state.part];
   if (next) enterPart(state, state.stepIndex, next, nowMs);
   else if (state.part === 'pause' && hasCheck(state) && !isVersion11(state)) beginCheck(state, nowMs);
-  else enterPart(state, state.stepIndex + 1, 'partition', nowMs);
+  else {
+    addStepEvent(state, state, 'ended', nowMs);
+    enterPart(state, state.stepIndex + 1, 'partition', nowMs);
+  }
 }
 
 /** Step log name of the current wait for pods. */

@@ -14,6 +14,7 @@ import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hoo
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
 import { copyState, currentStep, isMemberReturn, isVersion11, type RolloutState, skipsSteps } from './state.ts';
+import { addStepEvent } from './step-events.ts';
 import { addNotice, CRASH_ENTRY, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout } from './view.ts';
@@ -32,6 +33,9 @@ export function applyCommand(
   const draft = copyState(state);
   draft.messages += 1;
   const done = HANDLERS[command](draft, message, nowMs);
+  // A forwarded command is about pods, and a restart begins the next attempt.
+  if (draft.forwards.length === state.forwards.length && !state.aborted)
+    addStepEvent(draft, state, command, nowMs, message);
   advance(draft, nowMs);
   return { state: draft, response: done === undefined ? describeRollout(draft) : `${done}. ${describeRollout(draft)}` };
 }

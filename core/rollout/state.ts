@@ -1,6 +1,7 @@
 /** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
 
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { StepEvent } from '../../crds/step-events.ts';
 import type { SentCommand } from '../audit/sender.ts';
 import type { Crash } from '../pods/crash.ts';
 import type { Finished } from './messages.ts';
@@ -194,6 +195,7 @@ export interface RolloutState {
   /** `reason` is set if something other than its last pod has ended it. */
   closed?: { outcome: RolloutResult['outcome']; atMs: number; reason?: string };
   log: StepLogEntry[];
+  stepEvents?: StepEvent[];
   /** Ignored messages for the Temporal UI, newest last. */
   notices: { atMs: number; text: string }[];
   /** Have yet to be written to the history. */

@@ -1,9 +1,9 @@
 /** Writes and reads a rollout's result as an annotation on its ControllerRevision. */
 
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
-import { parseObject } from '../util/plain-json.ts';
+import { isFields, itemsOf, parseObject } from '../util/plain-json.ts';
 import { truncateToBytes, utf8ByteLength } from '../util/status-message.ts';
-import { ROLLOUT_SUMMARY_ANNOTATION } from '../well-known-keys.ts';
+import { EARLIER_ROLLOUTS_ANNOTATION, ROLLOUT_SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 import type { RolloutResult, StepLogEntry } from './types.ts';
 
 /** An object's annotations share 256 KiB, and a workload keeps many revisions. */
@@ -37,3 +37,9 @@ const firstAndLast = <T>(list: T[], kept: number): T[] => [
 /** Undefined if the annotation is absent or malformed. */
 export const readSummary = ({ metadata }: ControllerRevision): RolloutResult | undefined =>
   parseObject(metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION]) as RolloutResult | undefined;
+
+/** Those of the last rollouts to this revision, newest first. */
+export function readSummaries(revision: ControllerRevision): RolloutResult[] {
+  const earlier = parseObject(revision.metadata.annotations?.[EARLIER_ROLLOUTS_ANNOTATION])?.rollouts;
+  return [readSummary(revision), ...itemsOf(earlier)].filter(isFields) as unknown as RolloutResult[];
+}

@@ -2,6 +2,7 @@
 
 import type { TrafficField } from '../../crds/canary-step.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { StepEvent } from '../../crds/step-events.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 
 /** A canary step without its hook arguments, which may contain secrets. */
@@ -129,6 +130,7 @@ export interface RolloutView {
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
   release?: ReleaseView;
+  stepEvents?: StepEvent[];
   /** The pause is for a crash of a canary pod. */
   hasCrashed?: true;
   /** The rollout is aborted when its progress deadline passes. */
@@ -184,6 +186,8 @@ export interface RolloutResult {
   startedAt: string;
   endedAt: string;
   steps: StepLogEntry[];
+  /** Only in the summary on a ControllerRevision: the workflow run that has ended the rollout. */
+  runId?: string;
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   failureOutsideStep,
   isAwaitingAdmission,
   isoSeconds,
+  isVersion11,
   type RolloutState,
 } from './state.ts';
 import { describeSplit } from './step-parts.ts';
@@ -38,6 +39,8 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
     ...(state.skipReason ? { skipReason: state.skipReason } : {}),
     ...(release ? { release } : {}),
+    // A replay of version 11 must not see a change of the view, which would send a signal.
+    ...(state.stepEvents?.length && !isVersion11(state) ? { stepEvents: state.stepEvents } : {}),
     ...(state.crash ? { hasCrashed: true } : {}),
     ...(abortsAtDeadline(state) ? { abortsAtDeadline: true } : {}),
     ...(blocked ? { blocked } : {}),

@@ -1,6 +1,12 @@
 /** The rollout's side effects: signals to the workload, creating and terminating HookRuns, and writing the summary. */
 
-import { getExternalWorkflowHandle, log, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
+import {
+  getExternalWorkflowHandle,
+  log,
+  proxyActivities,
+  proxyLocalActivities,
+  workflowInfo,
+} from '@temporalio/workflow';
 import type { RolloutActivities, RolloutHookRequest, StoreAllowanceRequest } from '../../activities/rollout/types.ts';
 import { applyBackgroundCall, applyBackgroundCheck, applyBackgroundRun } from '../../core/rollout/background-events.ts';
 import { memoryOf } from '../../core/rollout/behind.ts';
@@ -188,7 +194,7 @@ export function cancelHookRun(
 /** A failure is only logged, because the workflow result has the same data. */
 export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutResult): Promise<void> {
   if (!ROLLOUT_TARGETS[key.kind].storesSummary) return;
-  const request = { key, uid, result };
+  const request = { key, uid, result, runId: workflowInfo().runId };
   const summary = `close: ${result.outcome}`;
   const remote = () => activities.closeRollout.executeWithOptions({ ...OPTIONS, summary }, [request]);
   const local = () =>

@@ -144,6 +144,7 @@ function rolloutFields(input: StatusInput): RolloutFields {
         ...canary,
         ...(hookRun && { currentStepHookRun: hookRun }),
         ...(backgroundHookRun && { backgroundHookRun }),
+        ...(view.stepEvents && { stepEvents: view.stepEvents }),
       },
     };
   }
