@@ -9,11 +9,21 @@ const verbs = z.array(word).max(16);
 
 const waitSchema = z.object({
   reason: z.string().max(1024).describe('The cause, as one word.'),
-  conditions: z.array(word).max(8).describe('Types of the conditions that report this cause.'),
+  conditions: z
+    .array(word)
+    .max(8)
+    .describe('Types of the conditions that report this cause. Empty if all report more urgent ones.'),
   summary: text.describe('The message of those conditions, without the list of ways to continue.'),
   verbs: verbs.optional().describe('The commands that are suggested to end this wait.'),
   since: timestamp.optional().describe('Time at which the wait began, if pods are blocked.'),
   warning: text.optional().describe('A further problem, which does not cause the wait.'),
+});
+
+const podWaitSchema = waitSchema.extend({
+  pod: z.string().max(253).optional().describe('The pod that is waited for. Of several, the first.'),
+  waitsForPlayers: z.boolean().optional().describe('True if that pod waits for its players, and not for a hook.'),
+  forceCommand: text.optional().describe('The command line that ends a wait for players, and cuts them off.'),
+  abortedReplicas: count.optional().describe('With `RolloutAborted`: how many pods still run the aborted revision.'),
 });
 
 const commandsSchema = z.object({
@@ -27,11 +37,17 @@ const commandsSchema = z.object({
   stage: word.optional().describe("The name of a Release's current stage, for a Command's `spec.stage`."),
 });
 
+const listOf = <T extends z.ZodType>(wait: T): z.ZodOptional<z.ZodArray<T>> =>
+  z.array(wait).max(8).optional().describe('What the object waits for, the most urgent cause first.');
+
 /** To be spread into a kind's status schema. */
 export const waitingFields = {
-  waiting: z.array(waitSchema).max(8).optional().describe('What the object waits for, the most urgent cause first.'),
+  waiting: listOf(waitSchema),
   commands: commandsSchema.optional().describe('The commands that apply now. Absent if none does.'),
 };
 
-export type StatusWait = z.infer<typeof waitSchema>;
+/** For a game workload, whose waits can be about a pod. */
+export const podWaitingFields = { ...waitingFields, waiting: listOf(podWaitSchema) };
+
+export type StatusWait = z.infer<typeof podWaitSchema>;
 export type StatusCommands = z.infer<typeof commandsSchema>;

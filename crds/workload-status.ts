@@ -10,7 +10,7 @@ import { configStatusSchema } from './config.ts';
 import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
-import { waitingFields } from './waiting.ts';
+import { podWaitingFields } from './waiting.ts';
 
 const PAUSE_REASONS = [
   'PausedByUser',
@@ -38,6 +38,10 @@ const podHookConditionSchema = z.object({
     .optional()
     .describe("Time at which the pod's HookRun started, or was created if it has not started."),
   phase: hookPhaseSchema.optional().describe("Phase of the pod's HookRun. Pending if the run has not started."),
+  waitsForPlayers: z
+    .boolean()
+    .optional()
+    .describe('True if the HookRun is the wait for players, and not a hook of the spec.'),
 });
 
 const canaryStatusSchema = z.object({
@@ -222,7 +226,7 @@ export const workloadStatusFields = {
         "while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. " +
         '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending.',
     ),
-  ...waitingFields,
+  ...podWaitingFields,
   pauseConditions: z
     .array(pauseConditionSchema)
     .max(16)

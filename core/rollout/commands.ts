@@ -14,7 +14,15 @@ import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hoo
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
 import { copyState, currentStep, isMemberReturn, isVersion11, type RolloutState, skipsSteps } from './state.ts';
-import { addNotice, CRASH_ENTRY, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
+import {
+  addNotice,
+  CRASH_ENTRY,
+  closeAllEntries,
+  closeEntry,
+  holdEntry,
+  openEntry,
+  RESTART_ENTRY,
+} from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout } from './view.ts';
 
@@ -160,8 +168,8 @@ function forward(draft: RolloutState, command: 'retry' | 'skip', message: Comman
 function restart(draft: RolloutState, message: CommandInput, nowMs: number): string {
   // Closed without `message`, so that the open entry keeps the name of the user who aborted.
   closeAllEntries(draft, 'retried', nowMs);
-  openEntry(draft, 'start again', nowMs, message);
-  closeEntry(draft, 'start again', 'done', nowMs);
+  openEntry(draft, RESTART_ENTRY, nowMs, message);
+  closeEntry(draft, RESTART_ENTRY, 'done', nowMs);
   delete draft.aborted;
   delete draft.ignoresCrashes;
   closeGateForRetry(draft, nowMs);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { recordIgnoredMessage } from './commands.ts';
 import { renderRolloutDetails } from './details.ts';
+import type { RolloutCommand } from './types.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }, { hook: { templateName: 'check' }, pause: { durationSeconds: 60 } }];
 
@@ -32,6 +33,26 @@ describe('current details', () => {
     const command = (name: string) =>
       `-w gamedeployment/default/lobby/rollout --name ${name} --input '{"revision":"lobby-new","step":0}'`;
     for (const name of ['retry', 'skip']) expect(renderRolloutDetails(rollout.state)).toContain(command(name));
+  });
+
+  describe('say how a step with a failed hook ended', () => {
+    const failed = () => new RolloutScenario([{ hook: { templateName: 'check' } }, { pause: {} }]).finishHook('Failed');
+    const after = (...commands: RolloutCommand[]) => {
+      const rollout = failed();
+      for (const command of commands) rollout.send(command);
+      return rollout;
+    };
+    const endsOf = ({ state }: RolloutScenario) =>
+      [...renderRolloutDetails(state).matchAll(/^- step \d, (?:hook `check`|pause): (\w.*)$/gm)].map(([, end]) => end);
+
+    test('after a skip', () => expect(endsOf(after('skip'))).toEqual(['skipped after a failure']));
+
+    test('after a promotion', () => expect(endsOf(after('promote'))).toEqual(['skipped after a failure', 'skipped']));
+
+    test('after a retry that passes', () => expect(endsOf(after('retry').finishHook('Successful'))).toEqual(['done']));
+
+    test('after a skip in an earlier attempt', () =>
+      expect(endsOf(after('skip', 'abort', 'retry').reach().finishHook('Successful'))).toEqual(['done']));
   });
 
   test('show the blocker', () => {

@@ -1,10 +1,12 @@
 /** Renders the rollout's "current details" in the Temporal UI as Markdown. */
 
 import { quote } from '../audit/text.ts';
+import { isBackgroundEntry } from './background-hook.ts';
 import { rolloutSignal } from './command-text.ts';
 import { describePods } from './notes.ts';
-import { isAtGate } from './release-gate.ts';
+import { isAtGate, isGateEntry } from './release-gate.ts';
 import { currentStep, isoSeconds, isRollback, type RolloutState } from './state.ts';
+import { RESTART_ENTRY } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import type { Step, StepLogEntry } from './types.ts';
 import { describeRetry, phaseOf } from './view.ts';
@@ -68,9 +70,21 @@ function describeStep({ hook, pause, ...change }: Step): string {
 }
 
 function stepStatus(state: RolloutState, index: number): string {
-  if (index < state.stepIndex || state.closed?.outcome === 'Completed') return 'done';
+  if (index < state.stepIndex || state.closed?.outcome === 'Completed') return describeEnd(state, index);
   if (index > state.stepIndex) return '';
   return currentStep(state) && !state.aborted ? `**now** (${state.part})` : '**now**';
+}
+
+/** Only the step's own entries count, and only those since the rollout last started again. */
+function describeEnd({ log, steps, skipReason }: RolloutState, index: number): string {
+  const attempt = log.slice(log.findLastIndex(({ what }) => what === RESTART_ENTRY) + 1);
+  const isOwn = (entry: StepLogEntry): boolean =>
+    entry.step === index && !isBackgroundEntry(entry) && !isGateEntry(entry);
+  const outcomes = attempt.filter(isOwn).map(({ outcome }) => outcome);
+  if (outcomes.lastIndexOf('failed') > outcomes.lastIndexOf('retried')) return 'skipped after a failure';
+  const isPromoted = attempt.some(({ step, outcome }) => outcome === 'promoted' && step <= index);
+  const isLeftOut = index < steps.length && (isPromoted || skipReason !== undefined);
+  return isLeftOut || outcomes.includes('skipped') ? 'skipped' : 'done';
 }
 
 function listLog(log: StepLogEntry[]): string {

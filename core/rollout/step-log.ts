@@ -11,6 +11,7 @@ const MAX_ENTRIES = 400;
 const MAX_NOTICES = 8;
 
 export const CRASH_ENTRY = 'pause after a crash';
+export const RESTART_ENTRY = 'start again';
 
 type Outcome = NonNullable<StepLogEntry['outcome']>;
 

@@ -1519,7 +1519,7 @@ spec:
                       conditions:
                         maxItems: 8
                         type: array
-                        description: Types of the conditions that report this cause.
+                        description: Types of the conditions that report this cause. Empty if all report more urgent ones.
                         items:
                           type: string
                           maxLength: 64
@@ -1543,6 +1543,23 @@ spec:
                         description: A further problem, which does not cause the wait.
                         type: string
                         maxLength: 4096
+                      pod:
+                        description: The pod that is waited for. Of several, the first.
+                        type: string
+                        maxLength: 253
+                      waitsForPlayers:
+                        description: True if that pod waits for its players, and not for a hook.
+                        type: boolean
+                      forceCommand:
+                        description: The command line that ends a wait for players, and cuts them off.
+                        type: string
+                        maxLength: 4096
+                      abortedReplicas:
+                        description: "With `RolloutAborted`: how many pods still run the aborted revision."
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
                 commands:
                   description: The commands that apply now. Absent if none does.
                   type: object
@@ -1763,6 +1780,9 @@ spec:
                           - Inconclusive
                           - Terminated
                           - Skipped
+                      waitsForPlayers:
+                        description: True if the HookRun is the wait for players, and not a hook of the spec.
+                        type: boolean
                 preInplaceHookCondition:
                   description: Pods that are waiting for their hook before an in-place update.
                   maxItems: 10000
@@ -1793,6 +1813,9 @@ spec:
                           - Inconclusive
                           - Terminated
                           - Skipped
+                      waitsForPlayers:
+                        description: True if the HookRun is the wait for players, and not a hook of the spec.
+                        type: boolean
                 postInplaceHookCondition:
                   description: Pods that are waiting for their hook after an in-place update.
                   maxItems: 10000
@@ -1823,6 +1846,9 @@ spec:
                           - Inconclusive
                           - Terminated
                           - Skipped
+                      waitsForPlayers:
+                        description: True if the HookRun is the wait for players, and not a hook of the spec.
+                        type: boolean
                 currentReplicas:
                   description: Number of active pods at `currentRevision`.
                   type: integer

@@ -409,7 +409,7 @@ spec:
                       conditions:
                         maxItems: 8
                         type: array
-                        description: Types of the conditions that report this cause.
+                        description: Types of the conditions that report this cause. Empty if all report more urgent ones.
                         items:
                           type: string
                           maxLength: 64

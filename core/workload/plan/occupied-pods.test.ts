@@ -39,7 +39,13 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
     const observed = { hookRuns: [aCountingRun(1, 'Running')] };
     expect(planOf(kind, [aGamePod(0, 'occupied'), aGamePod(1, 'occupied', WAITING)], {}, observed)).toMatchObject({
       moves: [],
-      blockers: [{ reason: 'GateWaiting', message: 'Pod lobby-1 has players, and waits for HookRun run.' }],
+      blockers: [
+        {
+          reason: 'GateWaiting',
+          message: 'Pod lobby-1 has players, and waits for them to leave.',
+          waitsForPlayers: true,
+        },
+      ],
     });
     expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'occupied', WAITING)], {}, observed)).toMatch(
       /^close-gate 0/,

@@ -268,6 +268,8 @@ export interface Blocker {
   deletedAtMs?: number;
   /** From this time on, the wait needs a person. */
   overdueAtMs?: number;
+  /** The pod waits for its players, and for no hook of the user's. */
+  waitsForPlayers?: true;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
   /** An updated pod is not available, so the progress deadline runs even if another blocker would stop it. */

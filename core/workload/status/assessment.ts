@@ -9,6 +9,7 @@ import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
+import { forceCommand } from '../../pods/stop-commands.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
@@ -117,7 +118,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     isAborted: view?.phase === 'Aborted',
     pause: appendPauseError(describePause(input), input.pauseTrouble) ?? describePrewarmPause(blockers),
     deadline: isOpenView(view) ? describeExceededDeadline(planInput, view) : null,
-    blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
+    blockers: blockers.map((blocker) => ({ ...blocker, ...describePodBlocker(blocker, workload) })),
     failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
     staleVariable: workload.spec.hostPorts && describeStaleVariable(planInput.pods),
     isBlockedByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
@@ -128,6 +129,19 @@ function describeBlocker(blocker: Omit<Blocker, 'reason'>): Omit<Finding, 'reaso
   const { sinceMs = 0, hasTime } = blocker;
   const since = sinceMs > 0 && !hasTime ? formatRfc3339(sinceMs) : undefined;
   return { message: formatBlockedSince(blocker), wait: { since } };
+}
+
+/** The pod of a notice is only an example, and nothing waits for it. */
+function describePodBlocker(blocker: Blocker, { metadata }: GameWorkload): Omit<Finding, 'reason'> {
+  const { pod, isNotice, waitsForPlayers } = blocker;
+  const { message, wait } = describeBlocker(blocker);
+  if (!pod || isNotice) return { message, wait };
+  if (!waitsForPlayers) return { message, wait: { ...wait, pod } };
+  const command = forceCommand(metadata.namespace, [pod]);
+  return {
+    message: `${message} To stop it anyway, run \`${command}\`.`,
+    wait: { ...wait, summary: message, pod, waitsForPlayers, forceCommand: command },
+  };
 }
 
 function describePrewarmPause(blockers: Blocker[]): Finding<PauseReason> | null {

@@ -7,7 +7,8 @@
 
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
-import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
+import type { StatusWait } from '../../../crds/waiting.ts';
+import { INITIAL_CREATION, toSummary, type WaitDetails } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
@@ -50,6 +51,17 @@ export const computeWaitDetails = (
   assessment: WorkloadAssessment,
   { type, reason }: Condition,
 ): WaitDetails | undefined => (reason === 'ConfigChanging' ? undefined : CONDITIONS[type]?.(assessment)?.wait);
+
+/** The waits that a client must find even if every condition reports something more urgent. */
+export const listPodWaits = ({ blockers, isAborted }: WorkloadAssessment): StatusWait[] =>
+  blockers
+    .filter(({ waitsForPlayers, isNotice }, index) => waitsForPlayers || (isAborted && index === 0 && !isNotice))
+    .map(({ reason, message, wait }) => ({
+      ...wait,
+      reason,
+      conditions: [],
+      summary: toSummary(wait?.summary ?? message),
+    }));
 
 /** Builds a condition, keeping its lastTransitionTime if the status is unchanged. */
 export function toCondition(
@@ -140,7 +152,8 @@ function computeProgressing(assessment: WorkloadAssessment): ConditionResult {
 const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =>
   blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'ProgressDeadlineExceeded') ?? null;
 
-function describeAbort({ isAborted, workload, updateRevision, view, plan }: WorkloadAssessment): Finding | null {
+function describeAbort(assessment: WorkloadAssessment): Finding | null {
+  const { isAborted, workload, updateRevision, view, plan } = assessment;
   if (!isAborted) return null;
   const retry = formatCommandHint(workload, 'retry', {
     revision: updateRevision,
@@ -151,12 +164,23 @@ function describeAbort({ isAborted, workload, updateRevision, view, plan }: Work
     view?.abortedBecause === undefined
       ? `The rollout to ${updateRevision} was aborted and pods return to the stable revision`
       : `Aborted because ${view.abortedBecause}: pods return from ${updateRevision} to the stable revision`;
-  const summary = plan.trouble?.reason === 'ServerSilent' ? `${cause}. ${plan.trouble.message}` : cause;
+  const claimed = plan.counts.fleet?.revisions?.find(({ name }) => name === updateRevision)?.claimed ?? 0;
+  const abortedReplicas = plan.counts.updated + claimed;
+  const summary = [cause, ...describeReturn(assessment, abortedReplicas)].join('. ');
   return {
     reason: 'RolloutAborted',
     message: `${summary}; ${formatAbortHint(retry)}`,
-    wait: { summary },
+    wait: { summary, abortedReplicas },
   };
+}
+
+/** Says how far the pods have returned from an aborted revision, and what they wait for. */
+function describeReturn({ plan, blockers, updateRevision }: WorkloadAssessment, left: number): string[] {
+  const wait = blockers.find(({ isNotice }) => !isNotice);
+  const obstacle = plan.trouble?.reason === 'ServerSilent' ? plan.trouble : left > 0 ? wait : undefined;
+  const pods = left === 1 ? '1 pod still runs' : `${left} pods still run`;
+  const progress = left > 0 ? [`${pods} ${updateRevision}`] : plan.reached ? ['All pods are back'] : [];
+  return obstacle === undefined ? progress : [...progress, toSummary(obstacle.message)];
 }
 
 function rolloutInProgress({ view, blockers, plan, updateRevision }: WorkloadAssessment): Finding {

@@ -4,7 +4,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../crds/workload-status.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
-import { getMoveMark, getPostUpdateMark, hasMarkAnnotation } from '../../pods/marks.ts';
+import { getMoveMark, getPostUpdateMark, hasMarkAnnotation, isWaitMark } from '../../pods/marks.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { shortHash } from '../../util/hash.ts';
 import { getHookTypeForMark } from '../plan/hooks/pod-hooks.ts';
@@ -59,6 +59,7 @@ function conditionOfPod(pod: Pod, runs: Map<string, HookRun>, gate: LifecycleHoo
       podName: pod.metadata.name,
       ...(startTime === undefined ? {} : { startTime }),
       phase: run?.status?.phase ?? 'Pending',
+      ...(isWaitMark(mark) && { waitsForPlayers: true }),
     },
   ];
 }

@@ -21,7 +21,7 @@ import { assessPrewarm } from '../plan/prewarm-hold.ts';
 import { readStableHistory } from '../skip-steps.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
-import { computeConditions, computeWaitDetails } from './conditions.ts';
+import { computeConditions, computeWaitDetails, listPodWaits } from './conditions.ts';
 import { withConfigChanging } from './config-changing.ts';
 import { hookConditions } from './hook-conditions.ts';
 import { listLeaderConditions } from './leader-conditions.ts';
@@ -70,7 +70,12 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const previousRevisions = [...readStableHistory(input.planInput).previous];
   // An emptied list stays, because a missing one is derived from the rollouts' summaries.
   if (previousRevisions.length > 0 || previous.previousRevisions) status.previousRevisions = previousRevisions;
-  const described = withWaiting(workload, status, (condition) => computeWaitDetails(assessment, condition));
+  const described = withWaiting(
+    workload,
+    status,
+    (condition) => computeWaitDetails(assessment, condition),
+    listPodWaits(assessment),
+  );
   return withAttention(workload, described, nowMs, input.plan.trouble);
 }
 

@@ -184,9 +184,17 @@ export function planPendingHook(
   if (runMissing) return { move: buildRepeatMarkMove(snapshot, view, mark) };
   const { hookRun } = mark;
   if (isAborted) return { move: { act: 'end-hook', ...buildMoveBase(view, 'the user aborted its hook'), hookRun } };
-  const players = playerStateOf(view.pod) === 'occupied' && mark.kind !== 'updated' ? ' has players, and' : '';
-  const message = `Pod ${view.name}${players} waits for HookRun ${hookRun}${isUnanswered ? ', which gets no answer' : ''}.`;
-  return { blocker: { reason: 'GateWaiting', message, pod: view.name, sinceMs } };
+  const wait = { reason: 'GateWaiting', pod: view.name, sinceMs } as const;
+  const isOccupied = playerStateOf(view.pod) === 'occupied' && mark.kind !== 'updated';
+  if (isWaitMark(mark)) {
+    const state = isOccupied
+      ? 'has players, and waits for them to leave'
+      : 'may have players, and waits for a count of 0';
+    const message = `Pod ${view.name} ${state}${isUnanswered ? ', but does not answer' : ''}.`;
+    return { blocker: { ...wait, message, waitsForPlayers: true } };
+  }
+  const message = `Pod ${view.name}${isOccupied ? ' has players, and' : ''} waits for HookRun ${hookRun}${isUnanswered ? ', which gets no answer' : ''}.`;
+  return { blocker: { ...wait, message } };
 }
 
 type WaitingHook = Extract<LifecycleHookStatus, { state: 'waiting' }>;
