@@ -11,7 +11,7 @@ import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
 import { stepEvents } from './step-events.ts';
-import { waitingFields } from './waiting.ts';
+import { podWaitingFields } from './waiting.ts';
 
 const PAUSE_REASONS = [
   'PausedByUser',
@@ -39,6 +39,10 @@ const podHookConditionSchema = z.object({
     .optional()
     .describe("Time at which the pod's HookRun started, or was created if it has not started."),
   phase: hookPhaseSchema.optional().describe("Phase of the pod's HookRun. Pending if the run has not started."),
+  waitsForPlayers: z
+    .boolean()
+    .optional()
+    .describe('True if the HookRun is the wait for players, and not a hook of the spec.'),
 });
 
 const canaryStatusSchema = z.object({
@@ -224,7 +228,7 @@ export const workloadStatusFields = {
         "while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. " +
         '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending.',
     ),
-  ...waitingFields,
+  ...podWaitingFields,
   pauseConditions: z
     .array(pauseConditionSchema)
     .max(16)
