@@ -8,13 +8,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { TemporalOrError } from '../client/connections.ts';
 import { findNamespacesOf } from '../client/objects.ts';
-import {
-  addServerPlayers,
-  findPlayers,
-  findStaleness,
-  readFreshness,
-  readFreshnessAndPlayers,
-} from '../client/overview/freshness.ts';
+import { findStaleness, readFreshness, readFreshnessAndPlayers } from '../client/overview/freshness.ts';
 import { readOverview } from '../client/overview/read.ts';
 import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
@@ -177,44 +171,20 @@ async function readRolloutPage(
   key: WorkloadKey,
   flags: GetFlags,
 ): Promise<CliOutput> {
-  const [loaded, freshness] = await Promise.all([
-    readRolloutOverview(client, temporal, key),
-    readFreshnessAndPlayers(client, key.namespace),
-  ]);
-  const players = findPlayers(freshness, loaded.workload);
-  const servers = loaded.servers && addServerPlayers(freshness, key.namespace, loaded.servers);
-  const warnings = await readWarnings(client, loaded.workload, Date.now());
-  const overview = {
-    ...loaded,
-    warnings,
-    players,
-    servers,
-    temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace,
-  };
-  const { metadata, spec, status } = overview.workload;
-  const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
-  const { rollout, revisions, commands, claims, addresses, otherImages } = overview;
-  const release = findMembership(overview.workload, rollout);
-  const stale = findStaleness(freshness, overview.workload);
+  const freshness = readFreshnessAndPlayers(client, key.namespace);
+  const loaded = await readRolloutOverview(client, temporal, key, freshness);
+  const { workload, description, rollout, revisions, commands, claims, addresses, otherImages } = loaded;
+  const { row, steps, servers, playerWait } = description;
+  const warnings = await readWarnings(client, workload, Date.now());
   const data = {
-    ...identity,
-    rollout,
-    revisions,
-    commands,
-    claims,
-    addresses,
-    otherImages,
-    players,
+    ...{ ...key, generation: workload.metadata.generation, replicas: workload.spec.replicas },
+    ...{ state: row.status, steps, playerWait, rollout, revisions, commands, claims, addresses, otherImages },
+    players: row.players,
     ...(servers && toServerData(servers)),
-    release,
-    warnings,
-    status,
-    stale,
+    ...{ release: findMembership(workload, rollout), warnings, status: workload.status, stale: row.stale },
   };
-  return {
-    text: warnIfStale(renderRollout(overview, Date.now(), terminalWidth()), overview.workload, freshness),
-    data,
-  };
+  const overview = { ...loaded, warnings, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
+  return { text: warnIfStale(renderRollout(overview, Date.now(), terminalWidth()), workload, await freshness), data };
 }
 
 async function readReleasePage(client: KubernetesClient, key: ReleaseKey, flags: GetFlags): Promise<CliOutput> {

@@ -2,15 +2,11 @@
 
 import { withoutAttention } from '../../core/outcome/attention.ts';
 import { readViewText } from '../../core/outcome/old-formats.ts';
-import { findWait } from '../../core/outcome/waiting.ts';
+import { findWait, toSummary } from '../../core/outcome/waiting.ts';
 import { describePulls } from '../../core/prewarm/progress.ts';
-import { factsOf, isAborted } from '../../core/reasons.ts';
-import { isBackgroundEntry } from '../../core/rollout/background-hook.ts';
 import { SKIP_REASONS } from '../../core/rollout/initial-state.ts';
-import { hasOpenRollout, isGateEntry } from '../../core/rollout/release-gate.ts';
-import { changesCanary, describeChange } from '../../core/rollout/step-parts.ts';
-import { toSteps } from '../../core/rollout/steps-hash.ts';
-import type { RolloutResult, Step, StepLogEntry } from '../../core/rollout/types.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
+import type { RolloutResult } from '../../core/rollout/types.ts';
 import { formatAge } from '../../core/util/age.ts';
 import { printable } from '../../core/util/printable.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../core/well-known-keys.ts';
@@ -19,9 +15,11 @@ import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { describeClaims } from '../client/claims/describe.ts';
 import { describeConfig } from '../client/config-maps/describe.ts';
 import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
+import type { Rollout } from '../client/overview/rollout.ts';
+import type { Status } from '../client/overview/types.ts';
 import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
-import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
+import type { RolloutOverview } from '../client/rollout/overview.ts';
 import { describeHolds } from '../client/workload/held-ordinals.ts';
 import { describeOtherImages } from '../client/workload/other-images.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
@@ -29,9 +27,10 @@ import { renderAddresses } from './addresses-table.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
-import { renderPlayers, renderServers, renderWaits } from './players.ts';
+import { renderPlayers, renderPlayerWait, renderServers } from './players.ts';
 import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
+import { renderSteps } from './steps-table.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
 import { renderWarnings } from './warnings-table.ts';
@@ -44,30 +43,27 @@ const HEALTHY_STATUS: Readonly<Record<string, string>> = {
   Degraded: 'False',
 };
 
-const isAboutRollout = (reason = ''): boolean =>
-  factsOf(reason).isHalt === true || reason === 'RolloutInProgress' || reason === 'PausedByRelease';
-
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
   const config = describeConfig(overview.workload);
+  const { row, servers, playerWait } = overview.description;
   const wrap = (...lines: string[]): string =>
     lines.map((line) => wrapText(printable(line), width, '', '  ')).join('\n');
   return [
     wrap(
       ...renderWorkloadHeader(overview),
-      ...renderPlayers(overview),
+      ...renderPlayers(row.players, servers),
       ...(config ? [`ConfigMaps: ${config}`] : []),
       ...renderMembership(overview),
     ),
-    wrap(describeTrouble(overview.workload.status?.conditions)),
     wrap(...renderRolloutHeader(overview, nowMs)),
     wrap(renderPrewarm(overview)),
     renderSteps(overview, nowMs, width),
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
     renderOtherImages(overview, width),
-    renderServers(overview.servers ?? [], width),
-    renderWaits(overview, nowMs, width),
+    renderServers(servers ?? [], nowMs, width),
+    renderPlayerWait(playerWait, nowMs, width),
     renderClaims(overview.claims ?? [], nowMs, width),
     renderAddresses(overview.addresses ?? [], width),
     renderConditions(overview, width),
@@ -108,48 +104,42 @@ function renderMembership({ workload, rollout }: RolloutOverview): string[] {
 
 const formatCourse = (from: string, to: string): string => (from === to ? `to ${to}` : `${from} → ${to}`);
 
-function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string[] {
-  const { currentRevision = '?', updateRevision = '?', conditions = [] } = workload.status ?? {};
-  switch (rollout.from) {
-    case 'nothing':
-      return ['No rollout: the workload is at its first revision, or no rollout was recorded.'];
-    case 'result':
-      return renderResultHeader(rollout.result);
-    case 'status': {
-      const summary = hasOpenRollout(workload.status)
-        ? `Rollout ${formatCourse(currentRevision, updateRevision)}`
-        : `At ${currentRevision}`;
-      const problem = rollout.why === NO_TEMPORAL_ADDRESS ? [] : [`Temporal: ${rollout.why}`];
-      return [`${summary}, according to the workload status`, ...problem];
-    }
-    case 'run': {
-      const { view, fromRevision, toRevision, blocked } = rollout.report;
-      const phase = describePhase(rollout.report, rollout.startedAt, nowMs);
-      const lines = [
-        `Rollout ${view.number}: ${formatCourse(fromRevision, toRevision)}, ${phase}`,
-        readViewText(view).summary,
-      ];
-      if (view.backgroundHook?.status === 'running')
-        lines.push(`Background hook: HookRun ${view.backgroundHook.hookRun} is running`);
-      if (view.skipReason) lines.push(`The steps are skipped, because ${SKIP_REASONS[view.skipReason]}`);
-      // The rollout keeps the first message of a blocker, so a condition with the same reason is more recent.
-      if (blocked && blocked.reason !== 'Prewarming' && !conditions.some(({ reason }) => reason === blocked.reason))
-        lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
-      return lines;
-    }
-  }
+function renderRolloutHeader({ workload, standing, description, rollout }: RolloutOverview, nowMs: number): string[] {
+  const { currentRevision = '?', updateRevision = '?', conditions } = workload.status ?? {};
+  const { status } = description.row;
+  const state = describeState(status, nowMs);
+  const message = describeTrouble(conditions) || status.message;
+  const course = formatCourse(currentRevision, updateRevision);
+  if (rollout.from === 'run' && agrees(rollout.report, standing))
+    return [`Rollout ${rollout.report.view.number}: ${course}, ${state}`, message, ...listDetails(rollout.report)];
+  const stated = `${state}: ${message}`;
+  if (rollout.from === 'run')
+    return [stated, `The status lags behind the rollout: ${readViewText(rollout.report.view).summary}`];
+  if (rollout.from === 'result') return [...renderResultHeader(rollout.result), stated];
+  if (rollout.from === 'nothing')
+    return ['No rollout: the workload is at its first revision, or no rollout was recorded.', stated];
+  const subject = hasOpenRollout(workload.status) ? `Rollout ${course}` : `At ${currentRevision}`;
+  const problem = rollout.why === NO_TEMPORAL_ADDRESS ? [] : [`Temporal: ${rollout.why}`];
+  return [`${subject}, according to the workload status`, ...problem, stated];
 }
 
-function describePhase({ view, log }: RolloutReport, runStartedAt: string, nowMs: number): string {
-  if (view.pause) {
-    const { startedAtMs, endsAtMs = 0 } = view.pause;
-    const left = endsAtMs > nowMs ? `, ${formatAge(nowMs, endsAtMs)} left` : '';
-    return `${view.phase} for ${formatAge(startedAtMs, nowMs)}${left}`;
-  }
-  // An abort opens the last entry. The first entry is older than the run after a continue-as-new.
-  if (view.phase === 'Aborted') return `Aborted ${formatTimeSince(log.at(-1)?.startedAt ?? runStartedAt, nowMs)} ago`;
-  return `${view.phase}, started ${formatTimeSince(log[0]?.startedAt ?? runStartedAt, nowMs)} ago`;
+function describeState({ tone, label, since, until = '' }: Status, nowMs: number): string {
+  const isSteady = tone === 'healthy' || tone === 'idle';
+  const left = Date.parse(until) > nowMs ? `, ${formatAge(nowMs, Date.parse(until))} left` : '';
+  return `${label}${since && !isSteady ? ` for ${formatTimeSince(since, nowMs)}` : ''}${left}`;
 }
+
+function agrees({ toRevision, view }: RolloutReport, { open }: Rollout): boolean {
+  if (toRevision !== open?.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return false;
+  // A wait for the confirmation of a Release is a pause only in the status.
+  const isSamePause = view.pause?.reason === open.pause?.reason || open.pause?.reason === 'PausedByRelease';
+  return isSamePause && open.isAborted === (view.phase === 'Aborted');
+}
+
+const listDetails = ({ view: { backgroundHook, skipReason } }: RolloutReport): string[] => [
+  ...(backgroundHook?.status === 'running' ? [`Background hook: HookRun ${backgroundHook.hookRun} is running`] : []),
+  ...(skipReason ? [`The steps are skipped, because ${SKIP_REASONS[skipReason]}`] : []),
+];
 
 const renderPrewarm = ({ workload: { status } }: RolloutOverview): string =>
   status?.prewarm === undefined ? '' : `Prewarm: ${status.prewarm.phase}, ${describePulls(status.prewarm)}`;
@@ -166,84 +156,18 @@ function renderResultHeader({
   return [`Rollout ${number}: ${formatCourse(fromRevision, toRevision)}`, `${outcome} at ${endedAt} after ${took}`];
 }
 
-/** Renders the steps of a running rollout, or the step log of a finished one. */
-function renderSteps(overview: RolloutOverview, nowMs: number, width: number): string {
-  const { workload, rollout } = overview;
-  if (rollout.from === 'result') return renderStepLog(rollout.result.steps, nowMs, width);
-  const isRunning = rollout.from === 'run';
-  const steps = isRunning ? rollout.report.steps : toSteps(workload.spec);
-  if (steps.length === 0 || rollout.from === 'nothing') return '';
-  const reached = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
-  // No step begins before the admission.
-  const index = findMembership(workload, rollout)?.gate === 'Waiting' && reached < steps.length ? -1 : reached;
-  const log = isRunning ? rollout.report.log : [];
-  const stored = workload.status?.pauseConditions?.[0];
-  const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };
-  const aborted = isRunning ? rollout.report.view.phase === 'Aborted' : isAborted(workload.status);
-  const rows = steps.map((step, position) =>
-    buildStepRow(step, position, { index, pause, isAborted: aborted, log, nowMs }),
-  );
-  return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows, { width, overflow: ['BY', 'WHAT'] });
-}
-
-interface StepProgress {
-  index: number;
-  /** `startedAtMs` is NaN if the status has no start time. */
-  pause: { startedAtMs: number } | undefined;
-  isAborted: boolean;
-  log: StepLogEntry[];
-  nowMs: number;
-}
-
-function buildStepRow(step: Step, position: number, { index, pause, isAborted, log, nowMs }: StepProgress): string[] {
-  const entries = log.filter((entry) => entry.step === position && !isBackgroundEntry(entry) && !isGateEntry(entry));
-  const last = entries.at(-1);
-  const description = describeStep(step);
-  if (position > index) return ['·', String(position), description, '', '', ''];
-  const since = formatTimeSince(last?.endedAt ?? last?.startedAt, nowMs);
-  const by = last?.by ?? '';
-  if (position < index) return ['✔', String(position), description, last?.outcome ?? 'done', since, by];
-  if (isAborted) return ['✘', String(position), description, 'aborted', since, by];
-  if (pause === undefined)
-    return ['▶', String(position), description, 'now', formatTimeSince(entries[0]?.startedAt, nowMs), by];
-  const pausedFor = Number.isNaN(pause.startedAtMs) ? '' : formatAge(pause.startedAtMs, nowMs);
-  if (entries.findLast(({ outcome }) => outcome !== undefined)?.outcome === 'failed')
-    return ['✘', String(position), description, 'failed', pausedFor, by];
-  return ['▶', String(position), description, 'paused', pausedFor, by];
-}
-
-function describeStep(step: Step): string {
-  const { partition, hook, pause } = step;
-  const parts = [];
-  if (partition !== undefined) parts.push(`partition ${partition} (pods left old)`);
-  else if (changesCanary(step)) parts.push(describeChange(step));
-  if (hook) parts.push(`hook ${hook.templateName}`);
-  if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds}s`);
-  return parts.join(', ');
-}
-
-function renderStepLog(log: StepLogEntry[], nowMs: number, width: number): string {
-  const rows = log.map(({ step, what, startedAt, endedAt, outcome, by, reason }) => [
-    ...[outcome === 'failed' || outcome === 'aborted' ? '✘' : '✔', String(step), what, outcome ?? 'open'],
-    formatAge(Date.parse(startedAt), endedAt === undefined ? nowMs : Date.parse(endedAt)),
-    ...[by ?? '', reason ?? ''],
-  ]);
-  const fit = { width, overflow: ['REASON', 'BY', 'WHAT'] };
-  return rows.length === 0 ? '' : formatTable(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows, fit);
-}
-
 function renderRevisions(overview: RolloutOverview, width: number): string {
   const { workload, revisions, revisionWithoutPods } = overview;
   // Terminating and ended pods are not counted, and the workload may be waiting for one.
   if (revisions.length === 0) return 'No active pods.';
-  const target = getRolloutTarget(overview);
+  const target = workload.status?.updateRevision;
   const role = ({ name }: RevisionCount): string => {
     if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
     if (name === target) return 'update';
     return workload.status?.heldOrdinals?.some(({ revision }) => revision === name) ? 'held' : '';
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
-  const held = target === workload.status?.updateRevision ? (workload.status?.heldReplicas ?? 0) : 0;
+  const held = workload.status?.heldReplicas ?? 0;
   const bar = formatProgressBar({ desired: Math.max(0, (workload.spec.replicas ?? 1) - held), updated, updatedReady });
   const all = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
   const listed = all.toSorted((left, right) => Number(left.name === target) - Number(right.name === target));
@@ -277,12 +201,15 @@ function renderConditions(overview: RolloutOverview, width: number): string {
 
 function describeCondition(
   { type, reason = '', message = '' }: Condition,
-  { workload, rollout }: RolloutOverview,
+  { workload, description }: RolloutOverview,
 ): string {
   if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
-  // The page starts with the message of a running rollout, and has a progress bar.
-  const isInHeader = rollout.from === 'run' && isAboutRollout(reason);
-  // The summary of a rollout in progress lacks the number of updated pods.
-  const wait = reason === 'RolloutInProgress' ? undefined : findWait(workload.status?.waiting, type);
-  return [isInHeader ? '' : (wait?.summary ?? message.replace(/\.$/, '')), wait?.warning].filter(Boolean).join('. ');
+  const wait = findWait(workload.status?.waiting, type);
+  const summary = wait?.summary ?? toSummary(message);
+  // The page has a progress bar, and a part for the players.
+  const isShown =
+    printable(summary) === description.row.status.message ||
+    (reason === 'RolloutInProgress' && type === 'Ready') ||
+    (wait?.waitsForPlayers === true && description.playerWait !== undefined);
+  return [isShown ? '' : summary, wait?.warning].filter(Boolean).join('. ');
 }

@@ -6,28 +6,24 @@ import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../../cor
 import { targetsFormerStable } from '../../core/rollout/skip-steps.ts';
 import { describeRetry } from '../../core/rollout/view.ts';
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
-import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
+import type { RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
 
-type RolloutState = Omit<RolloutOverview, 'revisions'>;
+type RolloutState = Pick<RolloutOverview, 'workload' | 'rollout' | 'temporalNamespace'>;
 
 /** Empty if the rollout needs no command. */
 export function renderSuggestions(state: RolloutState, width: number): string {
   const { rollout, workload, temporalNamespace } = state;
   if (rollout.from === 'result' || rollout.from === 'nothing') return '';
   const suggest = (title: string, command: string): string => `${title}\n${wrapCommand(command, width)}`;
-  const { isAborted, pauseReason, step } = readPosition(state);
+  const { pauseConditions, currentStepIndex: step = 0, updateRevision: revision = '' } = workload.status ?? {};
+  const pauseReason = pauseConditions?.[0]?.reason;
   const holdfast = (name: string): string =>
-    boundCommand(
-      name,
-      workload,
-      { revision: getRolloutTarget(state), step },
-      ...temporalNamespaceFlags(temporalNamespace),
-    );
+    boundCommand(name, workload, { revision, step }, ...temporalNamespaceFlags(temporalNamespace));
   const skipsSteps = rollout.from === 'run' && rollout.report.view.skipReason !== undefined;
   const membership = findMembership(workload, rollout);
-  if (isAborted) {
+  if (isAborted(workload.status)) {
     const title = `If it was not at fault, to start again${skipsSteps ? '' : ' at step 0'}:`;
     if (targetsFormerStable(workload.status)) return suggest('To go on with the rollback:', holdfast('retry'));
     // A member goes back with its Release.
@@ -55,15 +51,6 @@ export function renderSuggestions(state: RolloutState, width: number): string {
     suggest('To continue without it:', holdfast('skip')),
     ...(targetsFormerStable(workload.status) ? [] : [suggest('To roll all pods back:', holdfast('abort'))]),
   ].join('\n');
-}
-
-function readPosition({ workload, rollout }: RolloutState): { isAborted: boolean; pauseReason?: string; step: number } {
-  if (rollout.from === 'run') {
-    const { phase, pause, stepIndex } = rollout.report.view;
-    return { isAborted: phase === 'Aborted', pauseReason: pause?.reason, step: stepIndex };
-  }
-  const { pauseConditions = [], currentStepIndex = 0 } = workload.status ?? {};
-  return { isAborted: isAborted(workload.status), pauseReason: pauseConditions[0]?.reason, step: currentStepIndex };
 }
 
 function findFailedHookRun({ rollout }: RolloutState): string | undefined {

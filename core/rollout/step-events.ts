@@ -1,7 +1,7 @@
 /** Records the events of the steps for the status. Mutates the state. */
 
 import type { StepEvent } from '../../crds/step-events.ts';
-import { truncateToBytes } from '../util/truncate.ts';
+import { truncateToBytes } from '../util/status-message.ts';
 import { isoSeconds, type RolloutState } from './state.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 

@@ -16,7 +16,7 @@ export function makeNode(number: number): Record<string, unknown> {
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, labels },
+    metadata: { name, labels, annotations: { 'kwok.x-k8s.io/node': 'fake' } },
     status: {
       capacity: CAPACITY,
       allocatable: CAPACITY,

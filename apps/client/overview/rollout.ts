@@ -14,7 +14,7 @@ import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
-import { toDeploymentView } from '../workload/deployment.ts';
+import { toDeploymentView } from '../workload/deployment-view.ts';
 import type { WorkloadView } from '../workload/view.ts';
 import { findSince } from './verdict.ts';
 

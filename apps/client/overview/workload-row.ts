@@ -10,7 +10,7 @@ import { findAddressCondition, findPathCondition } from '../../../core/workload/
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { describeClaims } from '../claims/describe.ts';
 import { findMembership } from '../release/membership.ts';
-import type { Rollout } from './rollout.ts';
+import { findOutcomeWait, type Rollout } from './rollout.ts';
 import type { Badge, ProgressCount, Row, Status } from './types.ts';
 import { findSince, readVerdict } from './verdict.ts';
 
@@ -42,6 +42,7 @@ function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout)
   return { done: outcome.pods?.updatedReady ?? 0, total: outcome.pods?.desired ?? total, unit: 'updated' };
 }
 
+export const WAITING_FOR_PLAYERS: Badge = { tone: 'progressing', label: 'Waiting for players' };
 const SCALED_DOWN: Badge = { tone: 'idle', label: 'Scaled to zero' };
 
 const toWaitingStatus = (label: string, { reason, message, lastTransitionTime }: Condition): Status => ({
@@ -79,7 +80,9 @@ function toStatus(rollout: Rollout): Status {
   return { ...describeWait(rollout), message, since, until };
 }
 
-function describeWait({ workload, open, outcome: { reason } }: Rollout): Badge {
+function describeWait(rollout: Rollout): Badge {
+  const { workload, open, outcome } = rollout;
+  const { reason } = outcome;
   if (reason === SCALED_TO_ZERO.reason) return SCALED_DOWN;
   if (reason === 'PausedByRelease')
     return { tone: 'queued', label: findMembership(workload)?.gate === 'Updated' ? 'Updated' : 'Queued' };
@@ -89,6 +92,7 @@ function describeWait({ workload, open, outcome: { reason } }: Rollout): Badge {
   if (open?.pause?.until !== undefined) return progressing('Timed pause');
   if (open?.hookRun !== undefined && open.pause === undefined) return progressing('Running hook');
   if (workload.status?.conditions?.some((each) => each.reason === 'Prewarming')) return progressing('Pulling images');
+  if (findOutcomeWait(rollout)?.waitsForPlayers) return WAITING_FOR_PLAYERS;
   if (reason === 'GateWaiting') return progressing('Waiting for hooks');
   if (reason === 'FleetFull') return progressing('At maxPods');
   return progressing(open === undefined ? 'Not ready' : 'Updating');

@@ -5,7 +5,7 @@ import { holdfastCommand } from '../../../core/rollout/command-text.ts';
 import { isPausedByRelease } from '../../../core/rollout/release-gate.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { ReleaseGate } from '../../../crds/workload-status.ts';
-import type { RolloutLookup } from '../rollout/overview.ts';
+import type { RolloutLookup } from '../rollout/lookup.ts';
 import type { WorkloadView } from '../workload/view.ts';
 
 /** Printed as is by `holdfast get -o json`, so the names must not change. */

@@ -6,7 +6,7 @@ import { makeView, paused } from '../../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import type { WorkloadView } from '../workload/view.ts';
 import { followRollout, type RolloutObservation } from './follow.ts';
-import type { RolloutLookup } from './overview.ts';
+import type { RolloutLookup } from './lookup.ts';
 
 const seen = (state: RolloutOutcome['state'], reason: string, template = 'a'): RolloutObservation => ({
   workload: { spec: { template }, status: { updateRevision: 'r2', currentStepIndex: 1 } } as unknown as WorkloadView,

@@ -14,7 +14,7 @@ import { findStaleness, readFreshness } from '../overview/freshness.ts';
 import { distrustCompletion, explainWait } from '../overview/stale-outcome.ts';
 import { readWorkload } from '../workload/adapters.ts';
 import type { HistoryEntry, WorkloadKey, WorkloadView } from '../workload/view.ts';
-import { type RolloutLookup, readRollout } from './overview.ts';
+import { type RolloutLookup, readRollout } from './lookup.ts';
 
 export interface RolloutObservation {
   workload: WorkloadView;
@@ -53,12 +53,9 @@ export function waitForRollout(
   );
   const ports: FollowPorts = {
     async observe() {
-      const [{ workload, judgeRollout }, freshness] = await Promise.all([
-        readWorkload(client, key),
-        readFreshness(client),
-      ]);
+      const [{ workload, rollout }, freshness] = await Promise.all([readWorkload(client, key), readFreshness(client)]);
       const stale = findStaleness(freshness, workload);
-      const outcome = (await hasCaughtUp(workload)) ? judgeRollout() : CONFIG_UNREAD;
+      const outcome = (await hasCaughtUp(workload)) ? rollout.outcome : CONFIG_UNREAD;
       return { workload, outcome: explainWait(distrustCompletion(outcome, stale), stale) };
     },
     listRevisions: async () => await (await readWorkload(client, key)).listRevisions(),

@@ -9,20 +9,19 @@ import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { toRevisions } from '../../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../../core/rollout/bare-pauses.ts';
 import { ROLLBACK_ENTRY } from '../../../core/rollout/rollback-request.ts';
-import type { RolloutResult } from '../../../core/rollout/types.ts';
+import { readSummaries } from '../../../core/rollout/summary.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
-import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../../../core/well-known-keys.ts';
-import { judgeGameWorkload } from '../../../core/workload/status/outcome.ts';
+import { REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { controllerRevisions, pods as podType, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { toClaim } from '../claims/describe.ts';
+import { fromGameWorkload } from '../overview/rollout.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
 import { listServerAddresses } from './addresses.ts';
 import { findOtherImages } from './other-images.ts';
-import { readServers } from './servers.ts';
 import type { HistoryEntry, RevisionCount } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
@@ -36,7 +35,7 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
       const countPods = async (): Promise<RevisionCount[]> => countByRevision(await listOnce());
       return {
         workload,
-        judgeRollout: () => judgeGameWorkload(workload),
+        rollout: fromGameWorkload(workload),
         countPods,
         async listClaims() {
           const claims = (await listOnce())
@@ -44,7 +43,7 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
             .flatMap((pod) => listClaims(pod).map((claim) => toClaim(pod, claim)));
           return claims.sort((left, right) => left.claimedAt.localeCompare(right.claimedAt));
         },
-        listServers: async () => await readServers(client, await listOnce()),
+        listPods: listOnce,
         listAddresses: async () => listServerAddresses(workload, await listOnce()),
         listOtherImages: async (revisions) => findOtherImages(await listOnce(), revisions, revisionOf),
         listRevisions: async () =>
@@ -85,11 +84,12 @@ export function toHistoryEntries(
 ): HistoryEntry[] {
   const occupied = new Set(pods.filter((pod) => isActive(pod) && mayHavePlayers(pod)).map(revisionOf));
   const queries = new Map(revisions.map((revision) => [revision.metadata.name, recordedQueryOf(revision)]));
-  const summaries = new Map(revisions.map((revision) => [revision.metadata.name, parseRolloutResult(revision)]));
+  const summaries = new Map(revisions.map((revision) => [revision.metadata.name, readSummaries(revision)]));
   const causes = new Map(revisions.map((revision) => [revision.metadata.name, readChangeCause(revision)]));
   return toRevisions(revisions).map((revision): HistoryEntry => {
     const count = counts.find(({ name }) => name === revision.name) ?? { pods: 0, ready: 0 };
-    const result = summaries.get(revision.name);
+    const results = summaries.get(revision.name);
+    const result = results?.[0];
     const changeCause = causes.get(revision.name);
     return {
       ...revision,
@@ -98,15 +98,7 @@ export function toHistoryEntries(
       rollbackRequest: result?.steps?.find(({ what }) => what === ROLLBACK_ENTRY),
       playersQuery: queries.get(revision.name),
       ...(occupied.has(revision.name) && { isOccupied: true }),
-      ...(result === undefined ? {} : { outcome: result.outcome, result }),
+      ...(result === undefined ? {} : { outcome: result.outcome, result, results }),
     };
   });
-}
-
-function parseRolloutResult({ metadata }: ControllerRevision): RolloutResult | undefined {
-  try {
-    return JSON.parse(metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] ?? 'null') ?? undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -13,6 +13,9 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 
+export const isServer = (pod: Pod): boolean =>
+  isGuarded(pod) || controllerOf(pod)?.apiVersion.startsWith(`${API_GROUP}/`) === true;
+
 /** Reads all pods before any is changed, so that a typo stops nothing. @throws UserFacingError */
 export const readServers = (
   client: KubernetesClient,
@@ -27,7 +30,7 @@ export const readServers = (
       const { kind, name: owner } = controllerOf(pod) ?? {};
       if (workload !== undefined && workload !== (kind === 'ReplicaSet' ? deploymentNameOf(pod) : owner))
         throw new UserFacingError(`Pod ${name} does not belong to ${workload}`);
-      if (isGuarded(pod) || controllerOf(pod)?.apiVersion.startsWith(`${API_GROUP}/`)) return pod;
+      if (isServer(pod)) return pod;
       throw new UserFacingError(
         `Pod ${name} belongs to no GameDeployment, GameStatefulSet or PlayerGuard: use kubectl delete pod`,
       );

@@ -10,6 +10,7 @@ import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { HeldOrdinal } from '../../../crds/held-ordinals.ts';
 import type { Condition, KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { ServerWait } from './description-types.ts';
 
 export type WorkloadKind = RolloutKind;
 
@@ -82,8 +83,8 @@ export interface Server {
   key: string;
   state: PlayerState;
   players?: number;
-  /** Since when a stop has been waiting for the server, in RFC 3339. */
-  wait?: { since: string; cause: 'update' | 'removal' | 'drain' };
+  /** Set while a stop waits for the server. */
+  wait?: ServerWait;
 }
 
 export interface HistoryEntry extends RecordedRevision, RevisionCount {
@@ -93,6 +94,8 @@ export interface HistoryEntry extends RecordedRevision, RevisionCount {
   outcome?: RolloutResult['outcome'];
   /** The details of that rollout. Deployments do not store them. */
   result?: RolloutResult;
+  /** That and the rollouts before it, newest first. */
+  results?: RolloutResult[];
   /** Set if `holdfast rollback` or the dashboard started that rollout. */
   rollbackRequest?: RollbackRequest;
   /** The query of `spec.players` that its pods have last answered, as JSON. */

@@ -2,6 +2,7 @@
 
 import { isBackgroundRun } from '../../../core/hooks/background.ts';
 import { countMeasurements } from '../../../core/hooks/metric-result.ts';
+import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
@@ -16,9 +17,12 @@ import {
 import type { HookRun, Measurement, MetricResult } from '../../../crds/hook-run.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
+import { hookRunId } from '../../../workflows/ids.ts';
 import { describeQuery } from '../../client/hooks/query.ts';
 import type { HookCard, MetricPlot, Point } from '../protocol/hook-card.ts';
 import { badgeOf } from './badges.ts';
+import type { PageContext } from './context.ts';
+import { linkWorkflow } from './object-page.ts';
 
 const MAX_CARDS = 8;
 const MAX_TEXT_LENGTH = 200;
@@ -29,10 +33,18 @@ const NUMBER = String.raw`-?\d+(?:\.\d+)?(?:e[-+]?\d+)?`;
 const NUMERIC_VALUE = new RegExp(String.raw`^\[?"?(${NUMBER})"?\]?$`, 'i');
 const COMPARISON = new RegExp(String.raw`^(?:as(?:Float|Int)\()?result(?:\[0\])?\)?\s*(?:[<>]=?|[=!]=)\s*(${NUMBER})$`);
 
-/** The runs that `owner` controls: those that still measure, then the newest. */
-export const toHookCards = (runs: readonly HookRun[], owner: KubernetesObject, findTitle = titleOf): HookCard[] =>
+/**
+ * The runs that `owner` controls: those that still measure, then the newest. A wait for players is no hook of the user's,
+ * and each of its measurements fails until the server is empty.
+ */
+export const toHookCards = (
+  runs: readonly HookRun[],
+  owner: KubernetesObject,
+  context: PageContext,
+  findTitle = titleOf,
+): HookCard[] =>
   runs
-    .filter((run) => isControlledBy(run, owner.metadata))
+    .filter((run) => isControlledBy(run, owner.metadata) && !isWaitRun(run))
     .sort(
       (a, b) =>
         Number(hasEnded(a)) - Number(hasEnded(b)) ||
@@ -40,7 +52,7 @@ export const toHookCards = (runs: readonly HookRun[], owner: KubernetesObject, f
         b.metadata.name.localeCompare(a.metadata.name),
     )
     .slice(0, MAX_CARDS)
-    .map((run) => toCard(run, findTitle(run)));
+    .map((run) => toCard(run, findTitle(run), context));
 
 const hasEnded = ({ status }: HookRun): boolean => isTerminal(status?.phase);
 
@@ -56,7 +68,7 @@ function titleOf(run: HookRun): string {
   return `${place} of ${labels[WORKLOAD_REVISION_LABEL]}${attempt}`;
 }
 
-function toCard({ metadata, spec, status = {} }: HookRun, title: string): HookCard {
+function toCard({ metadata, spec, status = {} }: HookRun, title: string, context: PageContext): HookCard {
   const resultOf = ({ name }: Metric): MetricResult =>
     status.metricResults?.find((result) => result.name === name) ?? { name, phase: 'Pending' };
   return {
@@ -65,6 +77,7 @@ function toCard({ metadata, spec, status = {} }: HookRun, title: string): HookCa
     badge: badgeOf(status.phase ?? 'Pending'),
     message: printable(status.message) || undefined,
     startedAt: status.startedAt,
+    url: status.startedAt && linkWorkflow(context, hookRunId(metadata.namespace ?? '', metadata.name))?.url,
     metrics: spec.metrics.map((metric) => ({
       ...toPlot(metric, resultOf(metric)),
       query: describeQuery({ spec }, metric),

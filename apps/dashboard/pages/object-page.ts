@@ -93,12 +93,9 @@ export const toConditionRows = (conditions: readonly Condition[] = []): Conditio
 export const toFacts = (fields: Record<string, string | undefined>): Fact[] =>
   Object.entries(fields).flatMap(([label, value]) => (value ? { label, value: printable(value) } : []));
 
-/** Links to the latest run. */
-export function linkWorkflow({ temporalUi }: PageContext, id: string): ObjectPage['workflow'] {
+/** Links to the latest run, unless `runId` names one. */
+export function linkWorkflow({ temporalUi }: PageContext, id: string, runId?: string): ObjectPage['workflow'] {
   if (temporalUi === undefined) return { id };
-  const base = temporalUi.url.replace(/\/+$/, '');
-  return {
-    id,
-    url: `${base}/namespaces/${encodeURIComponent(temporalUi.namespace)}/workflows/${encodeURIComponent(id)}`,
-  };
+  const path = ['namespaces', temporalUi.namespace, 'workflows', id, ...(runId ? [runId, 'history'] : [])];
+  return { id, url: [temporalUi.url.replace(/\/+$/, ''), ...path.map(encodeURIComponent)].join('/') };
 }

@@ -37,7 +37,7 @@ export interface Reply {
   message: string;
 }
 
-export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit, 'verb' | 'toRevision'> {
+export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit, 'verb' | 'toRevision' | 'pod'> {
   /** That of the preview which the user has confirmed. Without it, nothing is written and the reply has the preview. */
   fingerprint?: string;
   reason?: string;

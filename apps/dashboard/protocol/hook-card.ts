@@ -29,5 +29,7 @@ export interface HookCard {
   badge: Badge;
   message?: string;
   startedAt?: string;
+  /** Of its workflow in the Temporal UI. */
+  url?: string;
   metrics: MetricPlot[];
 }

@@ -55,6 +55,8 @@ export interface Edit {
   label: string;
   /** Defaults to the choice of `holdfast rollback`. */
   toRevision?: string;
+  /** Restarts only this pod. */
+  pod?: string;
   emphasis?: 'primary';
 }
 

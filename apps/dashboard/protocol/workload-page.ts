@@ -1,20 +1,18 @@
 /** What a workload's page shows. Times are ISO 8601. */
 
+import type { PlayerWait, StepProgress } from '../../client/workload/description-types.ts';
 import type { HookCard } from './hook-card.ts';
 import type { Activity, Badge, ObjectPage, Section, TroubledPod } from './pages.ts';
 
-export interface StepRow {
+export interface StepRow extends StepProgress {
   parts: string[];
-  /** `past`: it is not known whether the step ran. */
-  state: 'done' | 'skipped' | 'past' | 'current' | 'pending';
-  /** The last command that was sent for this step of this rollout. */
-  command?: Activity;
 }
 
 /** In order of urgency. */
 export const POD_STATES = [
   'Failing',
   'In hook',
+  'Awaited',
   'Updating',
   'Not ready',
   'Terminating',
@@ -25,7 +23,7 @@ export const POD_STATES = [
 ] as const;
 export type PodState = (typeof POD_STATES)[number];
 
-export type RevisionRole = 'stable' | 'update' | 'invalid' | 'old';
+export type RevisionRole = 'stable' | 'update' | 'invalid' | 'held' | 'old';
 
 export interface PodRow {
   name: string;
@@ -35,8 +33,11 @@ export interface PodRow {
   /** Of its running containers. */
   images: string[];
   node?: string;
-  /** What its game last said, unless `state` tells. */
+  /** Its count, or what its game last said. */
   players?: string;
+  /** Whether it is held, or named by a step. */
+  zone?: string;
+  isRestartable: boolean;
   /** The IDs of its claims, with commas, unless Holdfast holds the claim itself. */
   claim?: string;
   /** Its host ports and the addresses of its node. A free or claimed pod without host ports has its own IPs. */
@@ -61,10 +62,17 @@ export interface RevisionRow {
   /** Its template differs from the spec's. */
   isRestorable: boolean;
   createdAt: string;
+  /** The rollouts to it, newest first. */
+  rollouts: RolloutRow[];
+}
+
+export interface RolloutRow {
   outcome?: Badge;
   startedAt?: string;
   endedAt?: string;
   log: Activity[];
+  /** Of its workflow run in the Temporal UI. */
+  url?: string;
 }
 
 export interface Revisions {
@@ -78,6 +86,8 @@ export interface WorkloadPage extends ObjectPage {
   /** The last one is the update of the remaining pods. Empty without canary steps. */
   steps: StepRow[];
   backgroundHook?: string;
+  playerWait?: PlayerWait;
+  mayRestartPods?: boolean;
   troubledPods: TroubledPod[];
   pods: Section<Pods>;
   hooks: Section<HookCard[]>;

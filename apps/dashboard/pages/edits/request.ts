@@ -2,6 +2,7 @@
  * Roll back and Restart edit the spec with the user's credentials, as the CLI does. Each takes two requests. The first is a
  * dry run, whose preview the user reads. The second plans again, and writes only if the preview is still the same.
  */
+
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { UserFacingError } from '../../../../core/errors.ts';
@@ -10,6 +11,7 @@ import type { KubernetesClient } from '../../../../kubernetes/client.ts';
 import type { EditPreview, EditReply } from '../../protocol/api.ts';
 import { parseBody, parseTarget } from '../input.ts';
 import type { Check } from './check.ts';
+import { restartServer } from './pod.ts';
 import { rollBackRelease } from './release.ts';
 import { restartWorkload, rollBackWorkload } from './workload.ts';
 
@@ -18,13 +20,18 @@ const bodySchema = z.strictObject({
   uid: z.string().max(64),
   verb: z.enum(['rollback', 'restart']),
   toRevision: z.string().max(253).optional(),
+  pod: z
+    .string()
+    .max(253)
+    .regex(/^[a-z0-9][a-z0-9.-]*$/)
+    .optional(),
   reason: z.string().max(1024).optional(),
   fingerprint: z.string().max(64).optional(),
 });
 
 /** @throws UserFacingError if the body is invalid or the edit is refused, or ApiError. */
 export async function sendEdit(client: KubernetesClient, body: unknown): Promise<EditReply> {
-  const { target, uid, verb, toRevision, reason, fingerprint: confirmed } = parseBody(bodySchema, body);
+  const { target, uid, verb, toRevision, pod, reason, fingerprint: confirmed } = parseBody(bodySchema, body);
   const key = parseTarget(target);
   const { kind } = key;
   let preview: EditPreview | undefined;
@@ -40,7 +47,9 @@ export async function sendEdit(client: KubernetesClient, body: unknown): Promise
   let message: string;
   if (kind === 'ComputeNode' || kind === 'PlayerGuard' || (kind === 'Release' && verb === 'restart'))
     throw new UserFacingError(`verb ${verb} does not apply to a ${kind}`);
+  if (pod !== undefined && verb !== 'restart') throw new UserFacingError(`verb ${verb} does not apply to a pod`);
   if (kind === 'Release') message = await rollBackRelease(client, key, options);
+  else if (pod !== undefined) message = await restartServer(client, { ...key, kind }, pod, options);
   else if (verb === 'restart') message = await restartWorkload(client, { ...key, kind }, options);
   else message = await rollBackWorkload(client, { ...key, kind }, toRevision, options);
   return options.dryRun ? { message: 'Nothing was written', preview } : { message };

@@ -87,7 +87,7 @@ export async function buildReleasePage(
     ...listStuck(members),
     leftOut: (status.leftOut ?? []).map((entry) => ({ ...entry, message: printable(entry.message) })),
     leftOutCount: status.leftOutCount ?? 0,
-    hooks: mapSection(runs, (all) => toHookCards(all, found.object, titleOf)),
+    hooks: mapSection(runs, (all) => toHookCards(all, found.object, context, titleOf)),
     versions: versions.toReversed().map(({ version, outcome, rollback, startTime, endTime }) => ({
       ...{ version: `${printable(version)}${rollback ? ' (rollback)' : ''}`, outcome: badgeOf(outcome) },
       ...{ startedAt: startTime, endedAt: endTime },

@@ -1,5 +1,6 @@
 /** The page of a GameDeployment, GameStatefulSet or Deployment. */
 
+import { mayHavePlayers } from '../../../../core/pods/player-state.ts';
 import { revisionOf } from '../../../../core/pods/predicates.ts';
 import { describePulls } from '../../../../core/prewarm/progress.ts';
 import { formatLabelSelector } from '../../../../core/util/label-selector.ts';
@@ -19,23 +20,22 @@ import {
 } from '../../../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../../../workflows/ids.ts';
 import { describeClaims } from '../../../client/claims/describe.ts';
-import { filterApplied } from '../../../client/commands/applied.ts';
+import { filterApplied, selectApplied } from '../../../client/commands/applied.ts';
 import { describeConfig } from '../../../client/config-maps/describe.ts';
-import { findPlayers } from '../../../client/overview/freshness.ts';
 import {
   fromDeployment,
   fromGameWorkload,
   hasInvalidTemplate,
   type Rollout,
 } from '../../../client/overview/rollout.ts';
-import { withFreshness } from '../../../client/overview/stale-row.ts';
 import { describePlayers, type PlayerCount } from '../../../client/overview/types.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { findSetName, ownedSets } from '../../../client/workload/deployment-sets.ts';
+import { describeWorkload } from '../../../client/workload/description.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
-import { describeHolds } from '../../../client/workload/held-ordinals.ts';
+import { describeHolds, describeZones } from '../../../client/workload/held-ordinals.ts';
 import { describeOtherImages, findOtherImages } from '../../../client/workload/other-images.ts';
 import { describeTraffic, type HistoryEntry, type WorkloadKey } from '../../../client/workload/view.ts';
 import type { Fact, ProblemPage, Section } from '../../protocol/pages.ts';
@@ -47,6 +47,7 @@ import { listWorkloadEdits } from '../edits/offers.ts';
 import { askFreshness } from '../freshness.ts';
 import { toHookCards } from '../hooks.ts';
 import {
+  isAllowed,
   itemsOf,
   linkWorkflow,
   listCommands,
@@ -90,40 +91,49 @@ export async function buildWorkloadPage(
   const { rollout, entries, findRevision, podHooks } = loaded;
   const { metadata, spec, status = {} } = rollout.workload;
   const applied = mapSection(listCommands(sources, rollout.workload), (all) => filterApplied(all, metadata.uid));
-  const runs = listHookRuns(sources, key.namespace, podHooks);
   const selection = { namespace: key.namespace, labelSelector: formatLabelSelector(spec.selector) };
   const ownPods = mapSection(sources.list(pods, selection), (all) => all.filter(findRevision));
-  const roleOf = findRole.bind(undefined, rollout);
+  const runs = listHookRuns(sources, key.namespace, podHooks, itemsOf(ownPods));
+  const { row, steps, servers, playerWait } = describeWorkload({
+    ...{ rollout, freshness, hookRuns: itemsOf(runs), commands: selectApplied(itemsOf(applied), metadata.uid) },
+    pods: ownPods.state === 'ready' ? ownPods.data : undefined,
+  });
+  const podContext = { findRevision, roleOf: findRole.bind(undefined, rollout), status: podHooks, servers };
   const podSection = mapSection(ownPods, (all) =>
-    toPods(all, { findRevision, roleOf, status: podHooks, nowMs: sources.nowMs }),
+    toPods(all, { ...podContext, zones: describeZones(rollout), nowMs: sources.nowMs }),
   );
-  const ownRuns = itemsOf(runs).filter((run) => isControlledBy(run, metadata));
-  const row = toWorkloadRow(rollout);
-  const awaited = rollout.open?.pause
-    ? undefined
-    : itemsOf(runs).find((run) => run.metadata.name === rollout.open?.hookRun);
-  const since = awaited?.status?.startedAt ?? row.status.since;
+  const linkRun = (runId?: string): string | undefined => linkWorkflow(context, rolloutId(key), runId)?.url;
+  const { tone } = toWorkloadRow(rollout).status;
   return {
-    ...withFreshness({ ...row, status: { ...row.status, since } }, rollout.workload, freshness),
+    ...row,
     type: 'workload',
     uid: metadata.uid ?? '',
     // Buttons appear together, and Roll back depends on the revisions.
     ...(entries.state !== 'loading' &&
-      offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), row.status.tone))),
+      offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), tone))),
+    mayRestartPods: isAllowed(sources, { verb: 'patch', group: '', resource: pods.plural, namespace: key.namespace }),
     remedy: hasInvalidTemplate(rollout) ? CORRECT_TEMPLATE : undefined,
     subject: describeSubject(rollout, itemsOf(entries)),
-    facts: listFacts(loaded, podSection, itemsOf(ownPods), findPlayers(freshness, rollout.workload)),
+    facts: listFacts(loaded, podSection, itemsOf(ownPods), row.players),
     warnings: listWarnings(sources, key.namespace, [rollout.workload, ...loaded.sets, ...itemsOf(ownPods)]),
     conditions: toConditionRows(status.conditions),
     activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
-    workflow: linkWorkflow(context, rolloutId(key)),
-    steps: toStepRows(rollout, itemsOf(applied), ownRuns),
+    workflow: hasHadRollout(rollout, itemsOf(entries)) ? linkWorkflow(context, rolloutId(key)) : undefined,
+    steps: toStepRows(rollout.steps, steps),
+    playerWait,
     backgroundHook: rollout.backgroundHook,
     troubledPods: listTroubledPods(sources, itemsOf(ownPods)),
     pods: podSection,
-    hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload)),
-    revisions: mapSection(entries, (all) => toRevisions(sources, rollout, all, itemsOf(applied))),
+    hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload, context)),
+    revisions: mapSection(entries, (all) => toRevisions(sources, rollout, all, itemsOf(applied), linkRun)),
   };
+}
+
+/** The first ReplicaSet of a Deployment with a canary gets an outcome without a rollout. */
+function hasHadRollout(rollout: Rollout, entries: HistoryEntry[]): boolean {
+  const outcomes = entries.filter(({ outcome }) => outcome !== undefined).length;
+  const isOpen = rollout.open !== undefined && !hasInvalidTemplate(rollout);
+  return isOpen || outcomes > (rollout.workload.kind === 'Deployment' ? 1 : 0);
 }
 
 function listFacts(
@@ -212,11 +222,16 @@ async function loadDeployment(sources: Sources, key: WorkloadKey): Promise<Loade
   };
 }
 
-/** A namespace can have a finished HookRun for every pod, so those of pods are read only while a pod waits for one. */
-function listHookRuns(sources: Sources, namespace: string, status: Partial<GameWorkloadStatus>): Section<HookRun[]> {
+/** A namespace can have a finished HookRun for every pod, so those of pods are read only while a pod may wait for one. */
+function listHookRuns(
+  sources: Sources,
+  namespace: string,
+  status: Partial<GameWorkloadStatus>,
+  own: Pod[],
+): Section<HookRun[]> {
   const ofSteps = sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}=canary-step` });
   const waits = [status.preDeleteHookCondition, status.preInplaceHookCondition, status.postInplaceHookCondition];
-  if (!waits.some((conditions) => conditions?.length)) return ofSteps;
+  if (!waits.some((conditions) => conditions?.length) && !own.some(mayHavePlayers)) return ofSteps;
   const ofPods = itemsOf(sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}!=canary-step` }));
   return mapSection(ofSteps, (runs) => [...runs, ...ofPods.filter((run) => run.status?.phase !== 'Successful')]);
 }

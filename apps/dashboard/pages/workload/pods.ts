@@ -1,5 +1,6 @@
 /** Counts the pods of a workload by revision and state, and picks those to list. */
 
+import { isRestartRequested } from '../../../../core/admission/requests.ts';
 import { isClaimed, isClaimedForPlayers, isOffered, stateOf } from '../../../../core/claims/claim.ts';
 import { isJoined, listHolderIds } from '../../../../core/claims/joins.ts';
 import { listClaimIds } from '../../../../core/claims/matches.ts';
@@ -20,13 +21,16 @@ import type { GameWorkloadStatus } from '../../../../crds/game-workload.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../../crds/workload-status.ts';
 import { formatHolders, listAddress } from '../../../client/claims/describe.ts';
+import { describePlayers } from '../../../client/overview/types.ts';
+import { isServer } from '../../../client/workload/restart-pods.ts';
+import type { Server } from '../../../client/workload/view.ts';
 import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/workload-page.ts';
 import { hasEndedMatch } from '../diagnosis/pod-trouble.ts';
 import { listRunningImages } from '../running-images.ts';
 
 const MAX_LISTED = 100;
 const MAX_IMAGES = 20;
-const ROLE_ORDER: readonly RevisionRole[] = ['invalid', 'update', 'stable', 'old'];
+const ROLE_ORDER: readonly RevisionRole[] = ['invalid', 'update', 'stable', 'held', 'old'];
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 interface PodContext {
@@ -34,22 +38,29 @@ interface PodContext {
   findRevision(pod: Pod): string | undefined;
   roleOf(revision: string): RevisionRole;
   status: Partial<GameWorkloadStatus>;
+  servers?: readonly Server[];
+  /** By pod name. */
+  zones?: ReadonlyMap<string, string>;
   nowMs: number;
 }
 
-export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowMs }: PodContext): Pods {
+export function toPods(all: readonly Pod[], context: PodContext): Pods {
+  const { findRevision, roleOf, status, zones, nowMs } = context;
+  const servers = new Map(context.servers?.map((server) => [server.name, server]));
   const hooks = describeHooks(status);
   const rows = all.flatMap((pod): PodRow | [] => {
     const revision = findRevision(pod);
     if (revision === undefined) return [];
     const { name, creationTimestamp: createdAt } = pod.metadata;
     const restarts = (pod.status?.containerStatuses ?? []).reduce((sum, each) => sum + (each.restartCount ?? 0), 0);
-    const standing = judgePod(pod, hooks.get(name), nowMs);
+    const server = servers.get(name);
     return {
       name,
       revision,
-      ...standing,
-      players: describeGame(pod, standing),
+      ...judgePod(pod, hooks.get(name) ?? describeStop(pod, server), nowMs),
+      players: describeGame(pod, server),
+      zone: zones?.get(name),
+      isRestartable: isActive(pod) && isServer(pod) && !isRestartRequested(pod),
       images: listRunningImages(pod),
       node: pod.spec.nodeName,
       claim: hasClaimant(pod) ? describeClaim(pod) || undefined : undefined,
@@ -93,21 +104,29 @@ const describeClaim = (pod: Pod): string =>
 const GAME_TEXTS: Readonly<Record<PlayerState, string>> = {
   starting: 'Its game has not answered yet',
   empty: 'No players',
-  occupied: 'Has players',
+  occupied: 'Has players, count unknown',
   silent: 'Its game is silent, and may have players',
 };
 
-/** Nobody asks a pod that is ending, so its label is out of date. */
-function describeGame(pod: Pod, { state }: PodStanding): string | undefined {
+/** Nobody asks a pod that is ending, so its label is out of date. The pod of a PlayerGuard has no `server`. */
+function describeGame(pod: Pod, server: Server | undefined): string | undefined {
   const game = playerStateOf(pod);
-  return game === undefined || state === 'Occupied' || !isActive(pod) ? undefined : GAME_TEXTS[game];
+  if (game === undefined || !isActive(pod)) return undefined;
+  if (server?.players) return describePlayers({ count: server.players, silentServers: 0 });
+  return game === 'empty' && server && server.players === undefined ? 'Players unknown' : GAME_TEXTS[game];
+}
+
+function describeStop(pod: Pod, server: Server | undefined): PodStanding | undefined {
+  if (server?.wait) return { state: 'Awaited', detail: `Its ${server.wait.cause} waits for its players` };
+  return isRestartRequested(pod) ? { state: 'Awaited', detail: 'It restarts as soon as it may stop' } : undefined;
 }
 
 function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, PodStanding> {
   const describe = (name: string, conditions: PodHookCondition[] = []): [string, PodStanding][] =>
-    conditions.map(({ podName, phase = 'Pending' }) => {
+    conditions.flatMap(({ podName, phase = 'Pending', waitsForPlayers }): [string, PodStanding][] => {
       const isOpen = phase === 'Pending' || phase === 'Running' || phase === 'Successful';
-      return [podName, { state: isOpen ? 'In hook' : 'Failing', detail: `${name} hook: ${phase}` }];
+      const detail = `${waitsForPlayers ? 'Wait for players' : `${name} hook`}: ${phase}`;
+      return isOpen && waitsForPlayers ? [] : [[podName, { state: isOpen ? 'In hook' : 'Failing', detail }]];
     });
   return new Map([
     ...describe('Pre-delete', status.preDeleteHookCondition),

@@ -10,8 +10,8 @@ import { type History, toHistory } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff, readChangedKeys } from '../../../client/revisions/template-diff.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
-import type { Activity } from '../../protocol/pages.ts';
-import type { RevisionRole, RevisionRow, Revisions } from '../../protocol/workload-page.ts';
+import type { Activity, Badge } from '../../protocol/pages.ts';
+import type { RevisionRole, RevisionRow, Revisions, RolloutRow } from '../../protocol/workload-page.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
@@ -19,12 +19,16 @@ import type { Sources } from '../sources.ts';
 export function findRole(rollout: Rollout, revision: string): RevisionRole {
   const { spec, status = {} } = rollout.workload;
   const isCurrent = revision === status.currentRevision;
-  if (revision !== status.updateRevision) return isCurrent ? 'stable' : 'old';
+  const isHeld = status.heldOrdinals?.some((hold) => hold.revision === revision);
+  if (revision !== status.updateRevision) return isCurrent ? 'stable' : isHeld ? 'held' : 'old';
   // The status names a workload's first revision as the current one before any pod has been created from it.
   if (isCurrent && (status.replicas ?? 0) > 0) return 'stable';
   if (hasInvalidTemplate(rollout)) return 'invalid';
   return isCurrent && spec.replicas === 0 ? 'stable' : 'update';
 }
+
+/** Returns the address of a run of the rollout workflow, by default the latest. */
+type LinkRun = (runId?: string) => string | undefined;
 
 /** `commands` are the applied ones, oldest first. */
 export function toRevisions(
@@ -32,33 +36,37 @@ export function toRevisions(
   rollout: Rollout,
   entries: HistoryEntry[],
   commands: readonly Command[],
+  linkRun: LinkRun,
 ): Revisions {
   const history = toHistory(rollout.workload, entries);
-  return {
-    history: entries
-      .toReversed()
-      .map((entry) => ({ ...toRow(rollout, entry, commands), isRestorable: entry !== history.update })),
-    diff: findDiff(sources, history),
+  const toRow = (entry: HistoryEntry): RevisionRow => {
+    const { name, number, createdAt, template, changeCause } = entry;
+    const sent = commands.filter(({ status }) => status?.revision === name);
+    return {
+      ...{ name, number, createdAt, role: findRole(rollout, name), images: listTemplateImages(template), changeCause },
+      isRestorable: entry !== history.update,
+      rollouts: listRollouts(rollout, entry, sent, linkRun),
+    };
   };
+  return { history: entries.toReversed().map(toRow), diff: findDiff(sources, history) };
 }
 
-function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command[]): Omit<RevisionRow, 'isRestorable'> {
-  const { name, number, createdAt, template, changeCause } = entry;
-  const isOpen = name === rollout.open?.revision && !hasInvalidTemplate(rollout);
-  // The stored result of an open rollout's revision is that of an earlier rollout.
-  const { result, outcome } = isOpen
-    ? { outcome: rollout.open?.isAborted ? 'Aborted' : 'InProgress', result: undefined }
-    : entry;
-  const sent = commands.filter(({ status }) => status?.revision === name);
-  // The summary is an annotation, which anyone who may edit the revision can change.
-  const log = itemsOf(result?.steps).filter(isLogEntry);
-  return {
-    ...{ name, number, createdAt, role: findRole(rollout, name), images: listTemplateImages(template), changeCause },
-    outcome: typeof outcome === 'string' ? badgeOf(outcome) : undefined,
-    startedAt: result?.startedAt,
-    endedAt: result?.endedAt,
-    log: log.length === 0 ? sent.map(toActivity) : log.map((each) => fromLogEntry(each, sent)),
-  };
+function listRollouts(rollout: Rollout, entry: HistoryEntry, sent: Command[], linkRun: LinkRun): RolloutRow[] {
+  const { name, results = [] } = entry;
+  const toBadge = (outcome: unknown): Badge | undefined => (typeof outcome === 'string' ? badgeOf(outcome) : undefined);
+  // A summary is an annotation, which anyone who may edit the revision can change.
+  const ended = results.map(({ outcome, startedAt, endedAt, steps, runId }) => ({
+    ...{ outcome: toBadge(outcome), startedAt, endedAt },
+    log: itemsOf(steps)
+      .filter(isLogEntry)
+      .map((each) => fromLogEntry(each, sent)),
+    url: typeof runId === 'string' ? linkRun(printable(runId)) : undefined,
+  }));
+  const lastEndMs = Date.parse(ended[0]?.endedAt ?? '') || 0;
+  const log = sent.filter(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') > lastEndMs).map(toActivity);
+  if (name === rollout.open?.revision && !hasInvalidTemplate(rollout))
+    return [{ outcome: badgeOf(rollout.open.isAborted ? 'Aborted' : 'InProgress'), log, url: linkRun() }, ...ended];
+  return ended.length > 0 ? ended : [{ outcome: toBadge(entry.outcome), log }];
 }
 
 const isLogEntry = (value: unknown): value is StepLogEntry =>

@@ -47,7 +47,11 @@ export const Timeline = ({ entries }: { entries: readonly Activity[] }): JSX.Ele
   </ol>
 );
 
-export function Sender({ entry: { by, isVerified } }: { entry: Activity }): JSX.Element | null {
+export function Sender({
+  entry: { by, isVerified },
+}: {
+  entry: Pick<Activity, 'by' | 'isVerified'>;
+}): JSX.Element | null {
   if (by === undefined) return null;
   return (
     <>

@@ -21,15 +21,15 @@ interface EditDialogProps {
 
 export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDialogProps): JSX.Element {
   const { kind, namespace, name, uid } = page;
-  const { verb, label, toRevision } = edit;
-  const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision };
+  const { verb, label, toRevision, pod } = edit;
+  const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision, pod };
   const [result, setResult] = useState<Result>();
   useEffect(() => void post(EDITS_PATH, body).then(setResult), []);
   const reason = useRef<HTMLInputElement>(null);
   const preview = result?.preview;
   return (
     <Dialog
-      {...{ title: `${label} ${name}?`, target: page, onCancel, isWide: true }}
+      {...{ title: `${label} ${pod ?? name}?`, target: page, onCancel, isWide: true }}
       confirm={{ label, isOff: !isLive || preview === undefined }}
       onConfirm={() =>
         preview &&

@@ -7,6 +7,7 @@ import { Message } from '../parts/message.tsx';
 import { Table } from '../parts/table.tsx';
 import { Ago, formatTime } from '../parts/time.tsx';
 import { Plot } from './plot.tsx';
+import { RunLink } from './run-link.tsx';
 
 /** Nothing until there is a HookRun, since most workloads have none. */
 export function Hooks({ hooks }: { hooks: Section<HookCard[]> }): JSX.Element | null {
@@ -45,7 +46,9 @@ const Run = ({ run, isOpen }: { run: HookCard; isOpen: boolean }): JSX.Element =
         <Metric key={metric.name} metric={metric} />
       ))}
     </div>
-    <p class="secondary">HookRun {run.name}</p>
+    <p class="secondary">
+      HookRun {run.name} <RunLink url={run.url} />
+    </p>
   </details>
 );
 

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import type { Section, Tone } from '../../protocol/pages.ts';
 import { POD_STATES, type PodState, type Pods } from '../../protocol/workload-page.ts';
+import type { Controls } from '../object/actions.tsx';
 import { StateBadge } from '../parts/badge.tsx';
 import { Card, Hint, Loaded } from '../parts/card.tsx';
 import { Icon, type IconName } from '../parts/icon.tsx';
@@ -11,6 +12,7 @@ import { Elapsed } from '../parts/time.tsx';
 const TONES: Readonly<Record<PodState, Tone>> = {
   Failing: 'failed',
   'In hook': 'waiting',
+  Awaited: 'progressing',
   Updating: 'progressing',
   'Not ready': 'queued',
   Terminating: 'idle',
@@ -20,12 +22,14 @@ const TONES: Readonly<Record<PodState, Tone>> = {
   Free: 'healthy',
 };
 
-const iconOf = (state: PodState): IconName => (state === 'Claimed' || state === 'Occupied' ? 'claimed' : TONES[state]);
+const iconOf = (state: PodState): IconName =>
+  ['Claimed', 'Occupied', 'Awaited'].includes(state) ? 'claimed' : TONES[state];
 
 /** Up to this many pods, each gets a tile of its own. */
 const MAX_TILES = 120;
 
-export const PodsCard = ({ pods }: { pods: Section<Pods> }): JSX.Element => (
+/** `controls` is absent if the user may not restart a pod. */
+export const PodsCard = ({ pods, controls }: { pods: Section<Pods>; controls?: Controls }): JSX.Element => (
   <Card title="Pods" note={pods.state === 'ready' && `${pods.data.total.toLocaleString()} in all`}>
     <Loaded section={pods}>
       {(data) =>
@@ -38,7 +42,7 @@ export const PodsCard = ({ pods }: { pods: Section<Pods> }): JSX.Element => (
                 <Revision key={revision.name} revision={revision} total={data.total} />
               ))}
             </ul>
-            <PodTable pods={data} />
+            <PodTable pods={data} controls={controls} />
           </>
         )
       }
@@ -89,13 +93,17 @@ function Revision({ revision, total }: { revision: Pods['revisions'][number]; to
   );
 }
 
-const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
-  <details class="fold" open={pods[0]?.state === 'Failing'}>
+const PodTable = ({ pods: { pods, total }, controls }: { pods: Pods; controls?: Controls }): JSX.Element => (
+  <details class="fold" open={pods.some(({ state, players, zone }) => state === 'Failing' || players || zone)}>
     <summary>{pods.length < total ? `The ${pods.length} pods that most need a look` : 'All pods'}</summary>
     <Table label="Pod list" headings={['Pod', 'State', 'Runs', 'Restarts', 'Node', 'Age']}>
-      {pods.map(({ name, state, detail, images, revision, restarts, node, players, claim, address, createdAt }) => (
+      {pods.map(({ name, state, detail, images, revision, restarts, node, players, claim, address, ...pod }) => (
         <tr key={name}>
-          <th scope="row">{name}</th>
+          <th scope="row">
+            {name}
+            {pod.zone && <span class="secondary">{pod.zone}</span>}
+            {pod.isRestartable && controls?.button({ edit: { verb: 'restart', label: 'Restart server', pod: name } })}
+          </th>
           <td>
             <StateBadge badge={{ tone: TONES[state], label: state }} icon={iconOf(state)} />
             {detail && <span class="secondary">{detail}</span>}
@@ -116,7 +124,7 @@ const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
             ))}
           </td>
           <td>
-            <Elapsed time={createdAt} />
+            <Elapsed time={pod.createdAt} />
           </td>
         </tr>
       ))}

@@ -1,8 +1,9 @@
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import type { Section } from '../../protocol/pages.ts';
 import type { RevisionRow, Revisions } from '../../protocol/workload-page.ts';
 import type { Controls } from '../object/actions.tsx';
 import { Timeline } from '../object/activity.tsx';
+import { RunLink } from '../object/run-link.tsx';
 import { StateBadge } from '../parts/badge.tsx';
 import { Card, Hint, Loaded } from '../parts/card.tsx';
 import { DiffLines } from '../parts/diff.tsx';
@@ -34,7 +35,10 @@ export const History = ({ revisions, controls }: HistoryProps): JSX.Element => (
           {history.map((revision, index) => (
             // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
             <div key={revision.name} class="revision" role="group" aria-label={`Revision ${revision.number}`}>
-              <Rollout revision={revision} isOpen={index === 0 && revision.log.length > 0} />
+              <Rollout
+                revision={revision}
+                isOpen={index === 0 && revision.rollouts.some(({ log }) => log.length > 0)}
+              />
               {revision.isRestorable &&
                 controls?.button(
                   { edit: { verb: 'rollback', label: 'Roll back', toRevision: revision.name } },
@@ -49,7 +53,8 @@ export const History = ({ revisions, controls }: HistoryProps): JSX.Element => (
 );
 
 function Rollout({ revision, isOpen }: { revision: RevisionRow; isOpen: boolean }): JSX.Element {
-  const { name, number, role, images, changeCause, createdAt, outcome, startedAt, endedAt, log } = revision;
+  const { name, number, role, images, changeCause, createdAt, rollouts } = revision;
+  const { outcome, endedAt } = rollouts[0] ?? {};
   return (
     <details class="entry" open={isOpen}>
       <summary>
@@ -64,11 +69,17 @@ function Rollout({ revision, isOpen }: { revision: RevisionRow; isOpen: boolean 
           {changeCause && <q>{changeCause}</q>}
         </span>
       </summary>
-      <p class="secondary">
-        {endedAt && `Its last rollout ended ${formatTook(startedAt, endedAt)}. `}
-        {log.length === 0 && 'No steps or commands are recorded.'}
-      </p>
-      <Timeline entries={log} />
+      {rollouts.map(({ outcome, startedAt, endedAt, log, url }, index) => (
+        <Fragment key={index}>
+          <p class="secondary">
+            {index > 0 && `An earlier rollout (${outcome?.label}) ended ${formatTook(startedAt, endedAt)}. `}
+            {index === 0 && endedAt && `Its last rollout ended ${formatTook(startedAt, endedAt)}. `}
+            {log.length === 0 && 'No steps or commands are recorded. '}
+            <RunLink url={url} />
+          </p>
+          <Timeline entries={log} />
+        </Fragment>
+      ))}
     </details>
   );
 }
