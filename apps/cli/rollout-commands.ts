@@ -8,6 +8,7 @@ import { ROLLOUT_TARGETS, type RolloutKind } from '../../core/rollout/target.ts'
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { readTarget } from '../client/commands/binding.ts';
+import { GOING_ON } from '../client/commands/known-failure.ts';
 import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
@@ -15,6 +16,7 @@ import { readUnseenAtAbort } from '../client/workload/unseen-servers.ts';
 import { type BindingFlags, readBinding } from './binding-flags.ts';
 import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from './command-path.ts';
+import { confirmFailure } from './confirm-failure.ts';
 import {
   addClusterOptions,
   addNamespaceOption,
@@ -28,11 +30,12 @@ import { getLocalUserName } from './user-name.ts';
 interface CommandFlags extends NamespaceFlags, PathFlags, BindingFlags {
   pod?: string;
   reason?: string;
+  yes?: boolean;
 }
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses a rollout at its current step.',
-  resume: 'Resumes a paused rollout. It never passes a failure: use retry or skip for that.',
+  resume: 'Resumes a paused rollout. It never passes a failed check: use retry or skip for that.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
   retry:
     'Retries a failed step or background hook, a step whose canary crashed, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
@@ -88,6 +91,7 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
     )
     .option('--reason <text>', 'reason to record in the log of the rollout or Release')
     .addHelpText('after', formatHelpFooter(commandName));
+  if (GOING_ON.includes(commandName)) command.option('-y, --yes', 'do not ask before going on past a known failure');
   const podOption = POD_OPTIONS[commandName];
   if (podOption !== undefined) command.option('--pod <name>', podOption);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addPathOptions(command)))).action(
@@ -103,6 +107,9 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   const { kind, name } = target;
   const useCluster: WithCluster = (use) => withCluster({ ...flags, namespace }, use);
   if (pod !== undefined) requirePodHooks(kind);
+  // `--pod` itself names the failure that is to be passed.
+  if (GOING_ON.includes(commandName) && !flags.yes && pod === undefined && (await hasKubeconfig(flags)))
+    await confirmFailure(commandName, () => useCluster((client) => readTarget(client, { ...target, namespace })));
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
   // Read before sending, because the abort may restart them. A command needs no permission to read pods.

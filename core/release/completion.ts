@@ -4,7 +4,7 @@ import { memberWait } from './blockers.ts';
 import { type Draft, hasVersion, membersOf, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { findRevertedMembers } from './going-back.ts';
 import { isReverted } from './revisions.ts';
-import { commandFor, describeVersion, listMembers } from './text.ts';
+import { commandFor, describeVersion, listIds, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 /** The members that `retry` would take up after the release has completed. */
@@ -21,7 +21,8 @@ export function describeCompletion(draft: Draft): Wait {
   const halt = findRevertedMembers(draft);
   if (halt !== undefined) return halt;
   const { release, status, stages } = draft;
-  const passed = `Version ${release.spec.version} has passed all stages`;
+  const untested = stages.flatMap((stage) => (stage.status.untested ? stage.spec.name : []));
+  const passed = `Version ${release.spec.version} has passed all stages${untested.length > 0 ? ` (untested in ${listIds(untested)})` : ''}`;
   const hintAt = (reason: Wait['reason']): string =>
     `set a new spec.version, or update them with ${commandFor(draft, 'retry', reason)}`;
   // Nobody has edited a VM that waits because Holdfast was upgraded.

@@ -242,7 +242,7 @@ export function reopenStage({ status }: StageDraft): void {
   status.phase = 'Updating';
   for (const field of ['hookRun', 'hookFailure', 'pauseStartTime', 'pauseEndTime', 'completionTime'] as const)
     delete status[field];
-  for (const field of ['untestedImages', 'interrupted', 'unchecked'] as const) delete status[field];
+  for (const field of ['untestedImages', 'untested', 'interrupted', 'unchecked'] as const) delete status[field];
 }
 
 export function addLogEntry(draft: Draft, entry: Omit<ReleaseLogEntry, 'time' | 'version' | 'stage'>): void {

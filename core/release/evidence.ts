@@ -1,7 +1,7 @@
 /** A stage passes only if available pods ran the version through its hook and its pause. */
 import { shortHash } from '../util/hash.ts';
 import { truncateText } from '../util/truncate.ts';
-import { announce, type Draft, membersOf, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { announce, type Draft, hasVersion, membersOf, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { changeOf, hashImages, isRecorded, repeatStage } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -17,11 +17,23 @@ const listChanging = (draft: Draft, index: number): Member[] =>
     (member) => changeOf(draft, member) === 'Forward' && isRecorded(draft, member) && member.state !== 'Failed',
   );
 
+const listChanged = (draft: Draft, members: Member[]): Member[] =>
+  members.filter((member) => changeOf(draft, member) === 'Forward');
+
+/** `skip` waives the check for pods, and so does skipping every member. A skipped member may still have recovered. */
+export function isUntested(draft: Draft, stage: StageDraft): boolean {
+  if (draft.status.rollback || needsEvidence(draft, stage)) return false;
+  const changed = listChanged(draft, stage.allMembers);
+  const runsVersion = (member: Member): boolean =>
+    member.isServing && hasVersion(draft, member) && (member.state === 'Updated' || member.state === 'Current');
+  return !(changed.length > 0 ? changed : stage.allMembers).some(runsVersion);
+}
+
 /** Returns why the stage cannot pass. Call it once its members are updated. */
 export function findMissingEvidence(draft: Draft, stage: StageDraft): string | undefined {
   if (!needsEvidence(draft, stage)) return undefined;
   const subject = `No available pod of stage ${stage.spec.name} runs`;
-  const changed = stage.members.filter((member) => changeOf(draft, member) === 'Forward');
+  const changed = listChanged(draft, stage.members);
   const relevant = changed.length > 0 ? changed : stage.members;
   if (!relevant.some(hasWorkingPod))
     return `${subject} version ${draft.status.version}: none in ${listMembers(relevant, () => undefined)}`;
@@ -90,11 +102,11 @@ export function waitForEvidence(draft: Draft, stage: StageDraft): Wait | undefin
 export function checkEvidence(draft: Draft): void {
   for (const stage of draft.stages) {
     const { phase, unchecked, untestedImages = [] } = stage.status;
-    const isUntested = (member: Member): boolean =>
+    const hasUntestedImage = (member: Member): boolean =>
       member.state === 'Waiting' && hashImages([member]).some((image) => untestedImages.includes(image));
     if (unchecked) repeatStage(draft, stage, listChanging(draft, 0));
     else if (untestedImages.length > 0)
-      repeatStage(draft, stage, listChanging(draft, stage.index + 1).filter(isUntested));
+      repeatStage(draft, stage, listChanging(draft, stage.index + 1).filter(hasUntestedImage));
     else if (phase === 'Hook' || phase === 'Pause' || phase === 'Confirming') watchChecks(draft, stage);
   }
 }

@@ -16,12 +16,12 @@ import {
   timeOf,
   type Wait,
 } from './draft.ts';
-import { checkEvidence, listUntestedImages, waitForEvidence } from './evidence.ts';
-import { abortMembers, findFailure, retryMembers, startAbort } from './failures.ts';
+import { checkEvidence, isUntested, listUntestedImages, waitForEvidence } from './evidence.ts';
+import { abortMembers, findFailure, listFailed, retryMembers, startAbort } from './failures.ts';
 import { findRevertedMembers, hurryRollback } from './going-back.ts';
 import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
-import { commandFor, listMembers } from './text.ts';
+import { commandFor, describeUntested, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 export function advanceRelease(draft: Draft): Wait {
@@ -91,6 +91,7 @@ function findFreeze(draft: Draft): Wait | undefined {
 function advancePart(draft: Draft, stage: StageDraft): Wait | undefined {
   const { status, spec } = stage;
   if (draft.status.rollback && (status.phase === 'Hook' || status.phase === 'Pause')) status.unchecked = true;
+  if (status.phase !== 'Pending' && status.phase !== 'Updating') status.untested = isUntested(draft, stage) || undefined;
   switch (status.phase) {
     case 'Pending':
       status.phase = 'Updating';
@@ -136,7 +137,15 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
   return undefined;
 }
 
-function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined {
+/** Whoever ends the pause decides on these words. */
+function describePausedStage(draft: Draft, { spec, status, allMembers }: StageDraft): string {
+  if (status.untested) return `${describeUntested(spec.name, draft.release.spec.version)}. The stage is paused`;
+  const failed = listFailed(draft, allMembers);
+  return `Stage ${spec.name} is updated${failed.length > 0 ? ` except for ${listMembers(failed)}` : ''}, and paused`;
+}
+
+function runPause(draft: Draft, stage: StageDraft): Wait | undefined {
+  const { spec, status } = stage;
   const written = pauseOf(spec);
   const pause = written && !skipsChecks(draft) ? toStep({ pause: written }).pause : undefined;
   if (pause !== undefined) {
@@ -145,7 +154,7 @@ function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined 
     const { durationSeconds } = pause;
     const resume = commandFor(draft, 'resume', 'PausedByStage');
     const undo = `or undo the stage with ${commandFor(draft, 'abort')}`;
-    const subject = `Stage ${spec.name} is updated, and paused until`;
+    const subject = `${describePausedStage(draft, stage)} until`;
     if (durationSeconds === undefined) {
       delete status.pauseEndTime;
       return {
@@ -177,7 +186,7 @@ function confirmStage(draft: Draft, stage: StageDraft): Wait | undefined {
   draft.orders.push(...updated.map((member) => ({ member, verb: 'confirm' as const })));
   if (updated.length > 0)
     return { reason: 'ConfirmingMembers', message: `Confirming the members of stage ${spec.name}` };
-  announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} has passed`);
+  announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} ${status.untested ? 'was skipped, untested' : 'has passed'}`);
   status.phase = 'Passed';
   status.untestedImages = listUntestedImages(draft, stage);
   status.completionTime = timeOf(draft);

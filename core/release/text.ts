@@ -19,6 +19,9 @@ export function listMembers(
   });
 }
 
+export const describeUntested = (stage: string, version: string): string =>
+  `No pod of stage ${stage} is known to run version ${version}`;
+
 export const listIds = (ids: readonly string[]): string => truncateList(ids, MAX_NAMED, (id) => id);
 
 export const describeVersion = ({ version }: Member): string =>

@@ -60,6 +60,10 @@ const stageStatusSchema = z.object({
   untestedImages: imageHashes
     .optional()
     .describe("The entries of `images` that no pod ran during the stage's hook and pause."),
+  untested: z
+    .boolean()
+    .optional()
+    .describe('True if `skip` has let the stage go on, although no available pod of it is known to run the version.'),
   interrupted: z
     .boolean()
     .optional()

@@ -10,7 +10,7 @@ import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { MemberCounts, ReleaseStatus, StageStatus } from '../../../crds/release/status.ts';
 import { describeTrouble } from '../../client/overview/verdict.ts';
-import { describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
+import { describePassed, describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
@@ -152,13 +152,15 @@ function renderStages({ spec, status = {} }: Release, nowMs: number, width: numb
   return formatTable(hasClusters ? [...headings, 'CLUSTERS'] : headings, rows, { width, overflow: ['CLUSTERS'] });
 }
 
-function markOf({ name, phase }: StageStatus, status: ReleaseStatus): string {
-  if (phase === 'Passed') return '✔';
+function markOf({ name, phase, untested, failed }: StageStatus, status: ReleaseStatus): string {
+  if (phase === 'Passed') return untested || failed > 0 ? '!' : '✔';
   if (name !== status.currentStage) return '·';
   return status.phase === 'Halted' || status.phase === 'Aborted' ? '✘' : '▶';
 }
 
-function describeState({ name, phase, hookFailure, nextWindowTime }: StageStatus, status: ReleaseStatus): string {
+function describeState(stage: StageStatus, status: ReleaseStatus): string {
+  const { name, phase, hookFailure, nextWindowTime } = stage;
+  if (phase === 'Passed') return describePassed(stage);
   if (name === status.currentStage && status.phase === 'Aborted') return 'Aborted';
   if (phase === 'Updating' && nextWindowTime !== undefined) return 'Window closed';
   return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : phase;

@@ -44,6 +44,13 @@ export interface Staleness {
   since?: string;
 }
 
+/** What a command would go on past. */
+export interface KnownFailure {
+  /** Stays the same while only details change, such as a count of restarts. An answer is valid for one `id`. */
+  id: string;
+  message: string;
+}
+
 export interface ProgressCount {
   done: number;
   total: number;

@@ -19,7 +19,7 @@ import { toVmRow } from '../../client/overview/vm-row.ts';
 import { toWorkloadRow } from '../../client/overview/workload-row.ts';
 import { listOwnedSets } from '../../client/workload/deployment-sets.ts';
 import type { Reply } from '../protocol/api.ts';
-import type { Action, Row, TargetKey } from '../protocol/pages.ts';
+import { type Action, meaningOf, type Row, type TargetKey } from '../protocol/pages.ts';
 import { parseBody, parseTarget } from './input.ts';
 import { listReleaseActions } from './release/actions.ts';
 import { trimOf } from './trim.ts';
@@ -30,7 +30,7 @@ import { describeSpec } from './workload/spec-text.ts';
 const bodySchema = z.strictObject({
   target: z.unknown(),
   uid: z.string().max(64),
-  action: z.record(z.string(), z.unknown()),
+  action: z.record(z.string(), z.unknown()).transform((fields) => fields as object as Action),
   reason: z.string().max(1024).optional(),
 });
 
@@ -50,7 +50,8 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
   if (kind === 'PlayerGuard') throw new UserFacingError('A PlayerGuard takes no commands');
   const offer = await readOffer(client, key);
   if (offer?.uid !== uid) throw new UserFacingError(`The ${key.kind} on screen has been deleted, so nothing was sent`);
-  const action = offer.actions.find((each) => canonicalJson(each) === canonicalJson(pressed));
+  const meaning = canonicalJson(meaningOf(pressed));
+  const action = offer.actions.find((each) => canonicalJson(meaningOf(each)) === meaning);
   if (action === undefined) {
     const now = [offer.row.status.label, offer.row.position, offer.subject].filter(Boolean).join(', ');
     throw new UserFacingError(

@@ -1,14 +1,13 @@
-import type { Condition } from '../../../crds/kubernetes.ts';
-import { readTrouble } from '../../client/overview/verdict.ts';
+import { type Commanded, findKnownFailure } from '../../client/commands/known-failure.ts';
 import type { Action } from '../protocol/pages.ts';
 
-const WARNING = 'Some pods are in trouble. If this version is the cause, more pods will get it.';
+const WARNING = 'If this version is the cause, more pods will get it.';
 
-/** A pause can outlast the pods that it was meant to test. Going on must then not be the obvious button, and asks first. */
-export function warnDespiteTrouble(actions: Action[], conditions: readonly Condition[] | undefined): Action[] {
-  if (readTrouble(conditions) === undefined) return actions;
-  return actions.map((action) => {
-    if (action.verb !== 'resume' && action.verb !== 'promote') return action;
-    return { ...action, emphasis: undefined, consequence: [WARNING, action.consequence ?? []].flat().join(' ') };
+/** Going on past a failure must not be the obvious button, and asks first. */
+export const warnDespiteTrouble = (actions: Action[], object: Commanded): Action[] =>
+  actions.map((action) => {
+    const failure = findKnownFailure(object, action.verb);
+    if (failure === undefined) return action;
+    const { emphasis, consequence = WARNING } = action;
+    return { ...action, emphasis: emphasis === 'primary' ? undefined : emphasis, failure, consequence };
   });
-}

@@ -4,6 +4,7 @@ import type { CommandSpec } from '../../../crds/command.ts';
 import type {
   Badge,
   GuardServerRow,
+  KnownFailure,
   ProgressCount,
   Row,
   Status,
@@ -47,7 +48,11 @@ export interface Action {
   emphasis?: 'primary' | 'danger';
   /** What will happen. If set, the page asks first. */
   consequence?: string;
+  failure?: KnownFailure;
 }
+
+/** What a click agrees to. */
+export const meaningOf = ({ failure, ...action }: Action): object => ({ ...action, failure: failure?.id });
 
 /** A button that changes the spec, instead of sending a command. */
 export interface Edit {

@@ -40,7 +40,7 @@ export function listReleaseActions(release: Release): Action[] {
   if (verbs.includes('pause')) actions.push(FREEZE);
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
   actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
-  return warnDespiteTrouble(actions, status.conditions).map((action) => ({
+  return warnDespiteTrouble(actions, release).map((action) => ({
     ...action,
     revision: spec.version,
     // A freeze is wanted all the more if the next stage has just begun.
@@ -48,11 +48,11 @@ export function listReleaseActions(release: Release): Action[] {
   }));
 }
 
-function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = [] }: StatusWait): Action[] {
+function listRemedies({ actions }: ReleaseOutcome, { reason, verbs = [] }: StatusWait): Action[] {
   return (OVERRIDES[reason] ?? verbs).flatMap((verb): Action | [] => {
     if (verb === 'skip') {
       const purpose = actions.find((each) => each.verb === verb)?.purpose ?? SKIP_PURPOSES[reason];
-      const consequence = `${summary}. The release will ${purpose ?? 'go on without that, for this version'}.`;
+      const consequence = `The release will ${purpose ?? 'go on without that, for this version'}.`;
       return { verb, label: 'Skip', consequence };
     }
     if (verb === 'retry') {
@@ -70,7 +70,7 @@ function listEndings({ spec, status = {} }: Release): Action[] {
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    consequence: `${status.phase === 'Halted' ? 'The release has halted because of a failure. ' : ''}Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
+    consequence: `Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
   const abort: Action = {
     verb: 'abort',

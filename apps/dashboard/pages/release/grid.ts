@@ -7,6 +7,7 @@ import type { Release } from '../../../../crds/release/release.ts';
 import type { Stage } from '../../../../crds/release/stage.ts';
 import type { MemberCounts, StageStatus } from '../../../../crds/release/status.ts';
 import { toWords, urgencyOf } from '../../../client/overview/verdict.ts';
+import { describePassed } from '../../../client/release/outcome.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { Badge, GridCell, Row, StageRow } from '../../protocol/pages.ts';
 
@@ -29,11 +30,15 @@ export function toStageRows(release: Release, badge: Badge, local: Row[]): Stage
       const tiles = cluster === LOCAL_CLUSTER ? toTiles(byStage.get(stage) ?? []) : [];
       return { cluster, cell: toCell(release, stage, stageStatus, cluster, tiles) };
     });
-    const ownBadge: Badge =
-      stageStatus?.phase === 'Passed' ? { tone: 'healthy', label: 'Passed' } : { tone: 'queued', label: 'Queued' };
-    return { name: stage.name, badge: isCurrent ? badge : ownBadge, isCurrent, rules: describeRules(stage), cells };
+    const own = isCurrent ? badge : judgeStage(stageStatus);
+    return { name: stage.name, badge: own, isCurrent, rules: describeRules(stage), cells };
   });
 }
+
+const judgeStage = (stage: StageStatus | undefined): Badge =>
+  stage?.phase === 'Passed'
+    ? { tone: stage.untested || stage.failed > 0 ? 'waiting' : 'healthy', label: describePassed(stage) }
+    : { tone: 'queued', label: 'Queued' };
 
 function toCell(
   { status = {} }: Release,

@@ -26,7 +26,7 @@ export function listActions(rollout: Rollout): Action[] {
   const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
   // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.
   if (outcome.reason === NOT_OBSERVED.reason) return actions.filter(({ verb }) => verb === 'abort');
-  return warnDespiteTrouble(actions, rollout.workload.status?.conditions);
+  return warnDespiteTrouble(actions, rollout.workload);
 }
 
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { COMMANDS_PATH, type CommandBody, EDITS_PATH, type EditBody } from '../../protocol/api.ts';
-import type { Action, Edit, ObjectPage } from '../../protocol/pages.ts';
+import { type Action, type Edit, meaningOf, type ObjectPage } from '../../protocol/pages.ts';
 import { Facts } from '../parts/facts.tsx';
 import { Message } from '../parts/message.tsx';
 import { Dialog, ReasonField } from './dialog.tsx';
@@ -45,7 +45,7 @@ export function useControls(page: ObjectPage, isLive: boolean): Controls {
     const { label, emphasis = '' } = 'action' in offer ? offer.action : offer.edit;
     return (
       <button
-        key={JSON.stringify(offer)}
+        key={JSON.stringify('action' in offer ? meaningOf(offer.action) : offer)}
         type="button"
         class={`button ${emphasis}`}
         aria-disabled={isOff}
@@ -101,16 +101,21 @@ function Confirmation({ action, page, isLive, onConfirm, onCancel }: Confirmatio
   const reason = useRef<HTMLInputElement>(null);
   // The command is bound to what was on screen at the click, so the dialog must not follow the page.
   const { subject = [] } = useRef(page).current;
-  const { label, consequence, step, stage, emphasis } = action;
+  const { label, consequence, failure, step, stage, emphasis } = action;
   const position = stage !== undefined ? `, at stage ${stage}` : step !== undefined ? `, at step ${step}` : '';
   return (
     <Dialog
       {...{ target: page, position, onCancel }}
       title={`${label.includes(' ') ? `${label} for` : label} ${page.name}?`}
-      confirm={{ label, isDanger: emphasis === 'danger', isOff: !isLive }}
+      confirm={{ label, isDanger: emphasis === 'danger' || failure !== undefined, isOff: !isLive }}
       onConfirm={() => onConfirm(reason.current?.value.trim() || undefined)}
     >
       <p id="dialog-text">
+        {failure && (
+          <strong class="known-failure">
+            <Message text={failure.message} />
+          </strong>
+        )}
         <Message text={consequence ?? ''} />
       </p>
       {subject.length > 0 && <Facts facts={subject} />}
