@@ -52,7 +52,7 @@ const aNode = (status: string): Node => ({ status: { conditions: [{ type: 'Ready
 function readVerdict(...servers: GuardedPod[]) {
   const guard = { metadata: { name: 'world' }, spec: { players: { protocol: 'A2S' } } } as PlayerGuard;
   const state = { guard, servers, nowMs: 0, isEnforced: true };
-  return readAttention(buildGuardStatus(state, { selectsTemplate: true, hasHookTemplate: true }).conditions);
+  return readAttention(buildGuardStatus(state, { replicas: [1], hasHookTemplate: true }).conditions);
 }
 
 test.each([

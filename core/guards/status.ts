@@ -30,6 +30,7 @@ import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts
 import { forPlayersOnly, toGuardedStop } from './stop.ts';
 
 export const PROTECTED = 'Protected';
+export const NO_SERVER = 'NoServerRuns';
 /** A drain or a user that has not come back for a result by then has given up. */
 const RESULT_AWAITED_MS = 90_000;
 
@@ -37,8 +38,8 @@ export interface GuardSurroundings {
   closedPath?: ClosedPath;
   /** A pod that another guard selects too, and the names of the guards, oldest first. */
   conflict?: { pod: string; guards: string[] };
-  /** The guard has no pod, but it selects the template of a Deployment or StatefulSet. */
-  selectsTemplate: boolean;
+  /** For a guard without pods: the replicas of each Deployment and StatefulSet whose template it selects. */
+  replicas: number[];
   hasHookTemplate: boolean;
   /** The index of an entry of `spec.dependencies` that selects neither a pod nor a template. */
   missingDependency?: number;
@@ -58,7 +59,7 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   return {
     observedGeneration: guard.metadata.generation,
     conditions: [
-      ...stampConditions(guard, [describeProtection(findings, state)], nowMs),
+      ...stampConditions(guard, [describeProtection(findings, state, around)], nowMs),
       ...(attention ? [toAttentionCondition(attention, guard.status?.conditions, nowMs)] : []),
     ],
     pods: servers.length,
@@ -115,14 +116,17 @@ function findUnprotected({ guard, servers, dependencies = [], nowMs }: GuardStat
   return unready && describe(unready, 'ServerNotReady', 'it gives no count, and its game or its node is not ready');
 }
 
-function describeProtection(findings: Finding[], state: GuardState): Condition {
+function describeProtection(findings: Finding[], state: GuardState, { replicas }: GuardSurroundings): Condition {
   const gap = findings.find(({ leavesUnprotected }) => leavesUnprotected) ?? findUnprotected(state);
   if (gap !== undefined)
     return { type: PROTECTED, status: 'False', reason: gap.reason, message: formatStatusMessage(gap.message) };
+  const wanted = replicas.reduce((sum, count) => sum + count, 0);
   const [reason, message] =
-    state.servers.length === 0
-      ? ['ScaledToZero', 'No server runs. The next one will be protected.']
-      : ['Guarding', 'Updates, restarts, scale-ins and drains wait for the players.'];
+    state.servers.length > 0
+      ? ['Guarding', 'Updates, restarts, scale-ins and drains wait for the players.']
+      : wanted > 0
+        ? [NO_SERVER, `No server runs, although the workload wants ${wanted}. The next one will be protected.`]
+        : ['ScaledToZero', 'No server runs. The next one will be protected.'];
   return { type: PROTECTED, status: 'True', reason, message };
 }
 
@@ -154,7 +158,7 @@ function listGaps({ guard, servers, isEnforced }: GuardState, around: GuardSurro
     const { pod, guards } = around.conflict;
     const message = `The PlayerGuards ${guards.join(' and ')} select pod ${pod}. Only the oldest, ${guards[0]}, applies.`;
     add('GuardConflict', message, guards[0] !== guard.metadata.name && servers.length === 0);
-  } else if (servers.length === 0 && !around.selectsTemplate)
+  } else if (servers.length === 0 && around.replicas.length === 0)
     add('NoPods', 'spec.selector matches no pod or template of a Deployment or StatefulSet in this namespace.');
   if (around.missingDependency !== undefined)
     add(

@@ -21,8 +21,7 @@ export function describeCompletion(draft: Draft): Wait {
   const halt = findRevertedMembers(draft);
   if (halt !== undefined) return halt;
   const { release, status, stages } = draft;
-  const untested = stages.flatMap((stage) => (stage.status.untested ? stage.spec.name : []));
-  const passed = `Version ${release.spec.version} has passed all stages${untested.length > 0 ? ` (untested in ${listIds(untested)})` : ''}`;
+  const passed = `Version ${release.spec.version} has passed all stages`;
   const hintAt = (reason: Wait['reason']): string =>
     `set a new spec.version, or update them with ${commandFor(draft, 'retry', reason)}`;
   // Nobody has edited a VM that waits because Holdfast was upgraded.
@@ -44,9 +43,11 @@ export function describeCompletion(draft: Draft): Wait {
     ({ name, state }) => state === 'failed' && draft.skipped.has(skipKey('cluster', name)),
   );
   const names = [...clusters.map(({ name }) => `cluster ${name}`), ...(left.length > 0 ? [listMembers(left)] : [])];
+  const message = names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`;
+  const untested = stages.flatMap((stage) => (stage.status.untested ? stage.spec.name : []));
   return {
     reason: 'ReleaseCompleted',
-    message: names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`,
+    message: untested.length === 0 ? message : `${message}. It is untested in stage ${listIds(untested)}`,
     detail: status.freeze && `${status.freeze.message}, which holds the next version`,
     hint: left.length > 0 ? hintAt('ReleaseCompleted') : undefined,
   };

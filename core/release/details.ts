@@ -1,13 +1,14 @@
 /** Renders the stages and commands of a Release as Markdown, for the "current details" in the Temporal UI. */
 import type { Release } from '../../crds/release/release.ts';
 import { quote } from '../audit/text.ts';
+import { describePhase } from './text.ts';
 
 const MAX_COMMANDS = 5;
 
 export function renderReleaseDetails({ status = {} }: Release): string {
   const stages = (status.stages ?? []).map(
-    ({ name, phase, updated, members, failed }, index) =>
-      `- step ${index}, ${name}: ${phase}, ${updated} of ${members} updated, ${failed} failed`,
+    (stage, index) =>
+      `- step ${index}, ${stage.name}: ${describePhase(stage)}, ${stage.updated} of ${stage.members} updated, ${stage.failed} failed`,
   );
   const commands = (status.log ?? [])
     .filter(({ by }) => by !== undefined)

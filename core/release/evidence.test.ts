@@ -6,6 +6,47 @@ const [IDLE, SERVING] = [{ isServing: false }, { isServing: true }];
 const twoStages = (checks = {}, names = ['a-1', 'b-1']) =>
   new ReleaseScenario([stageOf('a', checks), stageOf('b')], names);
 
+describe('a stage that was skipped', () => {
+  const UNTESTED = /^No pod of stage a is known to run version 2\. The stage is paused until/;
+  const FAILED = { state: 'Failed', cause: 'ProgressDeadlineExceeded' } as const;
+  const atPause = (names?: string[]) => twoStages({ pause: {} }, names).settle();
+
+  test.each([
+    ['its only member failed', () => atPause().set('a-1', FAILED), 0],
+    [
+      'its only member lost its pods',
+      () =>
+        atPause()
+          .finish()
+          .set('a-1', { ...IDLE, isDown: true }),
+      0,
+    ],
+    ['it has no replicas', () => atPause().set('a-1', IDLE).finish(), 1],
+  ])('is untested if %s, also once the release has completed', (_, create, updated) => {
+    const release = create().settle();
+    release.send('skip');
+    expect(release.message).toMatch(UNTESTED);
+    expect(release.status.stages?.[0]).toMatchObject({ untested: true, updated });
+    release.send('resume');
+    expect(release.finishAll().message).toContain('It is untested in stage a');
+    expect(release.status.log?.map(({ message }) => message)).toContain('Stage a was skipped, untested');
+    expect(release.commit('3').status.stages?.[0]?.untested).toBeUndefined();
+  });
+
+  test('is updated after all if the member recovers', () => {
+    const release = atPause().set('a-1', FAILED).settle();
+    release.send('skip');
+    expect(release.finish(['a-1']).message).toMatch(/^Stage a is updated, and paused/);
+    expect(release.status.stages?.[0]?.untested).toBeUndefined();
+  });
+
+  test('names the failed member if another runs the version', () => {
+    const release = atPause(['a-1', 'a-2', 'b-1']).finish().set('a-2', FAILED).settle();
+    release.send('skip');
+    expect(release.message).toMatch(/^Stage a is updated except for a-2 \(ProgressDeadlineExceeded\), and paused/);
+  });
+});
+
 describe('pods', () => {
   test('a stage without one blocks until skip, also after promote', () => {
     const release = twoStages().set('a-1', IDLE).settle().finish();

@@ -1,7 +1,16 @@
 /** A stage passes only if available pods ran the version through its hook and its pause. */
 import { shortHash } from '../util/hash.ts';
 import { truncateText } from '../util/truncate.ts';
-import { announce, type Draft, hasVersion, membersOf, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
+import {
+  announce,
+  type Draft,
+  hasVersion,
+  membersOf,
+  reopenStage,
+  type StageDraft,
+  skipKey,
+  type Wait,
+} from './draft.ts';
 import { changeOf, hashImages, isRecorded, repeatStage } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';

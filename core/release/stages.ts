@@ -91,7 +91,8 @@ function findFreeze(draft: Draft): Wait | undefined {
 function advancePart(draft: Draft, stage: StageDraft): Wait | undefined {
   const { status, spec } = stage;
   if (draft.status.rollback && (status.phase === 'Hook' || status.phase === 'Pause')) status.unchecked = true;
-  if (status.phase !== 'Pending' && status.phase !== 'Updating') status.untested = isUntested(draft, stage) || undefined;
+  if (status.phase !== 'Pending' && status.phase !== 'Updating')
+    status.untested = isUntested(draft, stage) || undefined;
   switch (status.phase) {
     case 'Pending':
       status.phase = 'Updating';
@@ -186,7 +187,12 @@ function confirmStage(draft: Draft, stage: StageDraft): Wait | undefined {
   draft.orders.push(...updated.map((member) => ({ member, verb: 'confirm' as const })));
   if (updated.length > 0)
     return { reason: 'ConfirmingMembers', message: `Confirming the members of stage ${spec.name}` };
-  announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} ${status.untested ? 'was skipped, untested' : 'has passed'}`);
+  announce(
+    draft,
+    'Normal',
+    'StagePassed',
+    `Stage ${spec.name} ${status.untested ? 'was skipped, untested' : 'has passed'}`,
+  );
   status.phase = 'Passed';
   status.untestedImages = listUntestedImages(draft, stage);
   status.completionTime = timeOf(draft);

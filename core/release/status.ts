@@ -110,8 +110,11 @@ function countMembers(draft: Draft, stage: StageDraft): void {
 function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined): MemberCounts {
   const { allMembers } = stage;
   const atVersion = allMembers.filter((member) => hasVersion(draft, member));
+  // Nothing waits for a skipped member, so its pods may never have come up.
+  const isLeftDown = ({ id, isDown }: Member): boolean => isDown === true && draft.skipped.has(id);
   const done = atVersion.filter(
-    (member) => (member.state === 'Updated' || member.state === 'Current') && !isReverted(draft, member),
+    (member) =>
+      (member.state === 'Updated' || member.state === 'Current') && !isReverted(draft, member) && !isLeftDown(member),
   );
   const pending = atVersion.filter(({ state }) => state === 'Pending');
   const recount = (before: number, certain: Member[], unsure: Member[]): number =>

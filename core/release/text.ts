@@ -1,4 +1,5 @@
 /** Formats the parts of a Release's messages. */
+import type { StageStatus } from '../../crds/release/status.ts';
 import { boundCommand } from '../rollout/command-text.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
 import { truncateList, truncateText } from '../util/truncate.ts';
@@ -21,6 +22,10 @@ export function listMembers(
 
 export const describeUntested = (stage: string, version: string): string =>
   `No pod of stage ${stage} is known to run version ${version}`;
+
+/** A stage that has passed despite something is never plainly `Passed`. */
+export const describePhase = ({ phase, untested, failed }: StageStatus): string =>
+  phase !== 'Passed' ? phase : untested ? 'Skipped, untested' : failed > 0 ? 'Passed with failures' : phase;
 
 export const listIds = (ids: readonly string[]): string => truncateList(ids, MAX_NAMED, (id) => id);
 

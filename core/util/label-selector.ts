@@ -1,4 +1,4 @@
-/** Formats and evaluates label selectors. */
+/** Formats, parses and evaluates label selectors. The dashboard's browser loads this file, so it imports only types. */
 import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kubernetes.ts';
 
 /**
@@ -23,6 +23,20 @@ function formatRequirement({ key, operator, values = [] }: LabelSelectorRequirem
     case 'DoesNotExist':
       return `!${key}`;
   }
+}
+
+const EXISTENCE = /^(!?)\s*([\w./-]+)$/;
+const EQUALITY = /^([\w./-]+)\s*(!=|==?)\s*([\w.-]*)$/;
+const MEMBERSHIP = /^([\w./-]+)\s+(in|notin)\s*\(([\w.,\s-]*)\)$/;
+
+/** Reads one term of a selector, in kubectl's syntax. */
+export function parseRequirement(term: string): LabelSelectorRequirement | undefined {
+  const [, negation, name] = EXISTENCE.exec(term) ?? [];
+  if (name !== undefined) return { key: name, operator: negation ? 'DoesNotExist' : 'Exists' };
+  const [, key, sign = '', text = ''] = EQUALITY.exec(term) ?? MEMBERSHIP.exec(term) ?? [];
+  if (key === undefined) return undefined;
+  const values = text.split(',').map((value) => value.trim());
+  return { key, operator: sign === '!=' || sign === 'notin' ? 'NotIn' : 'In', values };
 }
 
 /** As in Kubernetes, `NotIn` also matches if the label is absent. */

@@ -114,7 +114,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'an update with the default settings', () 
     const { generation } = (await cluster.get('gamestatefulset/skipped')).metadata;
     await expect.poll(() => readStall('skipped')).toMatchObject({ observedGeneration: generation });
     expect(await readLog('skipped-0')).toBe('1 loaded');
-    await cluster.holdfast('skip', 'gamestatefulset/skipped');
+    await cluster.holdfast('skip', 'gamestatefulset/skipped', '--yes');
     await expect.poll(() => readLog('skipped-0')).toBe('1 loaded, 1 saving, 2 loaded');
     await cluster.waitFor('gamestatefulset/skipped', 'Ready');
   });

@@ -48,7 +48,7 @@ const rejected = (reason: string, message: string): CommandStatus => ({ phase: '
 
 const NOT_DELIVERED = expired(
   'NotDelivered',
-  'The Command expired before it could be delivered, and had no effect. Check spec.notAfter, and that the controller runs and reaches Temporal',
+  'The Command expired before it could be delivered, and had no effect. No controller was leading, or it could not use Temporal, in the time allowed',
 );
 const UNKNOWN = expired(OUTCOME_UNKNOWN, 'Temporal did not confirm the command, which may have taken effect');
 const COPIED = expired('Copied', 'The Command is a copy of an earlier one, such as from a backup, and had no effect');

@@ -21,9 +21,10 @@ export const listSelected = (watched: NamespaceStores, selector: LabelSelector):
   watched.pods.list().filter((pod) => matchesLabelSelector(selector, pod.metadata.labels) && nativeOwnerOf(pod));
 
 /** Tells a workload that is scaled to zero, or between two pods, from a wrong selector. */
-export const selectsTemplate = ({ deployments, statefulSets }: NamespaceStores, selector: LabelSelector): boolean =>
-  [deployments, statefulSets].some((store) =>
-    store.list().some(({ spec }) => matchesLabelSelector(selector, spec.template.metadata?.labels)),
+/** The replicas of each Deployment and StatefulSet whose template is selected. */
+export const listReplicas = ({ deployments, statefulSets }: NamespaceStores, selector: LabelSelector): number[] =>
+  [...deployments.list(), ...statefulSets.list()].flatMap(({ spec }) =>
+    matchesLabelSelector(selector, spec.template.metadata?.labels) ? (spec.replicas ?? 1) : [],
   );
 
 /** Only an active pod that has yet to get its label needs a request. Any other without one is left out. */

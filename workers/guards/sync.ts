@@ -22,7 +22,7 @@ import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
-import { listSelected, readOwners, readWhole, selectsTemplate } from './read.ts';
+import { listReplicas, listSelected, readOwners, readWhole } from './read.ts';
 import { unguardPods } from './unguard.ts';
 import type { NamespaceStores } from './watches.ts';
 import { syncWorlds } from './worlds.ts';
@@ -108,12 +108,12 @@ async function writeStatus(
   });
   const hook = guard.spec.preDeleteHook;
   const missing = (guard.spec.dependencies ?? []).findIndex(
-    ({ selector }) => listSelected(watched, selector).length === 0 && !selectsTemplate(watched, selector),
+    ({ selector }) => listSelected(watched, selector).length === 0 && listReplicas(watched, selector).length === 0,
   );
   const status = buildGuardStatus(state, {
     ...ports.checkPaths(guard),
     conflict,
-    selectsTemplate: state.servers.length === 0 && selectsTemplate(watched, guard.spec.selector),
+    replicas: state.servers.length === 0 ? listReplicas(watched, guard.spec.selector) : [],
     hasHookTemplate: !hook || stores.hookTemplates.get({ namespace, name: hook.templateName }) !== undefined,
     missingDependency: missing < 0 ? undefined : missing,
   });

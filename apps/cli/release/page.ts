@@ -1,6 +1,6 @@
 /** Renders a Release for `holdfast get`. */
 
-import { describeSkipped } from '../../../core/release/text.ts';
+import { describePhase, describeSkipped } from '../../../core/release/text.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../../core/rollout/command-text.ts';
 import { formatAge } from '../../../core/util/age.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -10,7 +10,7 @@ import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { MemberCounts, ReleaseStatus, StageStatus } from '../../../crds/release/status.ts';
 import { describeTrouble } from '../../client/overview/verdict.ts';
-import { describePassed, describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
+import { describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
@@ -160,10 +160,9 @@ function markOf({ name, phase, untested, failed }: StageStatus, status: ReleaseS
 
 function describeState(stage: StageStatus, status: ReleaseStatus): string {
   const { name, phase, hookFailure, nextWindowTime } = stage;
-  if (phase === 'Passed') return describePassed(stage);
   if (name === status.currentStage && status.phase === 'Aborted') return 'Aborted';
   if (phase === 'Updating' && nextWindowTime !== undefined) return 'Window closed';
-  return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : phase;
+  return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : describePhase(stage);
 }
 
 /** Returns `message` with the time that is left, and a line for each hook, pause or window that it does not mention. */

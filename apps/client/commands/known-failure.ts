@@ -40,9 +40,16 @@ function listReleaseFailures(release: Release, verb: string): KnownFailure[] {
   // A block becomes a verdict only after a while. Its summary names what `skip` would leave out.
   const summary = phase === 'Halted' || (phase === 'Blocked' && verb === 'skip') ? waiting?.[0]?.summary : undefined;
   const found = summary === undefined ? listVerdict(release) : [{ id: summary, message: summary }];
-  const { name = '', untested, failed = 0, updated, members } = stages?.find((each) => each.name === currentStage) ?? {};
+  const {
+    name = '',
+    untested,
+    failed = 0,
+    updated,
+    members,
+  } = stages?.find((each) => each.name === currentStage) ?? {};
   if (failed > 0 && phase !== 'Halted')
     found.push({ id: `${failed} failed`, message: `Failed members in stage ${name}: ${failed} of ${members}` });
-  if (untested || (failed > 0 && updated === 0)) found.push({ id: 'untested', message: describeUntested(name, version) });
+  if (untested || (failed > 0 && updated === 0))
+    found.push({ id: 'untested', message: describeUntested(name, version) });
   return found;
 }

@@ -1,6 +1,6 @@
 /** Sums up a PlayerGuard in one row, and lists its servers. Both come from its status alone. */
 import { overrideCommand } from '../../../core/admission/pod-removal.ts';
-import { nameWaiter, PROTECTED } from '../../../core/guards/status.ts';
+import { NO_SERVER, nameWaiter, PROTECTED } from '../../../core/guards/status.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -51,6 +51,7 @@ function toStatus(guard: PlayerGuard): Status {
   const [first, ...others] = listWaits(guard);
   if (first === undefined) {
     const summary = printable(toSummary(message));
+    if (protection.reason === NO_SERVER) return { tone: 'progressing', label: 'No server runs', message: summary };
     return pods
       ? { tone: 'healthy', label: 'Protected', message: summary }
       : { tone: 'idle', label: 'Scaled to zero', message: summary };

@@ -37,7 +37,8 @@ export function toReleaseRow(release: Release): Row {
       since: outcome.state === 'completed' ? undefined : (waitSince[0] ?? stage?.startTime ?? status.startTime),
       until: ends[outcome.reason],
     },
-    position: stage && `Stage ${stage.name}`,
+    // A freeze outlasts its version, and a failure hides it.
+    position: stage ? `Stage ${stage.name}${status.freeze ? ', frozen' : ''}` : status.freeze && 'Frozen',
     progress: outcome.counts && { done: outcome.counts.updated, total: outcome.counts.members, unit: 'updated' },
     detail: `Version ${printable(spec.version)}`,
   };

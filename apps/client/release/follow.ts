@@ -137,12 +137,12 @@ const awaitsNextVersion = ({ status }: Release, { reason }: ReleaseOutcome): boo
 function judgeGoal(release: Release, stage: string | undefined): ReleaseOutcome {
   const outcome = judgeRelease(release);
   if (stage === undefined) return outcome;
-  const { phase } = release.status?.stages?.[requireStage(release, stage)] ?? {};
+  const { phase, untested } = release.status?.stages?.[requireStage(release, stage)] ?? {};
   // With these, the members no longer have the templates that the stage has checked.
   const isOutdated =
     ['MemberReverted', 'NewVersionNeeded'].includes(outcome.reason) || awaitsNextVersion(release, outcome);
   if (outcome.counts === undefined || phase !== 'Passed' || isOutdated) return outcome;
-  return passed(outcome, `Version ${release.spec.version} has passed stage ${stage}`);
+  return passed(outcome, `Version ${release.spec.version} has passed stage ${stage}${untested ? ', untested' : ''}`);
 }
 
 function settleMs({ release, outcome, isUnverified }: ReleaseObservation): number {

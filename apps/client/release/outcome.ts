@@ -54,9 +54,6 @@ export function describeRollback(status: ReleaseStatus): string | undefined {
   return `Hooks, pauses and windows are skipped. The order, maxConcurrent and a freeze apply. An abort ${abort}`;
 }
 
-export const describePassed = ({ untested, failed }: StageStatus): string =>
-  untested ? 'Skipped, untested' : failed > 0 ? 'Passed with failures' : 'Passed';
-
 function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
   // A Release waits for one thing at a time.
   const wait = status.waiting?.[0];

@@ -13,6 +13,7 @@ import type { Release } from '../../../crds/release/release.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { submitCommand } from '../../client/commands/submit.ts';
 import { typeOf } from '../../client/kinds.ts';
+import { readFreshness } from '../../client/overview/freshness.ts';
 import { toReleaseRow } from '../../client/overview/release-row.ts';
 import { fromDeployment, fromGameWorkload } from '../../client/overview/rollout.ts';
 import { toVmRow } from '../../client/overview/vm-row.ts';
@@ -48,7 +49,8 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
   const key = parseTarget(given);
   const { kind, namespace, name } = key;
   if (kind === 'PlayerGuard') throw new UserFacingError('A PlayerGuard takes no commands');
-  const offer = await readOffer(client, key);
+  const [offer, { outage }] = await Promise.all([readOffer(client, key), readFreshness(client)]);
+  if (outage) throw new UserFacingError(`${outage.message}, so nothing was sent`);
   if (offer?.uid !== uid) throw new UserFacingError(`The ${key.kind} on screen has been deleted, so nothing was sent`);
   const meaning = canonicalJson(meaningOf(pressed));
   const action = offer.actions.find((each) => canonicalJson(meaningOf(each)) === meaning);

@@ -1,7 +1,8 @@
 /** The overview: one row for each workload, PlayerGuard, Release and VM. */
 
-import type { Selection } from '../../../kubernetes/client.ts';
-import { type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
+import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { namespaces, type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { typeOf } from '../../client/kinds.ts';
 import { isInOverview, type OverviewObject, toRows } from '../../client/overview/rows.ts';
 import { withFreshness } from '../../client/overview/stale-row.ts';
@@ -9,6 +10,8 @@ import type { OverviewPage, ProblemPage, Row, TargetKind } from '../protocol/pag
 import { askFreshness } from './freshness.ts';
 import { itemsOf } from './object-page.ts';
 import type { Listing, Sources } from './sources.ts';
+
+const POLL_MS = 5_000;
 
 export async function buildOverview(
   sources: Sources,
@@ -29,6 +32,11 @@ export async function buildOverview(
     return narrowed?.type === 'overview' ? { ...narrowed, isNarrowed: true } : narrowed;
   }
   const rows = entries.flatMap(([, listing]) => itemsOf(listing));
+  if (rows.length === 0 && namespace !== undefined) {
+    const isMissing = sources.ask(`namespace/${namespace}`, (client) => isNamespaceMissing(client, namespace), POLL_MS);
+    if (isMissing === undefined) return undefined;
+    if (isMissing) return { type: 'problem', reason: 'notFound', message: `There is no namespace ${namespace}` };
+  }
   return {
     type: 'overview',
     namespace,
@@ -37,6 +45,13 @@ export async function buildOverview(
     unverified: askFreshness(sources, namespace)?.unknown,
   };
 }
+
+/** False also if the user may not know. */
+const isNamespaceMissing = (client: KubernetesClient, name: string): Promise<boolean> =>
+  client.get(namespaces, { name }).then(
+    () => false,
+    (error: unknown) => isApiError(error, 'notFound'),
+  );
 
 /** The kinds that can be members of a Release. */
 export async function listMemberKinds(

@@ -6,6 +6,7 @@ import type { PageEvent } from '../protocol/api.ts';
 import { createPatch } from '../protocol/merge-patch.ts';
 import type { Content, PageState } from '../protocol/page-state.ts';
 import type { PageContext } from './context.ts';
+import { askFreshness } from './freshness.ts';
 import { buildGuardPage } from './guard.ts';
 import { parseNamespace, parseTarget } from './input.ts';
 import { buildOverview } from './overview.ts';
@@ -30,7 +31,7 @@ export function streamPage(
   query: URLSearchParams,
   signal: AbortSignal,
 ): AsyncGenerator<PageEvent> {
-  return follow(context, choosePage(context, query), signal);
+  return follow(context, choosePage(context, query), query.get('namespace') ?? undefined, signal);
 }
 
 function choosePage(context: PageContext, query: URLSearchParams): Page {
@@ -49,15 +50,22 @@ function choosePage(context: PageContext, query: URLSearchParams): Page {
   return (sources) => buildWorkloadPage(sources, workload, context);
 }
 
-async function* follow({ client, cluster }: PageContext, page: Page, signal: AbortSignal): AsyncGenerator<PageEvent> {
+async function* follow(
+  { client, cluster }: PageContext,
+  page: Page,
+  namespace: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<PageEvent> {
   const changes = new ChangeSignal(signal);
   const sources = new PageSources(client, () => changes.notify());
-  const build = async (): Promise<PageState> => ({
-    cluster,
-    user: sources.ask('user', async () => (await reviewSelf(client)).user),
-    content: await sources.build(page).catch(describeFault),
-    outage: sources.findOutage(),
-  });
+  const build = async (): Promise<PageState> => {
+    const user = sources.ask('user', async () => (await reviewSelf(client)).user);
+    const content = await sources.build(page).catch(describeFault);
+    const down = askFreshness(sources, namespace)?.outage;
+    // A button would only create a Command that expires.
+    const offered = down && content && 'actions' in content ? { ...content, actions: [] } : content;
+    return { cluster, user, content: offered, outage: sources.findOutage(), down };
+  };
   try {
     let state = await build();
     yield { type: 'snapshot', state, nowMs: Date.now() };

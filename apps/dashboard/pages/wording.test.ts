@@ -16,6 +16,7 @@ import { toReleaseRow } from '../../client/overview/release-row.ts';
 import { fromDeployment, fromGameWorkload } from '../../client/overview/rollout.ts';
 import { toWorkloadRow } from '../../client/overview/workload-row.ts';
 import { judgeRelease } from '../../client/release/outcome.ts';
+import { meaningOf } from '../protocol/pages.ts';
 import { listReleaseActions } from './release/actions.ts';
 import { listActions } from './workload/actions.ts';
 
@@ -70,7 +71,7 @@ describe.each([
     return [
       rollout.outcome,
       rollout.open,
-      listActions(rollout),
+      listActions(rollout).map(meaningOf),
       { ...row, status: { ...row.status, message: undefined } },
       toFirstSeenTimes(rollout.waits),
     ];

@@ -1,5 +1,6 @@
 /** What the server streams to a page. */
 
+import type { Staleness } from '../../client/overview/types.ts';
 import type { GuardPage, OverviewPage, ProblemPage, ReleasePage, VmPage } from './pages.ts';
 import type { WorkloadPage } from './workload-page.ts';
 
@@ -8,6 +9,8 @@ export interface PageState {
   cluster?: string;
   /** Why the content may be out of date. */
   outage?: string;
+  /** Why no command can be delivered. */
+  down?: Staleness;
   /** Absent while it loads. */
   content?: Content;
 }

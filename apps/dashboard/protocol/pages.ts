@@ -14,6 +14,7 @@ import type {
 } from '../../client/overview/types.ts';
 import type { HookCard } from './hook-card.ts';
 
+export { matchesLabelSelector, parseRequirement } from '../../../core/util/label-selector.ts';
 export { describePlayers, TARGET_KINDS, TONES } from '../../client/overview/types.ts';
 export type { Badge, ProgressCount, Row, TargetKey, TargetKind, Tone };
 
@@ -153,6 +154,8 @@ export interface StageRow {
   isCurrent: boolean;
   /** Its concurrency, windows, hook and pause. */
   rules: string[];
+  /** Finds its members in the overview, along with any that an earlier stage has taken. */
+  selector: string;
   /** By cluster name, for the clusters of the stage. */
   cells: { cluster: string; cell: GridCell }[];
 }

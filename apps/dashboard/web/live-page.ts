@@ -65,12 +65,12 @@ async function follow(query: string, signal: AbortSignal, update: Update): Promi
 }
 
 function merge(page: LivePage, state: PageState): LivePage {
-  const { user = page.user, cluster, outage, content } = state;
+  const { user = page.user, cluster, outage, down, content } = state;
   if (content !== undefined)
-    return { user, cluster, outage, content: keepSections(page.content, content), connection: { state: 'live' } };
+    return { user, cluster, outage, down, content: keepSections(page.content, content), connection: { state: 'live' } };
   const connection: Connection =
     page.connection.state === 'lost' && !outage ? page.connection : { state: 'connecting' };
-  return { user, cluster, outage, content: page.content, connection };
+  return { user, cluster, outage, down, content: page.content, connection };
 }
 
 /** After a reconnect, a section keeps its data until it has loaded again, so that the page does not jump. */

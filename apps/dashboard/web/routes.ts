@@ -23,6 +23,14 @@ export function overviewUrl({ namespace, search, kind, group }: OverviewFilter =
   return `${BASE_PATH}/${entries.length === 0 ? '' : `?${new URLSearchParams(entries)}`}`;
 }
 
+/** Where the user left the overview. It is kept in the history, with that entry and those that follow from it. */
+export interface Place {
+  filter: OverviewFilter;
+  scrollY: number;
+}
+
+export const readPlace = (): Place | undefined => history.state ?? undefined;
+
 function parseRoute({ pathname: fullPath, searchParams }: URL): Route {
   const pathname = fullPath.slice(BASE_PATH.length) || '/';
   const read = (name: string): string | undefined => searchParams.get(name) || undefined;
@@ -37,9 +45,9 @@ function parseRoute({ pathname: fullPath, searchParams }: URL): Route {
 }
 
 /** With `replace`, Back skips the current address, as it should while someone types. */
-export function navigate(url: string, { replace = false } = {}): void {
-  if (replace) history.replaceState(null, '', url);
-  else history.pushState(null, '', url);
+export function navigate(url: string, { replace, place }: { replace?: boolean; place?: Place } = {}): void {
+  if (replace) history.replaceState(place, '', url);
+  else history.pushState(place, '', url);
   dispatchEvent(new PopStateEvent('popstate'));
 }
 
@@ -62,6 +70,9 @@ function followLink(event: MouseEvent): void {
   const isPlainClick = event.button === 0 && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);
   if (link === null || !isPlainClick || link.target !== '' || link.origin !== location.origin || link.hash) return;
   event.preventDefault();
-  navigate(link.href);
+  const from = parseRoute(new URL(location.href));
+  const place = from.page === 'overview' ? { filter: from.filter, scrollY } : readPlace();
+  history.replaceState(place, '');
+  navigate(link.href, { place });
   scrollTo(0, 0);
 }

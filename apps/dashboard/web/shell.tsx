@@ -14,7 +14,7 @@ import { readSetting, writeSetting } from './session.ts';
 const THEME_KEY = 'holdfast.theme';
 
 export function Header({ page }: { page: LivePage }): JSX.Element {
-  const { tone, label } = describeConnection(page);
+  const badge = describeConnection(page);
   return (
     <header class="top">
       <a class="brand" href={overviewUrl()}>
@@ -27,9 +27,9 @@ export function Header({ page }: { page: LivePage }): JSX.Element {
           {page.cluster}
         </span>
       )}
-      <span class={`connection tone-${tone}`}>
-        <Icon name={tone} />
-        {label}
+      <span class={`connection tone-${badge?.tone}`}>
+        {badge && <Icon name={badge.tone} />}
+        {badge?.label}
       </span>
       {page.user && (
         <span class="top-user" title={page.user}>
@@ -42,9 +42,13 @@ export function Header({ page }: { page: LivePage }): JSX.Element {
   );
 }
 
-function describeConnection({ connection: { state }, outage }: LivePage): Badge {
+function describeConnection({ connection, outage, down }: LivePage): Badge | undefined {
+  const { state } = connection;
+  // The address is at fault, which the page says.
+  if (state === 'refused' && connection.status === 400) return undefined;
   if (state === 'lost' || state === 'refused') return { tone: 'failed', label: 'Disconnected' };
   if (outage !== undefined) return { tone: 'failed', label: 'Out of date' };
+  if (down) return { tone: 'failed', label: down.reason === 'NoLeader' ? 'No controller' : 'No Temporal' };
   return state === 'live' ? { tone: 'healthy', label: 'Live' } : { tone: 'queued', label: 'Connecting' };
 }
 
@@ -67,25 +71,28 @@ function ThemeButton(): JSX.Element {
   );
 }
 
-export function ConnectionBanner({ page: { connection, outage, content } }: { page: LivePage }): JSX.Element | null {
-  const isLost = connection.state === 'lost';
-  if (connection.state === 'refused' || (!isLost && outage === undefined)) return null;
+export function ConnectionBanner({ page }: { page: LivePage }): JSX.Element | null {
+  const [title, text] = describeTrouble(page) ?? [];
+  if (title === undefined) return null;
   return (
     <div class="notice banner tone-failed" role="alert">
       <Icon name="failed" />
       <p>
-        <strong>
-          {isLost
-            ? `Connection to the dashboard lost at ${formatTime(new Date(connection.sinceMs).toISOString())}`
-            : outage}
-          .
-        </strong>{' '}
-        {isLost && connection.cause && `${connection.cause}. `}
-        {content !== undefined && 'This page may be out of date, so its buttons are off. '}
-        Reconnecting…
+        <strong>{title}.</strong> {text}
       </p>
     </div>
   );
+}
+
+function describeTrouble({ connection, outage, down, content }: LivePage): [title: string, text: string] | undefined {
+  if (connection.state === 'refused') return undefined;
+  const text = `${content ? 'This page may be out of date, so its buttons are off. ' : ''}Reconnecting…`;
+  if (connection.state === 'lost') {
+    const title = `Connection to the dashboard lost at ${formatTime(new Date(connection.sinceMs).toISOString())}`;
+    return [title, connection.cause ? `${connection.cause}. ${text}` : text];
+  }
+  if (outage !== undefined) return [outage, text];
+  return down && [down.message, 'Statuses may be out of date. No command can be delivered, so none is offered.'];
 }
 
 export const SignInNeeded = ({ message }: { message: string }): JSX.Element => (

@@ -12943,6 +12943,9 @@ spec:
                         items:
                           type: string
                           maxLength: 64
+                      untested:
+                        description: True if `skip` has let the stage go on, although no available pod of it is known to run the version.
+                        type: boolean
                       interrupted:
                         description: True if pods were missing while the hook ran, so that the hook's success does not count.
                         type: boolean

@@ -54,7 +54,7 @@ export function testSecondFaults(games: Games): void {
     const player = await occupy(games, developer, pod);
     await developer.setImage(SET, NEW_IMAGE.name);
     await expectStatus('still waits for its players');
-    await developer.holdfast('skip', SET);
+    await developer.holdfast('skip', SET, '--yes');
     await waitUntilHookHolds(developer, player);
 
     await developer.holdfast('abort', SET, '--pod=game-0');

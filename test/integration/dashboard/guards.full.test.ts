@@ -95,6 +95,9 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     await link(page, 'world').click();
     await untilText(region(page, 'Servers'), `${name} occupied 3 An update waits for the players`);
     await expectAccessible(page);
+    await page.setViewportSize({ width: 390, height: 900 });
+    const overflow = await region(page, 'Server list').evaluate((list) => list.scrollWidth - list.clientWidth);
+    expect(overflow).toBe(0);
     expect(problems).toEqual(NO_PROBLEMS);
 
     const { hookRun } = JSON.parse(await cluster.holdfast('get', 'guard/world', '-o', 'json')).status.servers[0]
@@ -117,6 +120,21 @@ describeWith([CHROMIUM], 'showing a guard', () => {
       'playerguard/typo guard.failed NoPods',
       'playerguard/world guard.paused WaitingForPlayers',
     ]);
+  });
+
+  test('a guard whose Deployment gets no pod is not called scaled to zero', async () => {
+    const own = { app: 'refused' };
+    const spec = { ...DEPLOYMENT.spec.template.spec, priorityClassName: 'missing' };
+    await cluster.apply({
+      ...{ ...DEPLOYMENT, metadata: { name: 'refused' } },
+      spec: { replicas: 3, selector: { matchLabels: own }, template: { metadata: { labels: own }, spec } },
+    });
+    await cluster.apply(aGuard('refused', 27015, 'other'));
+    const { page } = await (await createUser(installation.stack, 'spectator', VIEWER).then(startFor)).open('/');
+    await untilText(region(page, 'In progress'), /refused .*No server runs .*the workload wants 3/);
+    await cluster.kubectl('scale', 'deployment/refused', '--replicas=0');
+    await untilText(region(page, 'Healthy'), /refused .*Scaled to zero/);
+    await cluster.kubectl('delete', 'deployment/refused', 'playerguard/refused');
   });
 
   test('the overview works for a user who may not list guards, and without their CRD', async () => {

@@ -1,5 +1,5 @@
 /** The dashboard's filters, empty states and faults. These need no controller. The last tests damage the cluster. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { leaseReaderBinding, userRoleObjects } from '../../../deploy/manifests/user-roles.ts';
 import { CHROMIUM } from '../../../tools/devstack/chromium.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
@@ -9,7 +9,7 @@ import { startFaultProxy } from '../../support/faults/proxy.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
-import { listOf } from '../release/fixture.ts';
+import { aMember, aRelease, listOf, ringStage } from '../release/fixture.ts';
 import { createUser, EDITOR, type User, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
 import { aCanary, listCommands, pathOf } from './canaries.ts';
 import { button, expectAccessible, link, region, textOf, untilRows, untilText } from './page-parts.ts';
@@ -28,7 +28,11 @@ describeWith([CHROMIUM], 'the overview', () => {
   beforeAll(async () => {
     stack = await startTestCluster(['kube-apiserver']);
     cluster = commandsFor(stack.env);
-    const namespaces = ['east', 'west'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+    const namespaces = ['east', 'west', 'empty'].map((name) => ({
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name },
+    }));
     const image = `registry.example/game@sha256:${'0'.repeat(64)}`;
     const workloads = ALL.map((name, index) => aCanary(name, { namespace: index < 2 ? 'east' : 'west', image }));
     await cluster.apply(listOf([...userRoleObjects(), leaseReaderBinding(), ...namespaces, ...workloads]));
@@ -72,6 +76,8 @@ describeWith([CHROMIUM], 'the overview', () => {
     ['/', '5 objects in all namespaces'],
     ['/?q=nothing', 'Nothing matches'],
     ['/?namespace=empty', 'Nothing here yet'],
+    ['/?namespace=eas', 'No such namespace There is no namespace eas'],
+    ['/?namespace=EU', 'No such namespace namespace must have at most 63 lowercase letters'],
     ['/?namespace=<b>', 'namespace must have at most 63 lowercase letters'],
     [pathOf(LONG_NAME, 'west'), 'For the next rollout'],
     [pathOf('absent'), 'There is no GameDeployment absent in namespace default'],
@@ -79,7 +85,68 @@ describeWith([CHROMIUM], 'the overview', () => {
   ])('%s says "%s", and is accessible', async (path, text) => {
     const { page } = await editor.open(path);
     await untilText(page.getByRole('main'), text);
+    expect(await textOf(page.getByRole('banner'))).not.toContain('Disconnected');
     await expectAccessible(page);
+  });
+
+  describe('with more rows than a group shows at first', () => {
+    const member = (index: number) =>
+      aMember(`shard-${index}`, { release: 'shards', ring: index < 30 ? 'live' : 'rest', version: '1' });
+    const objects = listOf([
+      ...Array.from({ length: 110 }, (_, index) => member(index)),
+      aRelease('shards', '1', [ringStage('live'), ringStage('rest')]),
+    ]);
+    beforeAll(() => cluster.apply(objects).then(() => {}));
+    afterAll(() => cluster.kubectl('delete', 'gamedeployments,releases', '--all', '--wait=false').then(() => {}));
+
+    const setStatus = (target: string, status: object) =>
+      cluster.kubectl('patch', target, '--subresource=status', '--type=merge', `--patch=${JSON.stringify({ status })}`);
+
+    test('Back and the breadcrumbs return to the same filters and position', async () => {
+      const { page, problems } = await editor.open('/?kind=GameDeployment&q=shard');
+      await button(page, /^Show more/).click();
+      const row = link(page, 'shard-105');
+      await row.scrollIntoViewIfNeeded();
+      const readPlace = () => page.evaluate(() => [location.search, scrollY]);
+      const place = await readPlace();
+      expect(place[1]).toBeGreaterThan(1_000);
+      for (const goBack of [() => page.goBack(), () => link(page, 'Overview').click()]) {
+        await row.click();
+        await region(page, 'Pods').waitFor();
+        await goBack();
+        await row.waitFor();
+        await expect.poll(readPlace).toEqual(place);
+      }
+      await row.click();
+      await page.reload();
+      await link(page, NAMESPACE).click();
+      expect(page.url()).toBe(`${editor.origin}/?namespace=${NAMESPACE}&kind=GameDeployment&q=shard`);
+      expect(problems).toEqual(NO_PROBLEMS);
+    });
+
+    test('the focus follows a row into another group, also beyond its first page', async () => {
+      const { page } = await editor.open('/?q=shard-');
+      const row = (group: string) => link(region(page, group), 'shard-108');
+      const verdict = { type: 'NeedsAttention', status: 'True', reason: 'PodsFailing', message: 'A pod crashes.' };
+      const conditions = [{ ...verdict, lastTransitionTime: '2030-01-01T00:00:00Z' }];
+      await setStatus('gamedeployment/shard-108', { observedGeneration: 1, conditions });
+      await row('Needs attention').focus();
+      await setStatus('gamedeployment/shard-108', { observedGeneration: null, conditions: null });
+      await expect.poll(() => row('In progress').and(page.locator(':focus')).count()).toBe(1);
+      await page.keyboard.press('ArrowUp');
+      expect(await textOf(page.locator(':focus'))).toBe('shard-99');
+    });
+
+    test('the members that a stage has no room for are one click away', async () => {
+      const stages = [{ name: 'live', phase: 'Pending', members: 30, updated: 0, updating: 0, failed: 0 }];
+      await setStatus('release/shards', { version: '1', stages });
+      const { page } = await editor.open(`/ns/${NAMESPACE}/release/shards`);
+      await link(page, 'and 6 more').click();
+      await untilRows(
+        page,
+        Array.from({ length: 30 }, (_, index) => `shard-${index}`),
+      );
+    });
   });
 
   test('a user with access to one namespace gets that one, and is told about the others', async () => {

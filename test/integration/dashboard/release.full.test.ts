@@ -7,8 +7,8 @@ import { describeWith } from '../../support/prerequisites.ts';
 import { bindMemberRole, createMemberAccount, kubeconfigSecret } from '../release/clusters-account.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { createUser, EDITOR, useDashboards } from './browser-fixture.ts';
-import { COMPONENTS } from './canaries.ts';
-import { button, confirm, expectAccessible, link, region, untilButtons, untilText } from './page-parts.ts';
+import { COMPONENTS, startCanary } from './canaries.ts';
+import { button, confirm, expectAccessible, link, region, textOf, untilButtons, untilText } from './page-parts.ts';
 
 const STAGES = [
   ringStage('test', { hook: { templateName: 'check' }, pause: null }),
@@ -81,5 +81,74 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     await expectAccessible(page);
     // Chromium logs the refusal of the rollback's preview.
     expect(problems).toEqual({ ...NO_PROBLEMS, consoleErrors: [expect.stringContaining('status of 400')] });
+  });
+
+  test('a stage whose member failed and was skipped says so, and both clients ask before it goes on', async () => {
+    const ship = (version: string, spec: object = {}) =>
+      hub.apply(
+        listOf([
+          aMember('probe', {
+            release: 'realms',
+            ring: 'test',
+            version,
+            spec: { progressDeadlineSeconds: 600, ...spec },
+          }),
+          aMember('realm', { release: 'realms', ring: 'live', version }),
+          aRelease('realms', version, [ringStage('test', { pause: {} }), ringStage('live')]),
+        ]),
+      );
+    await ship('1');
+    await untilRelease(hub, 'realms', 'ReleaseCompleted');
+    const pod = { containers: [{ name: 'game', image: 'game:2' }], nodeSelector: { pool: 'missing' } };
+    const template = { metadata: { labels: { app: 'probe' } }, spec: pod };
+    await ship('2', { progressDeadlineSeconds: 2, template, updateStrategy: { type: 'RollingUpdate' } });
+    await untilRelease(hub, 'realms', 'MembersFailed');
+
+    const untested = 'No pod of stage test is known to run version 2';
+    const refusal = { code: 1, stderr: expect.stringMatching(new RegExp(`${untested}.*add --yes`, 's')) };
+    expect(await hub.tryHoldfast('skip', 'release/realms')).toMatchObject(refusal);
+    await hub.holdfast('skip', 'release/realms', '--yes');
+    await untilRelease(hub, 'realms', 'PausedByStage', 'test');
+    for (const verb of ['resume', 'promote'])
+      expect(await hub.tryHoldfast(verb, 'release/realms')).toMatchObject(refusal);
+
+    const editor = await startFor(await createUser(hub.stack, 'ana', EDITOR));
+    const { page, problems } = await editor.open('/ns/default/release/realms');
+    await untilText(region(page, 'State'), `${untested}. The stage is paused`);
+    expect(await button(page, 'Resume').getAttribute('class')).not.toContain('primary');
+    await button(page, 'Resume').click();
+    await untilText(page.getByRole('dialog'), `Failed members in stage test: 1 of 1. ${untested}`);
+    await expectAccessible(page);
+    expect(await readImages(hub)).toMatchObject({ realm: 'game:1' });
+    await button(page.getByRole('dialog'), 'Resume').click();
+    await untilText(region(page, 'State'), /^Completed .*untested in stage test/);
+    await untilText(region(page, 'Stages').getByRole('rowheader'), /test Skipped, untested .*live Passed/);
+    expect(await hub.holdfast('get', 'release/realms')).toMatch(/! +0 +test +Skipped, untested/);
+
+    await confirm(page, 'Freeze');
+    await link(page, 'Overview').click();
+    await untilText(page.getByRole('row', { name: /^realms/ }), 'Completed Frozen');
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('the role view shows a page without buttons, and the role edit adds them', async () => {
+    await startCanary(hub, 'lobby');
+    const openAs = async (role: string) => {
+      const user = await createUser(hub.stack, `may-${role}`, { roles: [role], namespace: 'default' });
+      return await (await startFor(user)).open('/');
+    };
+    const [viewer, editor] = [await openAs('view'), await openAs('edit')];
+    for (const { page } of [viewer, editor]) {
+      await link(region(page, 'Needs attention'), 'lobby').click();
+      await untilText(region(page, 'Pods'), /lobby-/);
+      await page.getByText('Loading', { exact: true }).first().waitFor({ state: 'detached' });
+      expect(await textOf(page.getByRole('main'))).not.toMatch(/forbidden|may not (list|see)|may be stale/i);
+    }
+    await untilText(region(viewer.page, 'State'), 'Read-only');
+    await untilButtons(viewer.page, []);
+    await button(editor.page, 'Resume').click();
+    await untilText(region(viewer.page, 'Activity'), 'by system:serviceaccount:default:may-edit');
+    await button(editor.page, 'Roll back').first().waitFor();
+    expect([viewer.problems, editor.problems]).toEqual([NO_PROBLEMS, NO_PROBLEMS]);
   });
 });

@@ -10,9 +10,9 @@ import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { aMember, aRelease, listOf, ringStage } from '../release/fixture.ts';
-import { createUser, type User, useDashboards, VIEWER } from './browser-fixture.ts';
-import { aCanary, COMPONENTS } from './canaries.ts';
-import { expectAccessible, link, region, untilText } from './page-parts.ts';
+import { createUser, EDITOR, type User, useDashboards, VIEWER } from './browser-fixture.ts';
+import { aCanary, COMPONENTS, listCommands, pathOf, startCanary } from './canaries.ts';
+import { button, expectAccessible, link, region, untilText } from './page-parts.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const HEALTHY = { match: 'Healthy', ranks: 'Healthy', shards: 'Completed', web: 'Healthy' };
@@ -114,6 +114,32 @@ describeWith([CHROMIUM], 'stale statuses', () => {
     await cluster.controller.start();
     await untilText(region(page, 'State'), /^Healthy/);
     expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('a paused rollout offers no command while Temporal hangs or nobody leads, and the page says which', async () => {
+    await startCanary(cluster, 'lobby');
+    const { page } = await (await startFor(await createUser(cluster.stack, 'bo', EDITOR))).open(pathOf('lobby'));
+    const temporal = cluster.stack.process('temporal');
+    const faults = [
+      [() => temporal.freeze(), () => temporal.resume(), 'No Temporal', 'The controller cannot use Temporal'],
+      [() => cluster.controller.kill(), () => cluster.controller.start(), 'No controller', 'No controller is leading'],
+    ] as const;
+    for (const [begin, end, label, message] of faults) {
+      await untilText(page.getByRole('banner'), 'Live');
+      await button(page, 'Promote').click();
+      await begin();
+      try {
+        await untilText(page.getByRole('banner', { includeHidden: true }), label);
+        await button(page.getByRole('dialog'), 'Promote').click();
+        await page.getByText(`${message}, so nothing was sent`).waitFor();
+        await untilText(page.getByRole('alert'), `${message}. Statuses may be out of date`);
+        expect(await button(page, 'Resume').count()).toBe(0);
+      } finally {
+        await end();
+      }
+    }
+    await button(page, 'Resume').waitFor();
+    expect(await listCommands(cluster, 'lobby')).toEqual([]);
   });
 
   test('a user who may not read the Lease gets the statuses, and a caveat', async () => {

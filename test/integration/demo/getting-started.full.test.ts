@@ -34,6 +34,10 @@ test('each command of the guide prints what the guide shows', async () => {
       // A reader looks again if the rollout has not got that far yet.
       await expect.poll(async () => findMissingLines(shown, printed + (await type(check)))).toEqual([]);
     }
+    const spec = { selector: { matchLabels: { app: 'world' } }, players: { protocol: 'A2S', port: 27015 } };
+    const guard = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'PlayerGuard', metadata: { name: 'world' }, spec };
+    await type(`echo '${JSON.stringify(guard)}' | kubectl apply -f -`);
+    await expect.poll(() => type('holdfast get')).toMatch(/playerguard\/world +Not enforced/);
     await type('kubectl delete gd/arena');
     await expect.poll(() => type('kubectl get pods,controllerrevisions --output=name')).toBe('');
   });

@@ -71,7 +71,7 @@ test('a Release notes its commands, and neither loses nor repeats a note when it
   await forceContinueAsNew(release(), 'wake', {});
   await release().signal('promote', { step: 'one' });
   await expect(release().executeUpdate('resume', { args: [{ version: '7', by: 'ana' }] })).rejects.toThrow();
-  await cluster.holdfast('skip', 'release/shards', '--reason=see [the ticket](http://example.com)');
+  await cluster.holdfast('skip', 'release/shards', '--yes', '--reason=see [the ticket](http://example.com)');
   await untilRelease(cluster, 'shards', 'PausedByStage');
   await release().signal('resume', 'approved by QA');
   await untilRelease(cluster, 'shards', 'ReleaseCompleted');

@@ -114,7 +114,7 @@ test('a failed hook is one message, with its step', async () => {
   const args = ['ReleaseVersion', 'StageName'].map((name) => ({ name, value: 'any' }));
   await setImage('game:2', { canary: { steps: [{ partition: 2 }, { hook: { templateName: 'check', args } }] } });
   await receiveEvents(receiver, 1);
-  await command('skip');
+  await command('skip', '--yes');
   expect((await receiveEvents(receiver, 2)).map(({ data }) => data)).toMatchObject([
     {
       reason: 'PausedByStepBasedHook',

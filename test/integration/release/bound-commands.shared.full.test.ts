@@ -43,7 +43,7 @@ test('the approval of one version does not pass the failed hook of the next', as
   expect(await readImages(cluster)).toMatchObject({ live: 'game:1' });
 
   expect(await run('resume release/r')).toMatch(/^1: .* use retry or skip/);
-  expect(await run('skip release/r --step 0')).toMatch(/^0: Skipped the hook/);
+  expect(await run('skip release/r --step 0 --yes')).toMatch(/^0: Skipped the hook/);
   expect(await run('resume release/r --version 3 --stage test')).toMatch(/^0: Ended the pause/);
   expect(await run('status release/r --version 3 --stage test')).toMatch(/^0: .*has passed stage test/s);
 });
@@ -104,6 +104,7 @@ test.each(variants(['GameDeployment', 'Deployment'] as const))(
     expect(await run(fresh)).toMatch(/^0: Resumed step 0/);
     expect(suggested(await run(`status ${target} ${revision}`), 'skip')).toContain(`${revision} --step 1`);
     expect(await run(`resume ${target}`)).toMatch(/^1: holdfast: A resume does not pass a failure/);
-    expect(await run(`skip ${target} ${revision} --step 1`)).toMatch(/^0: Skipped the hook/);
+    expect(await run(`skip ${target} ${revision} --step 1`)).toMatch(/^1: .* add --yes/s);
+    expect(await run(`skip ${target} ${revision} --step 1 --yes`)).toMatch(/^0: Skipped the hook/);
   },
 );

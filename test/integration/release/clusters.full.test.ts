@@ -103,7 +103,7 @@ test('skip passes an unreachable cluster, and retry catches it up once it is bac
   await withoutEu(async () => {
     await passFirstStage();
     await untilRelease(hub, 'shards', 'ClusterUnreachable', 'europe');
-    expect(await hub.holdfast('skip', 'release/shards')).toContain('Skipped cluster eu');
+    expect(await hub.holdfast('skip', 'release/shards', '--yes')).toContain('Skipped cluster eu');
     await untilRelease(hub, 'shards', 'ReleaseCompleted');
   });
   await expect.poll(() => messageAt('ReleaseCompleted')).toContain('eu/gamestatefulset/world');

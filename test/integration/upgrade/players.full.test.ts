@@ -92,7 +92,7 @@ test.each(releasesSince('0.6.0'))('the players that $version waits for play on',
     // Only the new controller can have counted a second player.
     for (const pod of pods) node.serverOf(pod).players = 2;
     await cluster.holdfast('retry', targetOf('aborted'));
-    await cluster.holdfast('skip', targetOf('failed-hook'));
+    await cluster.holdfast('skip', targetOf('failed-hook'), '--yes');
     const shorterGrace = JSON.stringify({ spec: inPlace({ gracePeriodSeconds: 1 }) });
     await cluster.kubectl('patch', targetOf('in-grace'), '--type=merge', '-p', shorterGrace);
     for (const pod of pods) await expect.poll(async () => lastCountOf(await node.untilRun(pod, 'Running'))).toBe(2);

@@ -18,6 +18,7 @@ export function runEmptyCluster(operator: DemoOperator): Promise<void> {
 
 Holdfast is ready. To get kubectl, holdfast and temporal for this cluster in another terminal, run:
   . ${quoteShellArg(path)}
+This cluster has no webhooks and gives Deployments no pods, so it enforces no PlayerGuard.
 Ctrl-C stops everything.`);
     return new Promise(() => {});
   });

@@ -1,5 +1,5 @@
 /** Reads the selectors of a list or a watch. The API server cannot apply them, because pods lack the labels of allocations. */
-import { matchesLabelSelector } from '../../../../core/util/label-selector.ts';
+import { matchesLabelSelector, parseRequirement } from '../../../../core/util/label-selector.ts';
 import { isLabelKey } from '../../../../core/util/label-syntax.ts';
 import type { LabelSelectorRequirement } from '../../../../crds/kubernetes.ts';
 import { invalid, quote } from '../../../agones-protocol/refusals.ts';
@@ -20,23 +20,16 @@ const FIELDS: Record<string, (server: GameServer) => string | undefined> = {
   'status.nodeName': ({ status }) => status.nodeName,
 };
 
-const EXISTENCE = /^(!?)\s*([\w./-]+)$/;
-const EQUALITY = /^([\w./-]+)\s*(!=|==?)\s*([\w.-]*)$/;
-const MEMBERSHIP = /^([\w./-]+)\s+(in|notin)\s*\(([\w.,\s-]*)\)$/;
 /** A term ends at a comma outside parentheses. */
 const TERM = /(?:[^,(]|\([^)]*\)?)+/g;
 
 function parseTerm(term: string, parameter: string): LabelSelectorRequirement {
-  const [, negation, name] = EXISTENCE.exec(term) ?? [];
-  if (name !== undefined) return { key: name, operator: negation ? 'DoesNotExist' : 'Exists' };
-  const [, key = '', sign = '', text = ''] = EQUALITY.exec(term) ?? MEMBERSHIP.exec(term) ?? [];
-  if (!isLabelKey(key))
-    throw invalid(
-      parameter,
-      `${quote(term)} is not of the form KEY=VALUE, KEY!=VALUE, KEY in (…), KEY notin (…), KEY or !KEY`,
-    );
-  const values = text.split(',').map((value) => value.trim());
-  return { key, operator: sign === '!=' || sign === 'notin' ? 'NotIn' : 'In', values };
+  const requirement = parseRequirement(term);
+  if (requirement && (requirement.values === undefined || isLabelKey(requirement.key))) return requirement;
+  throw invalid(
+    parameter,
+    `${quote(term)} is not of the form KEY=VALUE, KEY!=VALUE, KEY in (…), KEY notin (…), KEY or !KEY`,
+  );
 }
 
 /** @throws ConnectError that names the parameter. */

@@ -1,13 +1,16 @@
 /** A Release by stage and cluster. The members of other clusters are known only from the Release's status. */
 
+import { selectorOf } from '../../../../core/release/bare-fields.ts';
 import { clustersOf, isInStage, skipKey } from '../../../../core/release/draft.ts';
+import { describePhase } from '../../../../core/release/text.ts';
+import { formatLabelSelector } from '../../../../core/util/label-selector.ts';
 import { printable } from '../../../../core/util/printable.ts';
+import { RELEASE_LABEL } from '../../../../core/well-known-keys.ts';
 import { LOCAL_CLUSTER } from '../../../../crds/release/constants.ts';
 import type { Release } from '../../../../crds/release/release.ts';
 import type { Stage } from '../../../../crds/release/stage.ts';
 import type { MemberCounts, StageStatus } from '../../../../crds/release/status.ts';
 import { toWords, urgencyOf } from '../../../client/overview/verdict.ts';
-import { describePassed } from '../../../client/release/outcome.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { Badge, GridCell, Row, StageRow } from '../../protocol/pages.ts';
 
@@ -31,13 +34,15 @@ export function toStageRows(release: Release, badge: Badge, local: Row[]): Stage
       return { cluster, cell: toCell(release, stage, stageStatus, cluster, tiles) };
     });
     const own = isCurrent ? badge : judgeStage(stageStatus);
-    return { name: stage.name, badge: own, isCurrent, rules: describeRules(stage), cells };
+    const labels = [`${RELEASE_LABEL}=${release.metadata.name}`, formatLabelSelector(selectorOf(stage))];
+    const selector = labels.filter(Boolean).join();
+    return { name: stage.name, badge: own, isCurrent, selector, rules: describeRules(stage), cells };
   });
 }
 
 const judgeStage = (stage: StageStatus | undefined): Badge =>
   stage?.phase === 'Passed'
-    ? { tone: stage.untested || stage.failed > 0 ? 'waiting' : 'healthy', label: describePassed(stage) }
+    ? { tone: stage.untested || stage.failed > 0 ? 'waiting' : 'healthy', label: describePhase(stage) }
     : { tone: 'queued', label: 'Queued' };
 
 function toCell(
@@ -67,10 +72,12 @@ function toCell(
     .map(({ member }) => ({ name: member.slice(member.lastIndexOf('/') + 1), badge: UPDATING }));
   // The Release counts a member as updating for as long as it waits for it.
   const isStuck = failed === 0 && tiles.some(({ badge }) => badge.tone === 'failed');
-  return { ...counts, tiles: [...tiles, ...admitted], badge: isStuck ? STUCK : judgeCounts(counts) };
+  const badge = isStuck ? STUCK : stageStatus?.untested && failed === 0 ? UNTESTED : judgeCounts(counts);
+  return { ...counts, tiles: [...tiles, ...admitted], badge };
 }
 
 const STUCK: Badge = { tone: 'failed', label: 'In trouble' };
+const UNTESTED: Badge = { tone: 'waiting', label: 'Untested' };
 const UPDATING: Badge = { tone: 'progressing', label: 'Updating' };
 
 function judgeCounts({ members, updated, updating, failed }: MemberCounts): Badge {

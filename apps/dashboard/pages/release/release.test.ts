@@ -82,3 +82,19 @@ test('no button of a pause passes members that have failed since it was shown', 
   expect(shown).toHaveLength(2);
   for (const action of shown) expect(offered).not.toContainEqual(action);
 });
+
+test('a stage whose only member failed and was skipped asks before it goes on, and has not plainly passed', () => {
+  const release = after(start({ pause: {} }).set('a-1', { state: 'Failed' }).settle(), 'skip');
+  const [resume] = listReleaseActions(release.release);
+  expect(resume).toMatchObject({ verb: 'resume', emphasis: undefined, consequence: expect.any(String) });
+  expect(resume?.failure?.message).toContain('No pod of stage a is known to run version 2');
+  const [stage] = toStageRows(after(release, 'resume').release, { tone: 'progressing', label: '' }, []);
+  expect(stage?.badge).toEqual({ tone: 'waiting', label: 'Skipped, untested' });
+});
+
+test('the row shows a freeze, also after the last stage and behind a failure', () => {
+  const positionOf = (release: ReleaseScenario) => toReleaseRow(release.release).position;
+  expect(positionOf(start().finishAll())).toBeUndefined();
+  expect(positionOf(after(start().finishAll(), 'pause'))).toBe('Frozen');
+  expect(positionOf(after(hookFailed(), 'pause'))).toBe('Stage a, frozen');
+});

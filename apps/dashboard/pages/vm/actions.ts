@@ -30,7 +30,10 @@ export function listVmActions(vm: ComputeNode): Action[] {
   const isOn = (status.power?.state ?? spec.powerState) === 'Running';
   // A guest can power itself off, or fail, while the request is still `Running`.
   const isDown = status.phase === 'Failed' || status.phase === 'Lost';
-  const power = !isOn || status.phase === 'Stopped' ? [START] : isDown ? [START, STOP] : [RESTART, STOP];
+  // Without a node there is nothing to boot, and Holdfast keeps looking for one.
+  const hasNode = status.placement !== undefined && status.reason !== 'Unschedulable';
+  const boot = hasNode ? [isDown ? START : RESTART] : [];
+  const power = !isOn || status.phase === 'Stopped' ? [START] : [...boot, STOP];
   const migration = activeMigration(vm);
   if (migration !== undefined) return migration.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
   const obstacle = findCondition(status.conditions, 'LiveMigratable', 'False');

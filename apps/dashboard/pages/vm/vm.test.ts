@@ -18,4 +18,7 @@ test.each([
   [vmWith('Stopped', condition('LiveMigratable', 'False', 'NetworkMode')), ['migrate', 'start']],
   [vmWith('Stopped', condition('LiveMigratable', 'False', 'NoDisk')), ['start']],
   [vmWith('Lost'), ['start', 'stop']],
+  [vmWith('Failed'), ['start', 'stop']],
+  [computeNode('db', {}, { phase: 'Failed', reason: 'NoCapacity' } as object), ['stop']],
+  [computeNode('db', {}, { ...vmWith('Provisioning').status, reason: 'Unschedulable' } as object), ['stop']],
 ])('a VM offers what can work: %#', (vm, verbs) => expect(listVmActions(vm).map(({ verb }) => verb)).toEqual(verbs));

@@ -67,7 +67,8 @@ test('resuming a canary whose pods fail is not the obvious button, and asks firs
   expect(resume).toMatchObject({
     verb: 'resume',
     emphasis: undefined,
-    consequence: expect.stringContaining('in trouble'),
+    consequence: expect.stringContaining('more pods will get it'),
+    failure: { id: 'PodsFailing' },
   });
 });
 

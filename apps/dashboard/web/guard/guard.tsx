@@ -16,11 +16,11 @@ export const GuardView = ({ page, isLive }: ViewProps<GuardPage>): JSX.Element =
 
 const Servers = ({ page: { servers, serverCount, wayOut } }: { page: GuardPage }): JSX.Element => (
   <Card title="Servers" note={serverCount > servers.length && `${servers.length} of ${serverCount}`}>
-    <div class="stack">
+    <div class="stack guard-servers">
       {servers.length === 0 ? (
         <Hint>This guard has no server now.</Hint>
       ) : (
-        <Table label="Server list" headings={['Pod', 'State', 'Players', 'Waiting', 'Since']}>
+        <Table label="Server list" headings={['Pod', 'State', 'Players', 'Waiting']}>
           {servers.map(({ pod, state, players, wait }) => (
             <tr key={pod}>
               <th scope="row">{pod}</th>
@@ -28,10 +28,11 @@ const Servers = ({ page: { servers, serverCount, wayOut } }: { page: GuardPage }
               <td>{players}</td>
               <td class="wraps">
                 {wait?.text}
-                {wait && <span class="secondary">HookRun {wait.hookRun}</span>}
-              </td>
-              <td>
-                <Elapsed time={wait?.since} />
+                {wait && (
+                  <span class="secondary">
+                    for <Elapsed time={wait.since} />, HookRun {wait.hookRun}
+                  </span>
+                )}
               </td>
             </tr>
           ))}

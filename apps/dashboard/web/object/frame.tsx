@@ -8,7 +8,7 @@ import { Facts } from '../parts/facts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Elapsed, Remaining } from '../parts/time.tsx';
-import { objectUrl, overviewUrl } from '../routes.ts';
+import { objectUrl, overviewUrl, readPlace } from '../routes.ts';
 import { Actions, type Controls } from './actions.tsx';
 
 export interface ViewProps<Page extends ObjectPage> {
@@ -74,12 +74,13 @@ export const ObjectFallback = ({ target, problem }: { target: TargetKey; problem
 
 function Heading({ target, children }: { target: TargetKey; children?: ComponentChildren }): JSX.Element {
   const { kind, namespace, name } = target;
+  const filter = readPlace()?.filter;
   return (
     <div class="page-head">
       <div>
         <nav class="breadcrumbs" aria-label="Breadcrumbs">
-          <a href={overviewUrl()}>Overview</a>
-          <a href={overviewUrl({ namespace })}>{namespace}</a>
+          <a href={overviewUrl(filter)}>Overview</a>
+          <a href={overviewUrl({ ...filter, namespace })}>{namespace}</a>
           <span>{kind}</span>
         </nav>
         <h1>{name}</h1>

@@ -6,13 +6,21 @@ import { Empty, Loading } from '../parts/empty.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Headings } from '../parts/table.tsx';
-import { type OverviewFilter, overviewUrl } from '../routes.ts';
+import { type OverviewFilter, objectUrl, overviewUrl } from '../routes.ts';
 import { Filters } from './filters.tsx';
+import { useFocusedRow, useScrollPosition } from './keep-place.ts';
 import { OverviewRow } from './row.tsx';
 import { type Group, selectRows } from './select.ts';
 
 /** Drawing thousands of rows would delay every update. The search covers all of them. */
 const PAGE_SIZE = 100;
+/** By group. They outlast a visit to a row, which may be beyond the first page. */
+const limits = new Map<string, number>();
+
+const PROBLEM_TITLES: Partial<Record<string, string>> = {
+  forbidden: 'Choose a namespace',
+  notFound: 'No such namespace',
+};
 
 export function Overview({ filter, content }: { filter: OverviewFilter; content: Content | undefined }): JSX.Element {
   const overview = content?.type === 'overview' ? content : undefined;
@@ -29,10 +37,11 @@ export function Overview({ filter, content }: { filter: OverviewFilter; content:
       </div>
       {content === undefined && <Loading lines={8} />}
       {content?.type === 'problem' && (
-        <Empty title={content.reason === 'forbidden' ? 'Choose a namespace' : 'This namespace cannot be shown'}>
+        <Empty title={PROBLEM_TITLES[content.reason] ?? 'This namespace cannot be shown'}>
           <p>
             <Message text={content.message} />.
           </p>
+          {content.reason === 'notFound' && <a href={overviewUrl({ ...filter, namespace: '' })}>Show all namespaces</a>}
         </Empty>
       )}
       {overview && <Results overview={overview} rows={rows} filter={filter} />}
@@ -56,6 +65,8 @@ function Results({
   filter: OverviewFilter;
 }): JSX.Element {
   const groups = useMemo(() => selectRows(rows, filter), [rows, filter.search, filter.kind]);
+  const focused = useFocusedRow();
+  useScrollPosition(filter);
   const shown = groups.filter(({ id }) => id === (filter.group ?? id));
   const hidden = overview.forbiddenKinds.length > 0 && (
     <p class="notice tone-idle">
@@ -75,7 +86,7 @@ function Results({
       {hidden}
       {overview.unverified && <p class="notice tone-idle">The statuses may be stale, because {overview.unverified}.</p>}
       <Counters groups={groups} filter={filter} />
-      {shown.map((group) => group.rows.length > 0 && <GroupTable key={group.id} group={group} />)}
+      {shown.map((group) => group.rows.length > 0 && <GroupTable key={group.id} {...{ group, focused }} />)}
       {shown.every((group) => group.rows.length === 0) && <NoMatch filter={filter} />}
       <p class="keys">
         <kbd>/</kbd> search <kbd>↑</kbd>
@@ -103,8 +114,10 @@ const Counters = ({ groups, filter }: { groups: Group[]; filter: OverviewFilter 
   </ul>
 );
 
-function GroupTable({ group: { title, tone, rows } }: { group: Group }): JSX.Element {
-  const [limit, setLimit] = useState(PAGE_SIZE);
+function GroupTable({ group: { id, title, tone, rows }, focused }: { group: Group; focused?: string }): JSX.Element {
+  const [limit, setLimit] = useState(limits.get(id) ?? PAGE_SIZE);
+  limits.set(id, limit);
+  const shown = rows.filter((row, index) => index < limit || (focused && objectUrl(row) === focused));
   return (
     <section class="group" aria-label={title}>
       <h2 class={`tone-${tone}`}>
@@ -114,14 +127,14 @@ function GroupTable({ group: { title, tone, rows } }: { group: Group }): JSX.Ele
       <table class="overview">
         <Headings headings={['Name', 'State', 'Progress', 'Details', 'Time']} />
         <tbody>
-          {rows.slice(0, limit).map((row) => (
+          {shown.map((row) => (
             <OverviewRow key={`${row.kind}/${row.namespace}/${row.name}`} row={row} />
           ))}
         </tbody>
       </table>
-      {rows.length > limit && (
+      {rows.length > shown.length && (
         <button type="button" class="button more" onClick={() => setLimit(limit + PAGE_SIZE)}>
-          Show more ({(rows.length - limit).toLocaleString()} left)
+          Show more ({(rows.length - shown.length).toLocaleString()} left)
         </button>
       )}
     </section>
@@ -141,8 +154,7 @@ const NoWorkloads = ({ namespace }: { namespace: string | undefined }): JSX.Elem
 const NoMatch = ({ filter: { namespace } }: { filter: OverviewFilter }): JSX.Element => (
   <Empty title="Nothing matches">
     <p>
-      The search covers names, namespaces, kinds, states, messages, the images of pods, Releases, and labels as{' '}
-      <code>key=value</code>.
+      The search covers what the rows show, and takes label selectors such as <code>team=core,ring!=test</code>.
     </p>
     <a href={overviewUrl({ namespace })}>Clear the filters</a>
   </Empty>

@@ -50,3 +50,29 @@ test('a label matches as a whole, and messages, reasons and images in part', () 
     ['a'],
   ]);
 });
+
+test.each([
+  ['node-7', 'db'],
+  ['3 players', 'guard'],
+  ['vm in games', 'db'],
+  ['app=world,tier in (a,b)', 'guard'],
+  ['app=wor', ''],
+  ['team=core,ring=test', 'a'],
+  ['team == core, ring = live', 'b'],
+  ['team=core,ring!=test', 'b'],
+  ['ring!=test', 'b db guard'],
+  ['ring in (test, live)', 'a b'],
+  ['ring notin (live),team', 'a'],
+  ['!ring', 'db guard'],
+  ['constructor!=a', 'a b db guard'],
+  ['ring in (', ''],
+])('the search "%s" finds "%s"', (search, names) => {
+  const rows = [
+    row('a', 'healthy', { labels: { team: 'core', ring: 'test' } }),
+    row('b', 'healthy', { labels: { team: 'core', ring: 'Live' } }),
+    row('db', 'healthy', { kind: 'ComputeNode', position: 'Node node-7' }),
+    row('guard', 'healthy', { detail: 'app=world,tier in (a,b)', players: { count: 3, silentServers: 0 } }),
+  ];
+  const found = selectRows(rows, { search }).flatMap((group) => group.rows.map(({ name }) => name));
+  expect(found.join(' ')).toBe(names);
+});

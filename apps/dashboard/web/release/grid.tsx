@@ -5,18 +5,22 @@ import { Card, Scroller } from '../parts/card.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Headings } from '../parts/table.tsx';
-import { objectUrl } from '../routes.ts';
+import { objectUrl, overviewUrl } from '../routes.ts';
 
 const labelOf = (cluster: string): string => (cluster === 'local' ? 'This cluster' : cluster);
 
-export const Grid = ({ page: { clusters, stages, detail } }: { page: ReleasePage }): JSX.Element => (
+export const Grid = ({ page: { clusters, stages, detail, namespace } }: { page: ReleasePage }): JSX.Element => (
   <Card title="Stages" note={detail}>
     <Scroller label="Stages by cluster">
       <table class="grid" style={{ '--clusters': clusters.length }}>
         <Headings headings={['Stage', ...clusters.map(labelOf)]} />
         <tbody>
           {stages.map((stage, index) => (
-            <Stage key={stage.name} {...{ stage, index, clusters }} />
+            <Stage
+              key={stage.name}
+              {...{ stage, index, clusters }}
+              allUrl={overviewUrl({ namespace, search: stage.selector })}
+            />
           ))}
         </tbody>
       </table>
@@ -24,7 +28,14 @@ export const Grid = ({ page: { clusters, stages, detail } }: { page: ReleasePage
   </Card>
 );
 
-const Stage = ({ stage, index, clusters }: { stage: StageRow; index: number; clusters: string[] }): JSX.Element => (
+interface StageProps {
+  stage: StageRow;
+  index: number;
+  clusters: string[];
+  allUrl: string;
+}
+
+const Stage = ({ stage, index, clusters, allUrl }: StageProps): JSX.Element => (
   <tr class={`tone-${stage.badge.tone}`} aria-current={stage.isCurrent && 'step'}>
     <th scope="row">
       <span class="stage-name">
@@ -42,14 +53,15 @@ const Stage = ({ stage, index, clusters }: { stage: StageRow; index: number; clu
       const cell = stage.cells.find(({ cluster }) => cluster === name)?.cell;
       return (
         <td key={name} data-cluster={cell && labelOf(name)}>
-          {cell ? <Cell cell={cell} /> : <span class="secondary">Not in this stage</span>}
+          {cell ? <Cell {...{ cell, allUrl }} /> : <span class="secondary">Not in this stage</span>}
         </td>
       );
     })}
   </tr>
 );
 
-function Cell({ cell: { badge, message, members, updated, tiles } }: { cell: GridCell }): JSX.Element {
+function Cell({ cell, allUrl }: { cell: GridCell; allUrl: string }): JSX.Element {
+  const { badge, message, members, updated, tiles } = cell;
   const more = tiles.some(({ key }) => key !== undefined) ? members - tiles.length : 0;
   return (
     <div class="cell">
@@ -71,7 +83,13 @@ function Cell({ cell: { badge, message, members, updated, tiles } }: { cell: Gri
             </li>
           );
         })}
-        {more > 0 && <li class="secondary">and {more} more</li>}
+        {more > 0 && (
+          <li>
+            <a class="member" href={allUrl}>
+              and {more} more
+            </a>
+          </li>
+        )}
       </ul>
     </div>
   );
