@@ -1,6 +1,6 @@
 /** Renders a Release for `holdfast get`. */
 
-import { describeSkipped } from '../../../core/release/text.ts';
+import { describePhase, describeSkipped } from '../../../core/release/text.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../../core/rollout/command-text.ts';
 import { formatAge } from '../../../core/util/age.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
@@ -152,16 +152,17 @@ function renderStages({ spec, status = {} }: Release, nowMs: number, width: numb
   return formatTable(hasClusters ? [...headings, 'CLUSTERS'] : headings, rows, { width, overflow: ['CLUSTERS'] });
 }
 
-function markOf({ name, phase }: StageStatus, status: ReleaseStatus): string {
-  if (phase === 'Passed') return '✔';
+function markOf({ name, phase, untested, failed }: StageStatus, status: ReleaseStatus): string {
+  if (phase === 'Passed') return untested || failed > 0 ? '!' : '✔';
   if (name !== status.currentStage) return '·';
   return status.phase === 'Halted' || status.phase === 'Aborted' ? '✘' : '▶';
 }
 
-function describeState({ name, phase, hookFailure, nextWindowTime }: StageStatus, status: ReleaseStatus): string {
+function describeState(stage: StageStatus, status: ReleaseStatus): string {
+  const { name, phase, hookFailure, nextWindowTime } = stage;
   if (name === status.currentStage && status.phase === 'Aborted') return 'Aborted';
   if (phase === 'Updating' && nextWindowTime !== undefined) return 'Window closed';
-  return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : phase;
+  return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : describePhase(stage);
 }
 
 /** Returns `message` with the time that is left, and a line for each hook, pause or window that it does not mention. */

@@ -4,6 +4,7 @@ import type { CommandSpec } from '../../../crds/command.ts';
 import type {
   Badge,
   GuardServerRow,
+  KnownFailure,
   ProgressCount,
   Row,
   Status,
@@ -13,6 +14,7 @@ import type {
 } from '../../client/overview/types.ts';
 import type { HookCard } from './hook-card.ts';
 
+export { matchesLabelSelector, parseRequirement } from '../../../core/util/label-selector.ts';
 export { describePlayers, TARGET_KINDS, TONES } from '../../client/overview/types.ts';
 export type { Badge, ProgressCount, Row, TargetKey, TargetKind, Tone };
 
@@ -47,7 +49,11 @@ export interface Action {
   emphasis?: 'primary' | 'danger';
   /** What will happen. If set, the page asks first. */
   consequence?: string;
+  failure?: KnownFailure;
 }
+
+/** What a click agrees to. */
+export const meaningOf = ({ failure, ...action }: Action): object => ({ ...action, failure: failure?.id });
 
 /** A button that changes the spec, instead of sending a command. */
 export interface Edit {
@@ -150,6 +156,8 @@ export interface StageRow {
   isCurrent: boolean;
   /** Its concurrency, windows, hook and pause. */
   rules: string[];
+  /** Finds its members in the overview, along with any that an earlier stage has taken. */
+  selector: string;
   /** By cluster name, for the clusters of the stage. */
   cells: { cluster: string; cell: GridCell }[];
 }
