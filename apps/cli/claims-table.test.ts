@@ -1,7 +1,10 @@
 /** What `holdfast get`, `history` and `rollback` say about a fleet whose rollout has left claimed pods behind. */
+
 import { expect, test } from 'vitest';
 import { listClaims } from '../../core/claims/matches.ts';
 import { ADDRESS_ANNOTATION } from '../../core/pods/host-ports.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { overviewOf } from '../../test/support/fixtures/descriptions.ts';
 import { aFleetPod } from '../../test/support/fixtures/fleet-pods.ts';
 import { aWorkload, NOW, revision } from '../../test/support/fixtures/pods.ts';
 import { describeClaims, toClaim } from '../client/claims/describe.ts';
@@ -31,9 +34,8 @@ const workload: WorkloadView = {
 
 test('the page counts claimed pods apart, and lists their addresses', () => {
   const overview = {
-    workload,
+    ...overviewOf(workload as GameWorkload),
     revisions: counts,
-    rollout: { from: 'nothing' as const },
     claims: [toClaim(old, listClaims(old)[0]!)],
   };
   const page = renderRollout(overview, NOW, 120).replace(/ +/g, ' ');

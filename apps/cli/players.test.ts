@@ -1,14 +1,16 @@
 import { expect, test } from 'vitest';
 import { PLAYERS_CLAIM } from '../../crds/api.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
+import type { PlayerCount } from '../client/overview/types.ts';
+import { describePlayerWait } from '../client/workload/player-wait.ts';
 import type { Server } from '../client/workload/view.ts';
 import { renderClaims } from './claims-table.ts';
-import { renderPlayers, renderServers, renderWaits, toServerData } from './players.ts';
+import { renderPlayers, renderPlayerWait, renderServers, toServerData } from './players.ts';
 
 const inState = (state: Server['state'], names: string, players?: number): Server[] =>
   [...names].map((name) => ({ name, key: name, state, players }));
 
-test.each([
+test.each<[string, { players?: PlayerCount; servers?: Server[] }, string[]]>([
   ['without spec.players', {}, []],
   ['without a count', { servers: inState('empty', 'a') }, ['Players: unknown', 'Servers: 1 empty']],
   ['without pods', { servers: [], players: { count: 0, silentServers: 0 } }, ['Players: 0']],
@@ -17,8 +19,8 @@ test.each([
     { servers: [...inState('silent', 'e'), ...inState('occupied', 'abcd')], players: { count: 9, silentServers: 1 } },
     ['Players: 9 or more', 'Servers: 4 occupied (a, b, c and 1 more), 1 silent (e)'],
   ],
-])('the header of a workload %s', (_, overview, lines) => {
-  expect(renderPlayers(overview)).toEqual(lines);
+])('the header of a workload %s', (_, { players, servers }, lines) => {
+  expect(renderPlayers(players, servers)).toEqual(lines);
 });
 
 test("Holdfast's own claim does not look like a matchmaker's", () => {
@@ -32,7 +34,7 @@ test('each server has its count, and the occupied ones are not crowded out', () 
     ...inState('silent', 'y'),
     ...inState('occupied', 'z', 7),
   ];
-  const lines = renderServers(servers, 100)
+  const lines = renderServers(servers, NOW, 100)
     .split('\n')
     .map((line) => line.replace(/ +/g, ' '));
   expect(lines.slice(0, 4)).toEqual(['SERVER STATE PLAYERS', 'z occupied 7', 'y silent unknown', 'a empty 0']);
@@ -41,22 +43,24 @@ test('each server has its count, and the occupied ones are not crowded out', () 
 });
 
 test('there is no table while no count is known', () => {
-  expect(renderServers(inState('starting', 'ab'), 100)).toBe('');
+  expect(renderServers(inState('starting', 'ab'), NOW, 100)).toBe('');
 });
 
 test.each([
   [
     'update',
     {},
-    /update of b has waited 3h .*and 1 more.*\n {2}holdfast abort gamedeployment\/lobby -n games --pod b\n/s,
+    /update of b has waited 3h .*Nothing limits the wait.*\n {2}holdfast abort gamedeployment\/lobby -n games --pod b\n/s,
   ],
   ['drain', {}, /\n {2}kubectl annotate pod b -n games holdfast.dev\/allow-removal=true$/],
-  ['removal', { maxWaitSeconds: 14_400 }, /ends each wait after 14400 s\.$/],
+  ['removal', { maxWaitSeconds: 14_400 }, /ends each wait after 14400 s\..*\n {2}holdfast skip .* --pod b$/s],
+  ['restart', {}, /\n {2}holdfast restart .*--pod b .*--force/],
 ] as const)('the longest wait is named with its way out (%s)', (cause, players, expected) => {
   const workload = { kind: 'GameDeployment', metadata: { name: 'lobby', namespace: 'games' }, spec: { players } };
   const servers = inState('occupied', 'ab').map((server, index) => ({
     ...server,
     wait: { cause, since: iso(NOW - (2 + index) * 3_600_000) },
   }));
-  expect(renderWaits({ workload: workload as never, servers }, NOW, 200)).toMatch(expected);
+  expect(renderPlayerWait(describePlayerWait(workload as never, servers), NOW, 200)).toMatch(expected);
+  expect(renderServers(servers, NOW, 200)).toMatch(new RegExp(`a +occupied +unknown +${cause}, 2h\nb .* ${cause}, 3h`));
 });

@@ -3,9 +3,11 @@ import { formatAge } from '../../core/util/age.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { CONDITION_CASES } from '../../test/support/fixtures/condition-cases.ts';
+import { overviewOf } from '../../test/support/fixtures/descriptions.ts';
 import { makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
-import type { RolloutLookup, RolloutOverview } from '../client/rollout/overview.ts';
+import type { RolloutLookup } from '../client/rollout/lookup.ts';
+import type { RolloutOverview } from '../client/rollout/overview.ts';
 import { renderRollout as render } from './rollout-page.ts';
 import { formatTable } from './table.ts';
 
@@ -19,7 +21,7 @@ const workload = (status: GameDeployment['status'] = {}, generation = 2) =>
   ({
     ...{ apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'GameDeployment' },
     metadata: { namespace: 'games', name: 'lobby', generation },
-    spec: { replicas: 5, updateStrategy: { canary: { steps: STEPS } } },
+    spec: { replicas: 5, template: {}, updateStrategy: { canary: { steps: STEPS } } },
     status: { observedGeneration: 2, readyReplicas: 5, updatedReplicas: 2, ...status },
   }) as unknown as GameDeployment;
 
@@ -38,12 +40,29 @@ const report: RolloutReport = {
   ],
   view: {
     ...{ number: 4, phase: 'Paused', stepIndex: 1, stepCount: 4, stepsHash: 'h', message: 'Step 1 waits for a user' },
+    stepEvents: [{ step: 0, event: 'ended', time: '2030-01-01T00:06:00Z' }],
     pause: { reason: 'PausedByCanaryPauseStep', startedAtMs: NOW - 240_000 },
   },
 };
 
+/** The parts of the status that the controller derives from the view of a rollout. */
+function statusFor(view: RolloutReport['view']): GameDeployment['status'] {
+  const spec = { updateStrategy: { canary: { steps: STEPS } } };
+  const planInput = { stableRevision: 'r1', updateRevision: 'r2', nowMs: NOW };
+  const input = makeInput({ ...ROLLOUT_DUE, spec, planInput }, { view });
+  input.planInput.workload.metadata.generation = 2;
+  const { conditions, waiting, pauseConditions, currentStepIndex, canary } = computeStatus(input);
+  return { conditions, waiting, pauseConditions, currentStepIndex, canary };
+}
+
 const overview = (rollout: RolloutLookup, status?: GameDeployment['status']): RolloutOverview => ({
-  workload: workload({ currentRevision: 'r1', updateRevision: 'r2', ...status }),
+  ...overviewOf(
+    workload({
+      ...{ currentRevision: rollout.from === 'result' ? 'r2' : 'r1', updateRevision: 'r2' },
+      ...(rollout.from === 'run' && statusFor(rollout.report.view)),
+      ...status,
+    }),
+  ),
   revisions: [
     { name: 'r1', pods: 3, ready: 3 },
     { name: 'r2', pods: 2, ready: 2 },
@@ -54,7 +73,7 @@ const overview = (rollout: RolloutLookup, status?: GameDeployment['status']): Ro
 const PAUSED = `GameDeployment games/lobby: 5 of 5 ready, 2 updated; generation 2
 
 Rollout 4: r1 → r2, Paused for 4m
-Step 1 waits for a user
+Step 1 is paused and waits for a user
 
     STEP   WHAT                          STATE    SINCE   BY
 ✔   0      partition 3 (pods left old)   done     4m
@@ -66,6 +85,13 @@ Step 1 waits for a user
 REVISION   PODS   READY   ROLE
 r1         3      3       stable
 r2         2      2       update
+
+CONDITION     STATUS    REASON
+Ready         False     PausedByCanaryPauseStep
+Available     True      MinimumReplicasAvailable
+Progressing   Unknown   RolloutPaused
+Paused        True      PausedByCanaryPauseStep
+Degraded      False     AsExpected
 
 To resume:
   holdfast resume gamedeployment/lobby -n games --revision r2 --step 1`;
@@ -126,9 +152,10 @@ test('marks the step of a failed hook, and points to its HookRun', () => {
 });
 
 test('shows the time that a pause has left, and a reason as plain text', () => {
-  const pause = { ...report.view.pause!, endsAtMs: NOW + 360_000 };
-  expect(pageOf({ ...report.view, pause })).toContain('Paused for 4m, 6m left');
-  expect(pageOf({ ...report.view, summary: 'Paused by ana (final\u001b[2J)' })).toContain('Paused by ana (final [2J)');
+  const pause = { ...report.view.pause!, startedAtMs: NOW - 2_000, endsAtMs: NOW + 3_000 };
+  expect(pageOf({ ...report.view, stepIndex: 3, pause })).toContain('Timed pause for 2s, 3s left');
+  const held = { ...report.view, pause: { reason: 'PausedByUser', startedAtMs: NOW } } as const;
+  expect(pageOf({ ...held, summary: 'Paused by ana (final\u001b[2J)' })).toContain('Paused by ana (final [2J)');
 });
 
 test('suggests only a spec edit if the spec pauses the rollout', () => {
@@ -216,7 +243,8 @@ describe.each(['run', 'status'] as const)(
       const { view, planInput } = input;
       const rollout: RolloutLookup =
         from === 'run' && view ? { from, report: { ...report, view }, startedAt: '' } : { from: 'status', why: 'down' };
-      const given = { ...overview(rollout), workload: { ...planInput.workload, status: computeStatus(input) } };
+      const stored = { ...planInput.workload, status: computeStatus(input) } as GameDeployment;
+      const given = { ...overviewOf(stored), revisions: overview(rollout).revisions, rollout };
       return renderRollout(given, NOW_MS);
     };
 
@@ -256,6 +284,8 @@ test('takes the update revision from the running rollout if the status lags', ()
   );
   expect(page).toMatch(/^r1 +3 +3 +stable$/m);
   expect(page).toMatch(/^r2 +2 +2 +update$/m);
+  expect(page).toContain('The status lags behind the rollout: Step 1 waits for a user');
+  expect(page).not.toContain('holdfast resume');
 });
 
 describe.each(['Waiting', 'Updated'] as const)('a member of a Release at the gate %s', (gate) => {
@@ -291,4 +321,17 @@ test('after the abort of a rollback, no advice leads to the revision that it was
   );
   expect(page).toContain('To go on with the rollback:');
   expect(page).not.toContain('holdfast rollback');
+});
+
+test('names who has acted on each step, also without Temporal', () => {
+  const time = '2030-01-01T00:09:00Z';
+  const stepEvents = [
+    ...[1, 2].map((step) => ({ step, event: 'ended', time })),
+    { step: 1, event: 'resume', time, by: 'ana' },
+    { step: 2, event: 'retry', time, by: 'bob', afterFailure: true },
+    { step: 2, event: 'skip', time, by: 'eve', afterFailure: true },
+  ];
+  const status = statusFor({ ...report.view, stepIndex: 3, stepEvents });
+  const page = renderRollout(overview({ from: 'status', why: 'down' }, status), NOW);
+  expect(page).toMatch(/^- +0 .* past\n✔ +1 +pause +resumed +60s +ana\n✘ +2 +hook drain +failed, skipped +60s +bob, eve$/m);
 });

@@ -19,7 +19,7 @@ import type { Rollout } from '../client/overview/rollout.ts';
 import type { Status } from '../client/overview/types.ts';
 import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
-import type { RolloutOverview } from '../client/rollout/overview.ts';
+import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { describeHolds } from '../client/workload/held-ordinals.ts';
 import { describeOtherImages } from '../client/workload/other-images.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
@@ -68,7 +68,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderAddresses(overview.addresses ?? [], width),
     renderConditions(overview, width),
     renderWarnings(overview.warnings ?? [], nowMs, width),
-    renderSuggestions(overview, width),
+    isLagging(overview) ? '' : renderSuggestions(overview, width),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
@@ -104,17 +104,18 @@ function renderMembership({ workload, rollout }: RolloutOverview): string[] {
 
 const formatCourse = (from: string, to: string): string => (from === to ? `to ${to}` : `${from} → ${to}`);
 
-function renderRolloutHeader({ workload, standing, description, rollout }: RolloutOverview, nowMs: number): string[] {
-  const { currentRevision = '?', updateRevision = '?', conditions } = workload.status ?? {};
-  const { status } = description.row;
-  const state = describeState(status, nowMs);
-  const message = describeTrouble(conditions) || status.message;
-  const course = formatCourse(currentRevision, updateRevision);
-  if (rollout.from === 'run' && agrees(rollout.report, standing))
-    return [`Rollout ${rollout.report.view.number}: ${course}, ${state}`, message, ...listDetails(rollout.report)];
+function renderRolloutHeader(overview: RolloutOverview, nowMs: number): string[] {
+  const { workload, description, rollout } = overview;
+  const { currentRevision = '?', updateRevision = '?', conditions = [] } = workload.status ?? {};
+  const state = describeState(description.row.status, nowMs);
+  const message = describeTrouble(conditions) || description.row.status.message;
   const stated = `${state}: ${message}`;
-  if (rollout.from === 'run')
-    return [stated, `The status lags behind the rollout: ${readViewText(rollout.report.view).summary}`];
+  const course = formatCourse(currentRevision, updateRevision);
+  if (rollout.from === 'run') {
+    const { view } = rollout.report;
+    if (isLagging(overview)) return [stated, `The status lags behind the rollout: ${readViewText(view).summary}`];
+    return [`Rollout ${view.number}: ${course}, ${state}`, message, ...listDetails(rollout.report, conditions, nowMs)];
+  }
   if (rollout.from === 'result') return [...renderResultHeader(rollout.result), stated];
   if (rollout.from === 'nothing')
     return ['No rollout: the workload is at its first revision, or no rollout was recorded.', stated];
@@ -129,17 +130,28 @@ function describeState({ tone, label, since, until = '' }: Status, nowMs: number
   return `${label}${since && !isSteady ? ` for ${formatTimeSince(since, nowMs)}` : ''}${left}`;
 }
 
-function agrees({ toRevision, view }: RolloutReport, { open }: Rollout): boolean {
-  if (toRevision !== open?.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return false;
+/** The status follows the workflow within seconds, unless it is stale. */
+function isLagging({ rollout, standing: { open } }: RolloutOverview): boolean {
+  if (rollout.from !== 'run') return false;
+  const { toRevision, view } = rollout.report;
+  if (toRevision !== open?.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return true;
   // A wait for the confirmation of a Release is a pause only in the status.
   const isSamePause = view.pause?.reason === open.pause?.reason || open.pause?.reason === 'PausedByRelease';
-  return isSamePause && open.isAborted === (view.phase === 'Aborted');
+  return !isSamePause || open.isAborted !== (view.phase === 'Aborted');
 }
 
-const listDetails = ({ view: { backgroundHook, skipReason } }: RolloutReport): string[] => [
-  ...(backgroundHook?.status === 'running' ? [`Background hook: HookRun ${backgroundHook.hookRun} is running`] : []),
-  ...(skipReason ? [`The steps are skipped, because ${SKIP_REASONS[skipReason]}`] : []),
-];
+/** What only the workflow knows. */
+function listDetails({ view, blocked }: RolloutReport, conditions: Condition[], nowMs: number): string[] {
+  const lines = [];
+  if (view.backgroundHook?.status === 'running')
+    lines.push(`Background hook: HookRun ${view.backgroundHook.hookRun} is running`);
+  if (view.skipReason) lines.push(`The steps are skipped, because ${SKIP_REASONS[view.skipReason]}`);
+  // The rollout keeps the first message of a blocker, so a condition with the same reason is more recent.
+  const shown = ['Prewarming', 'GateWaiting', ...conditions.map(({ reason }) => reason)];
+  if (blocked && !shown.includes(blocked.reason))
+    lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
+  return lines;
+}
 
 const renderPrewarm = ({ workload: { status } }: RolloutOverview): string =>
   status?.prewarm === undefined ? '' : `Prewarm: ${status.prewarm.phase}, ${describePulls(status.prewarm)}`;
@@ -160,14 +172,14 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   const { workload, revisions, revisionWithoutPods } = overview;
   // Terminating and ended pods are not counted, and the workload may be waiting for one.
   if (revisions.length === 0) return 'No active pods.';
-  const target = workload.status?.updateRevision;
+  const target = getRolloutTarget(overview);
   const role = ({ name }: RevisionCount): string => {
     if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
     if (name === target) return 'update';
     return workload.status?.heldOrdinals?.some(({ revision }) => revision === name) ? 'held' : '';
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
-  const held = workload.status?.heldReplicas ?? 0;
+  const held = target === workload.status?.updateRevision ? (workload.status?.heldReplicas ?? 0) : 0;
   const bar = formatProgressBar({ desired: Math.max(0, (workload.spec.replicas ?? 1) - held), updated, updatedReady });
   const all = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
   const listed = all.toSorted((left, right) => Number(left.name === target) - Number(right.name === target));

@@ -15,9 +15,14 @@ export const GOING_ON: readonly string[] = ['resume', 'skip', 'promote'];
 const isRelease = (object: Commanded): object is Release => object.kind === 'Release';
 
 /** Undefined also if the controller will not let `verb` pass the failure. Its own rejection says what helps. */
-export function findKnownFailure(object: Commanded, verb: string): KnownFailure | undefined {
+export function findKnownFailure(
+  object: Commanded,
+  verb: string,
+  earlier: KnownFailure[] = [],
+): KnownFailure | undefined {
   if (!GOING_ON.includes(verb)) return undefined;
   const found = isRelease(object) ? listReleaseFailures(object, verb) : listWorkloadFailures(object, verb);
+  found.push(...earlier);
   if (found.length === 0) return undefined;
   const sentences = found.map(({ message }) => `${printable(toSummary(message))}.`);
   return { id: found.map(({ id }) => id).join(), message: sentences.join(' ') };

@@ -1,4 +1,5 @@
 /** Sums up a workload in one row. */
+import { factsOf } from '../../../core/reasons.ts';
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { chooseAttention } from '../../../core/outcome/attention.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
@@ -68,7 +69,9 @@ function toStatus(rollout: Rollout): Status {
   const fallback = workload.kind === 'Deployment' ? chooseAttention(outcome) : undefined;
   // Until the spec is observed, the verdict is about an earlier one.
   const verdict = outcome.reason === NOT_OBSERVED.reason ? undefined : readVerdict(conditions, fallback);
-  if (verdict !== undefined) return verdict;
+  // One pause can follow another without a change of the condition.
+  const pausedSince = factsOf(verdict?.reason).isHalt ? open?.pause?.since : undefined;
+  if (verdict !== undefined) return { ...verdict, since: pausedSince ?? verdict.since };
   const unreachable = outcome.state === 'completed' ? findAddressCondition(workload) : undefined;
   if (unreachable !== undefined) return toWaitingStatus('No address', unreachable);
   const closed = outcome.state === 'completed' ? findPathCondition(workload) : undefined;

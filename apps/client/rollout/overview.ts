@@ -43,6 +43,10 @@ export interface RolloutOverview {
   temporalNamespace?: string;
 }
 
+/** Prefers the target of the running rollout, because the workload status can lag behind it. */
+export const getRolloutTarget = ({ workload, rollout }: Pick<RolloutOverview, 'workload' | 'rollout'>): string =>
+  rollout.from === 'run' ? rollout.report.toRevision : (workload.status?.updateRevision ?? '');
+
 function noneIfForbidden(error: unknown): never[] {
   if (isApiError(error, 'forbidden')) return [];
   throw error;
@@ -70,7 +74,7 @@ export async function readRolloutOverview(
     const entry = entries.find(({ name }) => name === count.name);
     return { ...count, ...(entry && summarizeRevision(entries, entry)) };
   };
-  const name = workload.status?.updateRevision ?? '';
+  const name = getRolloutTarget({ workload, rollout });
   const lacksPods = name !== '' && !counts.some((count) => count.name === name);
   const revisionWithoutPods = lacksPods ? describe({ name, pods: 0, ready: 0 }) : undefined;
   const revisions = counts.map(describe);

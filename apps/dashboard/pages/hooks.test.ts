@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
+import { WAIT_TEMPLATE } from '../../../core/players/wait.ts';
 import { ATTEMPT_LABEL, HOOK_RUN_TYPE_LABEL, INSTANCE_LABEL } from '../../../core/well-known-keys.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
+import type { PageContext } from './context.ts';
 import { toHookCards } from './hooks.ts';
 
 const OWNER = { metadata: { name: 'lobby', uid: 'owner' } };
+const CONTEXT = { temporalUi: { url: 'http://temporal', namespace: 'ops' } } as PageContext;
 
 function plot(successCondition: string, values: (string | undefined)[], uid = 'owner') {
   const measurements = values.map((value) => ({ phase: 'Successful', finishedAt: '2030-01-01T00:00:00Z', value }));
@@ -12,7 +15,7 @@ function plot(successCondition: string, values: (string | undefined)[], uid = 'o
     spec: { metrics: [{ name: 'm', successCondition, provider: {} }] },
     status: { metricResults: [{ name: 'm', phase: 'Running', measurements: [...measurements, { phase: 'Running' }] }] },
   } as HookRun;
-  return toHookCards([run], OWNER)[0]?.metrics[0];
+  return toHookCards([run], OWNER, CONTEXT)[0]?.metrics[0];
 }
 
 test('only a value that is one finite number is plotted', () => {
@@ -35,5 +38,21 @@ test("the title of a pod's hook has no attempt", () => {
   const labels = { [HOOK_RUN_TYPE_LABEL]: 'pre-delete-step', [INSTANCE_LABEL]: 'x7k2p', [ATTEMPT_LABEL]: '470' };
   const metadata = { name: 'run', labels, ownerReferences: [{ uid: 'owner', controller: true }] };
   const run = { metadata, spec: { metrics: [] } } as unknown as HookRun;
-  expect(toHookCards([run], OWNER)[0]?.title).toBe('Before stopping pod x7k2p');
+  expect(toHookCards([run], OWNER, CONTEXT)[0]?.title).toBe('Before stopping pod x7k2p');
+});
+
+const OWNED = { namespace: 'games', name: 'run', ownerReferences: [{ uid: 'owner', controller: true }] };
+const LOCAL_OWNER = { metadata: { ...OWNER.metadata, namespace: 'games' } };
+
+test('a wait for players is no hook', () => {
+  const run = { metadata: OWNED, spec: WAIT_TEMPLATE.spec } as HookRun;
+  expect(toHookCards([run], LOCAL_OWNER, CONTEXT)).toEqual([]);
+});
+
+test.each([
+  [{ startedAt: '2030-01-01T00:00:00Z' }, 'http://temporal/namespaces/ops/workflows/hookrun%2Fgames%2Frun'],
+  [{}, undefined],
+])('a hook links to its workflow once that has started', (status, url) => {
+  const run = { metadata: OWNED, spec: { metrics: [] }, status } as unknown as HookRun;
+  expect(toHookCards([run], LOCAL_OWNER, CONTEXT).map((card) => card.url)).toEqual([url]);
 });

@@ -33,6 +33,8 @@ export interface User {
   /** As the API server knows it. */
   name: string;
   kubeconfig: string;
+  /** Flags for the user's dashboard. */
+  args?: string[];
 }
 
 export async function createUser(stack: Devstack, name: string, access: Access): Promise<User> {
@@ -70,8 +72,8 @@ export function useDashboards(): (user: User) => Promise<UserDashboard> {
     browser = await launchChromium();
   });
   afterAll(() => Promise.all([browser?.close(), ...dashboards.map((each) => each.stop())]));
-  return async ({ name, kubeconfig }) => {
-    const dashboard = await startDashboard({ kubeconfig });
+  return async ({ name, kubeconfig, args }) => {
+    const dashboard = await startDashboard({ kubeconfig, args });
     dashboards.push(dashboard);
     return { ...dashboard, user: name, open: (path, options) => openPage(browser, dashboard.urlOf(path), options) };
   };

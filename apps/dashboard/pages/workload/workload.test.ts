@@ -4,19 +4,19 @@ import type { StatusInput } from '../../../../core/workload/status/assessment.ts
 import { computeStatus } from '../../../../core/workload/status/status.ts';
 import { CLAIM_LABEL, JOINS_ANNOTATION, PLAYERS_CLAIM, PLAYERS_LABEL, STATE_LABEL } from '../../../../crds/api.ts';
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
-import type { HookRun } from '../../../../crds/hook-run.ts';
 import { pods as podType } from '../../../../kubernetes/resource-types.ts';
 import { aFleetPod } from '../../../../test/support/fixtures/fleet-pods.ts';
-import { aPod, NOW } from '../../../../test/support/fixtures/pods.ts';
+import { aPod, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../../test/support/fixtures/status.ts';
 import { fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
+import { describeZones } from '../../../client/workload/held-ordinals.ts';
+import type { Server } from '../../../client/workload/view.ts';
 import { explainPod } from '../diagnosis/pod-trouble.ts';
 import { trimOf } from '../trim.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
 import { findRole } from './revisions.ts';
-import { toStepRows } from './steps.ts';
 
 const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
 
@@ -135,18 +135,45 @@ test('a return to the stable revision can be paused and resumed', () => {
   expect(labelsOf(rolloutOf(paused('PausedByUser'), {}))).toEqual(['Resume']);
 });
 
-test('a step is done only if it is known to have run', () => {
-  const spec = {
-    updateStrategy: { canary: { steps: [{ hook: { templateName: 'check' } }, { partition: 3 }, { pause: {} }] } },
-  };
-  const labels = { 'workload-revision': 'lobby-new', 'canary-step-index': '0' };
-  const states = (stepIndex: number, phase?: string) => {
-    const runs = phase ? [{ metadata: { labels }, status: { phase } } as unknown as HookRun] : [];
-    return toStepRows(rolloutOf(makeView({ stepIndex }), { ...ROLLOUT_DUE, spec }), [], runs).map(({ state }) => state);
-  };
-  expect(states(2, 'Successful')).toEqual(['done', 'done', 'current', 'pending']);
-  expect([states(2, 'Failed')[0], states(2)[0]]).toEqual(['skipped', 'past']);
-  expect(states(3)).toEqual(['past', 'past', 'past', 'current']);
+test.each([
+  ['skip', 'PausedByCanaryPauseStep', 'A check failed at step 0, and ana skipped it.'],
+  ['pause', 'PausedByUser', 'A check failed at step 0.'],
+  ['retry', 'PausedByCanaryPauseStep', undefined],
+] as const)('after a failure and a %s, going on asks first if the failure stands', (event, reason, message) => {
+  const stepEvents = [{ step: 0, event, time: iso(NOW), by: 'ana', afterFailure: true }];
+  const [resume, promote] = listActions(rolloutOf({ ...paused(reason), stepEvents }));
+  expect([resume?.failure?.message, promote?.failure?.message]).toEqual([message, message]);
+  expect([resume?.emphasis, resume?.consequence === undefined]).toEqual(
+    message ? [undefined, false] : ['primary', true],
+  );
+});
+
+test('the pods of held and named zones say so', () => {
+  const status = { currentRevision: 'r2', heldOrdinals: [{ ordinal: 1, revision: 'r1' }] };
+  const steps = [{ ordinals: [0, 1] }, { pause: {} }, { ordinals: [0, 2] }];
+  const rollout = { workload: { metadata: { name: 'zone' }, spec: {}, status }, steps } as Rollout;
+  const all = [0, 1, 2, 3].map((ordinal) => aPod(ordinal === 1 ? 'r1' : 'r2', `zone-${ordinal}`).build());
+  const context = { findRevision: revisionOf, roleOf: findRole.bind(undefined, rollout), status: {}, nowMs: NOW };
+  const { pods, revisions } = toPods(all, { ...context, zones: describeZones(rollout) });
+  expect(Object.fromEntries(pods.map(({ name, zone }) => [name, zone]))).toEqual({
+    'zone-0': 'Named in step 0',
+    'zone-1': 'Held',
+    'zone-2': 'Named in step 2',
+  });
+  expect(revisions.map(({ role }) => role)).toEqual(['stable', 'held']);
+});
+
+test.each<[Server['state'], number | undefined, string]>([
+  ['occupied', 7, '7 players'],
+  ['occupied', undefined, 'Has players, count unknown'],
+  ['empty', 0, 'No players'],
+  ['empty', undefined, 'Players unknown'],
+])('the row of a server that is %s, with the count %s', (state, players, text) => {
+  const pod = aPod('r1', 'a').build();
+  pod.metadata.labels![PLAYERS_LABEL] = state;
+  const servers = [{ name: 'a', key: 'a', state, players }];
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'old', status: {}, servers, nowMs: NOW });
+  expect(pods[0]?.players).toBe(text);
 });
 
 test('shows free and claimed pods, and takes a finished match for no failure', () => {
@@ -173,9 +200,9 @@ test('names the joins that hold a pod, instead of its released claim', () => {
 
 test.each<[string, string | undefined, object]>([
   ['empty', undefined, { state: 'Ready', players: 'No players' }],
-  ['occupied', undefined, { state: 'Occupied' }],
-  ['occupied', PLAYERS_CLAIM, { state: 'Occupied' }],
-  ['occupied', 'm-1', { state: 'Claimed', players: 'Has players', claim: 'm-1' }],
+  ['occupied', undefined, { state: 'Occupied', players: 'Has players, count unknown' }],
+  ['occupied', PLAYERS_CLAIM, { state: 'Occupied', players: 'Has players, count unknown' }],
+  ['occupied', 'm-1', { state: 'Claimed', players: 'Has players, count unknown', claim: 'm-1' }],
   ['silent', PLAYERS_CLAIM, { state: 'Not ready', players: 'Its game is silent, and may have players' }],
 ])('a server that is %s, with the claim %s', (label, id, expected) => {
   const pod = aPod('r1').build();
