@@ -171,7 +171,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     await lobby.runs('good');
 
     await cluster.holdfast('retry', lobby.target);
-    await cluster.holdfast('promote', lobby.target);
+    await cluster.holdfast('promote', lobby.target, '--yes');
     await lobby.runs('bad');
     await cluster.waitFor(lobby.target, 'Ready');
     await lobby.passes('fix');

@@ -133,7 +133,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await web.hasPods('web:1', 'web:2', 'web:2');
     expect(await web.send('get')).toMatch(/The final update is paused because background hook/);
     await web.hasPods('web:1', 'web:2', 'web:2');
-    await web.send('skip');
+    await web.send('skip', '--yes');
     await web.isDone();
   });
 
@@ -150,7 +150,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await operator.kubectl('delete', 'hookrun', metadata.name);
     await web.reports(`${metadata.name} was deleted before it finished`);
     expect(await web.send('get')).toMatch(/background\s+hook.*was\s+deleted.*To run the hook again:/s);
-    await web.send('skip');
+    await web.send('skip', '--yes');
     await web.send('resume');
     await web.isDone();
   });

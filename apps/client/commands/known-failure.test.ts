@@ -15,7 +15,7 @@ test.each([
   ['GateFailed', 'skip promote'],
   ['RolloutAborted', ''],
 ])('a workload with the verdict %s asks before "%s"', (reason, verbs) => {
-  const conditions = [{ type: 'NeedsAttention', status: 'True', reason, message: 'Broken.' }];
+  const conditions = [{ type: 'NeedsAttention', status: 'True', reason, message: 'Broken.' }] as const;
   expect(listAsking({ kind: 'GameDeployment', status: { conditions } })).toBe(verbs);
 });
 

@@ -1,8 +1,9 @@
-/** Uses the dashboard's serial console in Chromium. */
+/** Uses the dashboard's serial console in Chromium, with the role `edit`. */
 import { expect, onTestFinished } from 'vitest';
 import { launchChromium } from '../../../tools/devstack/chromium.ts';
 import { startDashboard } from '../../../tools/devstack/dashboard.ts';
 import type { GuestVm } from '../../../tools/devstack/vm/guest-vm.ts';
+import { createUser } from '../../integration/dashboard/browser-fixture.ts';
 import { findSeriousViolations, NO_PROBLEMS, openPage } from '../../support/browser.ts';
 import type { VmFixture } from './fixture.ts';
 
@@ -11,7 +12,8 @@ const EXPOSE_SOCKET = `WebSocket = class extends WebSocket {
 }; undefined`;
 
 export async function expectTypingToReachGuest({ stack }: VmFixture, vm: GuestVm): Promise<void> {
-  const dashboard = await startDashboard({ kubeconfig: stack.kubeconfig });
+  const { kubeconfig } = await createUser(stack, 'typist', { roles: ['edit'], namespace: 'default' });
+  const dashboard = await startDashboard({ kubeconfig });
   onTestFinished(() => dashboard.stop());
   const browser = await launchChromium();
   onTestFinished(() => browser.close());

@@ -54,7 +54,7 @@ function testWorkloads(argo: ArgoCdFixture) {
       aPostSyncHook(version),
     ];
     const resource = `${kind}/${kind === 'Deployment' ? 'web' : 'lobby'}`;
-    const command = (verb: string) => app.holdfast(verb, resource.toLowerCase());
+    const command = (verb: string, ...flags: string[]) => app.holdfast(verb, resource.toLowerCase(), ...flags);
     await app.isHealthyAt(await app.commit(manifests('1')));
     const revision = await app.commit(manifests('2'));
     await app.hasHealth(resource, 'Suspended');
@@ -63,7 +63,7 @@ function testWorkloads(argo: ArgoCdFixture) {
     await command('resume');
     await app.hasHealth(resource, 'Degraded');
     expect((await app.get('configmap/announced')).data.version).toBe('1');
-    await command('skip');
+    await command('skip', '--yes');
     await app.isHealthyAt(revision);
     expect((await app.get('configmap/announced')).data.version).toBe('2');
   });
