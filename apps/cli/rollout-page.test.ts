@@ -333,5 +333,7 @@ test('names who has acted on each step, also without Temporal', () => {
   ];
   const status = statusFor({ ...report.view, stepIndex: 3, stepEvents });
   const page = renderRollout(overview({ from: 'status', why: 'down' }, status), NOW);
-  expect(page).toMatch(/^- +0 .* past\n✔ +1 +pause +resumed +60s +ana\n✘ +2 +hook drain +failed, skipped +60s +bob, eve$/m);
+  expect(page).toMatch(
+    /^- +0 .* past\n✔ +1 +pause +resumed +60s +ana\n✘ +2 +hook drain +failed, skipped +60s +bob, eve$/m,
+  );
 });

@@ -1,9 +1,10 @@
 /** Sums up a workload in one row. */
-import { factsOf } from '../../../core/reasons.ts';
+
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { chooseAttention } from '../../../core/outcome/attention.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { listImages } from '../../../core/pods/images.ts';
+import { factsOf } from '../../../core/reasons.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { OUTAGE_CONDITION } from '../../../core/workload/outage/status.ts';

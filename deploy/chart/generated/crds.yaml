@@ -1726,6 +1726,43 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                    stepEvents:
+                      description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - step
+                          - event
+                          - time
+                        properties:
+                          step:
+                            type: integer
+                            description: Index of the step.
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                          event:
+                            type: string
+                            maxLength: 64
+                            description: "`ended` if the rollout went on to the next step. Otherwise the verb of a command."
+                          time:
+                            type: string
+                            maxLength: 64
+                            format: date-time
+                            description: Time of the event.
+                          by:
+                            description: Who sent the command. Only the Command in `commandUid` proves it.
+                            type: string
+                            maxLength: 1024
+                          commandUid:
+                            description: UID of the Command that carried it.
+                            type: string
+                            maxLength: 1024
+                          afterFailure:
+                            description: True if a hook had failed, or a canary pod had crashed.
+                            type: boolean
                 config:
                   description: The contents of the ConfigMaps in `spec.config`.
                   type: object
@@ -3639,6 +3676,43 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                    stepEvents:
+                      description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - step
+                          - event
+                          - time
+                        properties:
+                          step:
+                            type: integer
+                            description: Index of the step.
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                          event:
+                            type: string
+                            maxLength: 64
+                            description: "`ended` if the rollout went on to the next step. Otherwise the verb of a command."
+                          time:
+                            type: string
+                            maxLength: 64
+                            format: date-time
+                            description: Time of the event.
+                          by:
+                            description: Who sent the command. Only the Command in `commandUid` proves it.
+                            type: string
+                            maxLength: 1024
+                          commandUid:
+                            description: UID of the Command that carried it.
+                            type: string
+                            maxLength: 1024
+                          afterFailure:
+                            description: True if a hook had failed, or a canary pod had crashed.
+                            type: boolean
                 config:
                   description: The contents of the ConfigMaps in `spec.config`.
                   type: object

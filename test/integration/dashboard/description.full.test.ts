@@ -1,5 +1,5 @@
 /** The page and `holdfast get` describe a workload alike, and the page acts on what it shows. */
-import { UNTIL_HUNG } from '../../support/hang-limit.ts';
+
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { TargetKind } from '../../../apps/dashboard/protocol/pages.ts';
 import { API_VERSION } from '../../../crds/api.ts';
@@ -7,6 +7,7 @@ import { rule } from '../../../deploy/manifests/rbac.ts';
 import { CHROMIUM } from '../../../tools/devstack/chromium.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { NO_PROBLEMS } from '../../support/browser.ts';
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { type GameNode, openGameNode } from '../players/fixture.ts';
@@ -17,7 +18,10 @@ import { button, confirm, expectAccessible, link, region, textOf, untilButtons, 
 
 /** Only in links. Nothing connects to it. */
 const TEMPORAL_UI = 'http://temporal.invalid';
-const POD_EDITOR = { ...EDITOR, rules: [...(EDITOR.rules ?? []), rule('', ['pods'], ['patch']), rule('', ['nodes', 'pods/log'], ['get'])] };
+const POD_EDITOR = {
+  ...EDITOR,
+  rules: [...(EDITOR.rules ?? []), rule('', ['pods'], ['patch']), rule('', ['nodes', 'pods/log'], ['get'])],
+};
 
 const fields = [{ path: 'metadata.name', value: 'another' }];
 const FAILING_CHECK = {
@@ -45,12 +49,18 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
   async function compareViews(kind: TargetKind, name: string): Promise<(expected: object) => Promise<void>> {
     const readPage = await followWorkloadPage(editor, { kind, namespace: cluster.namespace, name });
     const read = async () => {
-      const { state, steps, playerWait, serverPlayers } = JSON.parse(await cluster.holdfast('get', `${kind}/${name}`, '-ojson'));
+      const { state, steps, playerWait, serverPlayers } = JSON.parse(
+        await cluster.holdfast('get', `${kind}/${name}`, '-ojson'),
+      );
       const page = readPage();
       const rows = page?.pods.state === 'ready' ? page.pods.data.pods.filter(({ players }) => players) : [];
       const toCount = (text = '') => (text === 'No players' ? 0 : Number.parseInt(text, 10));
       const shown = {
-        ...{ state: page?.status, steps: page?.steps.map(({ parts: _, ...step }) => step), playerWait: page?.playerWait },
+        ...{
+          state: page?.status,
+          steps: page?.steps.map(({ parts: _, ...step }) => step),
+          playerWait: page?.playerWait,
+        },
         serverPlayers: Object.fromEntries(rows.map((row) => [row.name, toCount(row.players)])),
       };
       // As in JSON, an unknown count becomes null.
@@ -67,7 +77,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
   test('both follow a pause, a failure, an abort, a retry and a wait for three servers', async () => {
     await cluster.apply(FAILING_CHECK);
     const steps = [{ canaryReplicas: 1, pause: {} }, { hook: { templateName: 'check' } }, { pause: {} }];
-    await node.create('GameDeployment', 'lobby', { replicas: 4, updateStrategy: { maxUnavailable: 2, maxSurge: 0, canary: { steps } } });
+    await node.create('GameDeployment', 'lobby', {
+      replicas: 4,
+      updateStrategy: { maxUnavailable: 2, maxSurge: 0, canary: { steps } },
+    });
     const untilBoth = await compareViews('GameDeployment', 'lobby');
     const { page, problems } = await editor.open(pathOf('lobby'));
     const [state, stepList] = [region(page, 'State'), region(page, 'Steps')];
@@ -82,7 +95,9 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     const resumed = { state: 'done', commands: [{ verb: 'resume', by: editor.user, isVerified: true }] };
     await untilBoth({ state: { label: 'Check failed' }, steps: [resumed, { state: 'current' }, {}, {}] });
 
-    const workflow = cluster.temporal.workflow.getHandle(rolloutId({ kind: 'GameDeployment', namespace: cluster.namespace, name: 'lobby' }));
+    const workflow = cluster.temporal.workflow.getHandle(
+      rolloutId({ kind: 'GameDeployment', namespace: cluster.namespace, name: 'lobby' }),
+    );
     await workflow.signal('retry', { by: 'bob' });
     const retried = { commands: [{ verb: 'retry', by: 'bob', isVerified: false }] };
     await untilBoth({ state: { label: 'Check failed' }, steps: [resumed, retried, {}, {}] });
@@ -91,7 +106,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     await confirm(page, 'Abort');
     await untilBoth({ state: { label: 'Aborted' }, steps: [resumed, { commands: [{}, { verb: 'abort' }] }, {}, {}] });
     await confirm(page, 'Retry this version');
-    await untilBoth({ state: { label: 'Paused' }, steps: [{ state: 'current', commands: [] }, { commands: [] }, {}, {}] });
+    await untilBoth({
+      state: { label: 'Paused' },
+      steps: [{ state: 'current', commands: [] }, { commands: [] }, {}, {}],
+    });
     expect(await textOf(stepList)).not.toContain(' by ');
 
     await untilText(state, /^Paused Step 0/);
@@ -99,7 +117,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     await button(page, 'Skip check').click();
     await untilText(page.getByRole('dialog'), /Step 1 is paused because .*check/);
     await button(page.getByRole('dialog'), 'Skip check').click();
-    await untilBoth({ state: { label: 'Paused' }, steps: [{}, { state: 'skipped', passedFailure: true }, { state: 'current' }, {}] });
+    await untilBoth({
+      state: { label: 'Paused' },
+      steps: [{}, { state: 'skipped', passedFailure: true }, { state: 'current' }, {}],
+    });
     await untilText(stepList, 'Step 1 Skipped after a failure');
 
     const old = (await node.podsOf('lobby')).filter(({ spec }) => spec.containers[0]?.image === 'game:1');
@@ -113,7 +134,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     await untilText(page.getByRole('dialog'), `A check failed at step 1, and ${editor.user} skipped it`);
     await button(page.getByRole('dialog'), 'Resume').click();
     await untilBoth({ state: { label: 'Waiting for players' }, serverPlayers, playerWait: { servers: [{}, {}] } });
-    await untilText(state, /^Waiting for players Final update for \d.* Waiting for \d players? on lobby-\w+, and for 1 more server/);
+    await untilText(
+      state,
+      /^Waiting for players Final update for \d.* Waiting for \d players? on lobby-\w+, and for 1 more server/,
+    );
     await untilText(region(page, 'Waiting for players'), /lobby-\w+ \d Its \w+ \d.*holdfast abort .* --pod lobby-/);
     for (const [name, count] of Object.entries(serverPlayers))
       await untilText(region(page, 'Pods').getByRole('row', { name }), `${count} player`);
@@ -127,7 +151,9 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     const [first] = playerWait.servers;
     for (const command of playerWait.commands)
       await expect.poll(async () => (await cluster.tryHoldfast(...command.split(' ').slice(1))).code).toBe(0);
-    await expect.poll(async () => (await node.podsOf('lobby')).map(({ metadata }) => metadata.name)).not.toContain(first.name);
+    await expect
+      .poll(async () => (await node.podsOf('lobby')).map(({ metadata }) => metadata.name))
+      .not.toContain(first.name);
     for (const server of node.servers) server.players = 0;
     await untilBoth({ state: { label: 'Healthy' }, playerWait: undefined });
     expect(problems).toEqual(NO_PROBLEMS);
@@ -164,7 +190,9 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
 
     await confirm(page, 'Roll back');
     await untilText(state, /^Healthy/);
-    await expect.poll(async () => (await cluster.temporal.workflow.getHandle(id).describe()).status.name).toBe('COMPLETED');
+    await expect
+      .poll(async () => (await cluster.temporal.workflow.getHandle(id).describe()).status.name)
+      .toBe('COMPLETED');
     await noteRun();
     const [completed, aborted, rolledBack] = urls;
     const readLinks = () =>
@@ -172,7 +200,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
         .getByRole('link', { includeHidden: true })
         .evaluateAll((links) => links.map((each) => each.getAttribute('href')));
     await expect.poll(readLinks).toEqual([rolledBack, completed, aborted]);
-    await untilText(region(page, 'History'), new RegExp(`An earlier rollout \\(Completed\\) .*resumed by ${editor.user}`));
+    await untilText(
+      region(page, 'History'),
+      new RegExp(`An earlier rollout \\(Completed\\) .*resumed by ${editor.user}`),
+    );
     await page.screenshot({ path: '/tmp/view-shot3.png', fullPage: true });
     expect(problems).toEqual(NO_PROBLEMS);
   });
@@ -190,7 +221,10 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     await page.screenshot({ path: '/tmp/view-shot4.png', fullPage: true });
     await button(dialog, 'Restart server').click();
     const untilBoth = await compareViews('GameStatefulSet', 'zone');
-    await untilBoth({ state: { message: 'Waiting for 1 player on zone-1' }, playerWait: { servers: [{ cause: 'restart' }] } });
+    await untilBoth({
+      state: { message: 'Waiting for 1 player on zone-1' },
+      playerWait: { servers: [{ cause: 'restart' }] },
+    });
     expect((await node.read(zone)).metadata.uid).toBe(zone.metadata.uid);
     node.serverOf(zone).players = 0;
     const readUids = async () => (await node.podsOf('zone')).map(({ metadata }) => metadata.uid);
@@ -232,10 +266,23 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
 
     const [pod] = await node.podsOf('web');
     const terminated = { exitCode: 2, finishedAt: new Date().toISOString() };
-    const crashed = { name: 'game', image: 'game:1', imageID: '', ready: false, restartCount: 3, lastState: { terminated } };
+    const crashed = {
+      name: 'game',
+      image: 'game:1',
+      imageID: '',
+      ready: false,
+      restartCount: 3,
+      lastState: { terminated },
+    };
     const containerStatuses = [{ ...crashed, state: { waiting: { reason: 'CrashLoopBackOff' } } }];
     const status = { containerStatuses, conditions: [{ type: 'Ready', status: 'False' }] };
-    await cluster.kubectl('patch', `pod/${pod?.metadata.name}`, '--subresource=status', '-p', JSON.stringify({ status }));
+    await cluster.kubectl(
+      'patch',
+      `pod/${pod?.metadata.name}`,
+      '--subresource=status',
+      '-p',
+      JSON.stringify({ status }),
+    );
     await untilText(region(page, 'Pods in trouble'), 'Not available: simulated pods have no log');
     expect(problems).toEqual(NO_PROBLEMS);
   });
