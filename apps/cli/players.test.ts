@@ -7,6 +7,8 @@ import type { Server } from '../client/workload/view.ts';
 import { renderClaims } from './claims-table.ts';
 import { renderPlayers, renderPlayerWait, renderServers, toServerData } from './players.ts';
 
+const HOOKED = { preDeleteUpdateStrategy: { hook: { templateName: 'save' } } };
+
 const inState = (state: Server['state'], names: string, players?: number): Server[] =>
   [...names].map((name) => ({ name, key: name, state, players }));
 
@@ -49,14 +51,19 @@ test('there is no table while no count is known', () => {
 test.each([
   [
     'update',
-    {},
+    HOOKED,
     /update of b has waited 3h .*Nothing limits the wait.*\n {2}holdfast abort gamedeployment\/lobby -n games --pod b\n/s,
   ],
   ['drain', {}, /\n {2}kubectl annotate pod b -n games holdfast.dev\/allow-removal=true$/],
-  ['removal', { maxWaitSeconds: 14_400 }, /ends each wait after 14400 s\..*\n {2}holdfast skip .* --pod b$/s],
-  ['restart', {}, /\n {2}holdfast restart .*--pod b .*--force/],
-] as const)('the longest wait is named with its way out (%s)', (cause, players, expected) => {
-  const workload = { kind: 'GameDeployment', metadata: { name: 'lobby', namespace: 'games' }, spec: { players } };
+  [
+    'removal',
+    { ...HOOKED, players: { maxWaitSeconds: 14_400 } },
+    /ends each wait after 14400 s\..*\n {2}holdfast skip .* --pod b$/s,
+  ],
+  ['update', {}, /\n {2}holdfast restart .*--pod b .*--force/],
+  ['restart', HOOKED, /\n {2}holdfast restart .*--pod b .*--force/],
+] as const)('the longest wait is named with its way out (%s)', (cause, spec, expected) => {
+  const workload = { kind: 'GameDeployment', metadata: { name: 'lobby', namespace: 'games' }, spec };
   const servers = inState('occupied', 'ab').map((server, index) => ({
     ...server,
     wait: { cause, since: iso(NOW - (2 + index) * 3_600_000) },

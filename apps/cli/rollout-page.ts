@@ -15,9 +15,8 @@ import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { describeClaims } from '../client/claims/describe.ts';
 import { describeConfig } from '../client/config-maps/describe.ts';
 import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
-import type { Rollout } from '../client/overview/rollout.ts';
 import type { Status } from '../client/overview/types.ts';
-import { describeTrouble } from '../client/overview/verdict.ts';
+import { describeTrouble, readTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { describeHolds } from '../client/workload/held-ordinals.ts';
@@ -56,6 +55,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
       ...(config ? [`ConfigMaps: ${config}`] : []),
       ...renderMembership(overview),
     ),
+    wrap(describeTrouble(overview.workload.status?.conditions)),
     wrap(...renderRolloutHeader(overview, nowMs)),
     wrap(renderPrewarm(overview)),
     renderSteps(overview, nowMs, width),
@@ -108,13 +108,15 @@ function renderRolloutHeader(overview: RolloutOverview, nowMs: number): string[]
   const { workload, description, rollout } = overview;
   const { currentRevision = '?', updateRevision = '?', conditions = [] } = workload.status ?? {};
   const state = describeState(description.row.status, nowMs);
-  const message = describeTrouble(conditions) || description.row.status.message;
-  const stated = `${state}: ${message}`;
+  // Trouble has a paragraph of its own.
+  const message = readTrouble(conditions) ? undefined : description.row.status.message;
+  const stated = message ? `${state}: ${message}` : state;
   const course = formatCourse(currentRevision, updateRevision);
   if (rollout.from === 'run') {
     const { view } = rollout.report;
     if (isLagging(overview)) return [stated, `The status lags behind the rollout: ${readViewText(view).summary}`];
-    return [`Rollout ${view.number}: ${course}, ${state}`, message, ...listDetails(rollout.report, conditions, nowMs)];
+    const title = `Rollout ${view.number}: ${course}, ${state}`;
+    return [title, message ?? readViewText(view).summary, ...listDetails(rollout.report, conditions, nowMs)];
   }
   if (rollout.from === 'result') return [...renderResultHeader(rollout.result), stated];
   if (rollout.from === 'nothing')

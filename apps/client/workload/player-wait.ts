@@ -31,7 +31,10 @@ export function describePlayerWait(workload: WorkloadView, all: readonly Server[
 
 function listWaysOut(workload: WorkloadView, { name, cause }: PlayerWait['servers'][number]): string[] {
   const { namespace } = workload.metadata;
-  if (cause === 'restart') return [forceCommand(namespace, [name])];
   if (cause === 'drain') return [overrideCommand({ metadata: { name, namespace } })];
+  const { preDeleteUpdateStrategy, preInplaceUpdateStrategy } = workload.spec;
+  // `--force` would also pass over a hook, which may save the game.
+  if (cause === 'restart' || !(preDeleteUpdateStrategy?.hook ?? preInplaceUpdateStrategy?.hook))
+    return [forceCommand(namespace, [name])];
   return ['abort', 'skip'].map((verb) => holdfastCommand(verb, workload, `--pod ${name}`));
 }

@@ -27,7 +27,7 @@ export interface WorkloadKey {
 export interface WorkloadView extends KubernetesObject {
   kind: WorkloadKind;
   spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players' | 'config'> &
-    Pick<GameDeployment['spec'], 'fleet'>;
+    Pick<GameDeployment['spec'], 'fleet' | 'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy'>;
   status?: WorkloadStatusView;
 }
 

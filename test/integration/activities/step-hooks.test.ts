@@ -5,6 +5,7 @@ import { closeRollout } from '../../../activities/rollout/close.ts';
 import { cancelStepHookRun, createStepHookRun } from '../../../activities/rollout/step-hooks.ts';
 import type { StepHookRequest } from '../../../activities/rollout/types.ts';
 import { hashSteps, stepsOf } from '../../../core/rollout/steps-hash.ts';
+import { readSummaries } from '../../../core/rollout/summary.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { HookPhase } from '../../../crds/hook-phase.ts';
@@ -222,5 +223,15 @@ describe('the rollout summary', () => {
       ];
     expect(JSON.parse((await annotationOf('closed-own')) ?? '')).toEqual(result('closed-own'));
     expect(await annotationOf('closed-foreign')).toBeUndefined();
+
+    // The second `b` repeats a call whose response was lost.
+    for (const runId of ['a', 'b', 'b', 'c']) {
+      const request = { key, uid: workload.metadata.uid ?? '', result: result('closed-own'), runId };
+      await closeRollout(server.ports, request, makeAttempt());
+    }
+    const summaries = readSummaries(
+      await client.get(controllerRevisions, { namespace: NAMESPACE, name: 'closed-own' }),
+    );
+    expect(summaries.map(({ runId }) => runId)).toEqual(['c', 'b', 'a']);
   });
 });

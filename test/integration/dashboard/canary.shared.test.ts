@@ -47,6 +47,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     await button(page, 'Resume').click();
     await untilText(page.getByRole('status'), 'Resume: applied');
     await untilText(region(page, 'State'), 'Paused Step 1');
+    await untilText(region(page, 'Steps'), `Step 0 Done Update all but 1 pod Wait for resume Resume by ${editor.user}`);
     await untilText(region(page, 'History'), `Resume at step 0 by ${editor.user}`);
     expect(await textOf(page.getByRole('main'))).not.toContain('unverified');
     const { log, toRevision } = await readRollout('lobby');

@@ -1,5 +1,6 @@
 /** The page and `holdfast get` describe a workload alike, and the page acts on what it shows. */
 
+import { writeFileSync } from 'node:fs'; // SHOT
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { TargetKind } from '../../../apps/dashboard/protocol/pages.ts';
 import { API_VERSION } from '../../../crds/api.ts';
@@ -138,19 +139,22 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
       state,
       /^Waiting for players Final update for \d.* Waiting for \d players? on lobby-\w+, and for 1 more server/,
     );
-    await untilText(region(page, 'Waiting for players'), /lobby-\w+ \d Its \w+ \d.*holdfast abort .* --pod lobby-/);
+    await untilText(
+      region(page, 'Waiting for players'),
+      /lobby-\w+ \d Its \w+ \d.*holdfast restart --pod lobby-.* --force/,
+    );
     for (const [name, count] of Object.entries(serverPlayers))
       await untilText(region(page, 'Pods').getByRole('row', { name }), `${count} player`);
     expect(await textOf(region(page, 'Hooks'))).not.toContain('Before ');
     expect(await textOf(region(page, 'Pods'))).not.toMatch(/hook|failing/i);
     await page.screenshot({ path: '/tmp/view-shot1.png', fullPage: true });
+    writeFileSync('/tmp/view-get.txt', await cluster.holdfast('get', 'gd/lobby')); // SHOT
     await expectAccessible(page);
 
     // The way out that both name does end the wait.
     const { playerWait } = JSON.parse(await cluster.holdfast('get', 'gd/lobby', '-ojson'));
     const [first] = playerWait.servers;
-    for (const command of playerWait.commands)
-      await expect.poll(async () => (await cluster.tryHoldfast(...command.split(' ').slice(1))).code).toBe(0);
+    for (const command of playerWait.commands) await cluster.holdfast(...command.split(' ').slice(1));
     await expect
       .poll(async () => (await node.podsOf('lobby')).map(({ metadata }) => metadata.name))
       .not.toContain(first.name);
@@ -210,7 +214,9 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
 
   test('zones are named and held, and one restarts once its player has left', async () => {
     const updateStrategy = { heldOrdinals: [2], canary: { steps: [{ ordinals: [0], pause: {} }] } };
-    const zone = (await node.create('GameStatefulSet', 'zone', { replicas: 3, updateStrategy }))[1]!;
+    const zone = (
+      await node.create('GameStatefulSet', 'zone', { replicas: 3, serviceName: 'zone', updateStrategy })
+    )[1]!;
     await node.join(zone);
     const { page, problems } = await editor.open('/ns/default/gamestatefulset/zone');
     await untilText(region(page, 'Pods'), /zone-0 Named in step 0 .*zone-2 Held/);
