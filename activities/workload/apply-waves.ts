@@ -3,10 +3,10 @@
  * is stored as a checkpoint before it is sent, so that its writes count as unresolved after a crash (docs/adr/0006).
  */
 
-import { hasEditedHolds } from '../../core/pods/held-ordinals.ts';
+import { isDeepStrictEqual } from 'node:util';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
-import type { Blocker, Move } from '../../core/workload/plan/types.ts';
+import type { Move, Plan } from '../../core/workload/plan/types.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import { addPodChanges } from '../../core/workload/pod-changes.ts';
 import { progressScore } from '../../core/workload/progress.ts';
@@ -21,7 +21,6 @@ import {
   unknownOutcome,
   withMovesInFlight,
 } from '../../core/workload/state-updates.ts';
-import { isStatusMisleading } from '../../core/workload/status/misleading.ts';
 import {
   addMovedPods,
   findAppliedMoves,
@@ -34,16 +33,18 @@ import type { CheckpointedAttempt } from '../checkpointed.ts';
 import { runMoves } from '../pods/moves.ts';
 import type { MoveResult } from '../pods/types.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { workloadStoreOf } from './kinds.ts';
+import { DecisionTimer } from './decision-timer.ts';
 import { waitForObservation } from './observe.ts';
 import { findPendingEdit } from './pending-edit.ts';
+import type { ObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
 import { PodSampler } from './pod-sampler.ts';
-import { report } from './report.ts';
+import { buildStatus, writeStatus } from './report.ts';
 import type {
   ApplyWavesRequest,
   ApplyWavesResult,
   ObserveRequest,
+  ReportRequest,
   WavesCheckpoint,
   WorkloadObservation,
 } from './types.ts';
@@ -56,8 +57,6 @@ const MOVES_PER_SLICE = 1_000;
 const EVENT_INTERVAL_MS = 15_000;
 /** Claims never end, so the growing intervals of a rollout would leave a fleet's numbers a minute old. */
 const FLEET_STATUS_INTERVAL_MS = 5_000;
-/** Makes an observation return without waiting for pods. */
-const STATUS_DUE = { key: '', againAtMs: 0 };
 
 /** Never throws, because the workflow needs the outcome of every write. */
 export const applyWaves = (
@@ -74,6 +73,7 @@ class WaveLoop {
   readonly #state: WriteState;
   readonly #pacer: PlanPacer;
   readonly #sampler: PodSampler;
+  readonly #decisions: DecisionTimer;
   readonly #startedAtMs: number;
   readonly #moved: MovedPods = {};
   /** The moves that have no event yet, and when the last events were queued. */
@@ -94,6 +94,7 @@ class WaveLoop {
     this.#pacer = new PlanPacer(ports);
     this.#sampler = new PodSampler(ports.stores);
     this.#startedAtMs = ports.nowMs();
+    this.#decisions = new DecisionTimer(this.#startedAtMs);
     this.#eventsAtMs = this.#startedAtMs;
     this.#shown = request.shown;
   }
@@ -114,21 +115,26 @@ class WaveLoop {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
-      const request = { ...this.#observeRequest(), ...(this.#needsCorrection() && { shown: STATUS_DUE }) };
-      const planning = { pacer: this.#pacer, sampler: this.#sampler };
-      const observation = await waitForObservation(this.#ports, request, signal, planning);
+      const planning = { pacer: this.#pacer, sampler: this.#sampler, findStatusDueMs: this.#findStatusDueMs };
+      const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal, planning);
       // The observation is stale after a wait.
       if (await this.#waitForTurn()) continue;
       const hasMoves = observation.moves.length > 0;
-      const needsCorrection = !observation.isQuiet && this.#needsCorrection(observation.blockers);
-      const hasWork = hasMoves || needsCorrection || this.#needsOnlyStatus(observation);
-      if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;
+      const { dueAtMs } = this.#decisions;
+      const isDecisionDue = !observation.isQuiet && dueAtMs !== undefined && dueAtMs <= this.#ports.nowMs();
+      const hasWork = hasMoves || isDecisionDue || this.#needsOnlyStatus(observation);
+      const isBlockerOver = isRolloutBlockerOver(this.#request, observation) && !this.#isRetry(observation);
+      if (!hasWork || isBlockerOver || needsWorkflow(this.#request, observation) || this.#isSliceOver()) {
+        // The workflow would sleep before it writes.
+        if (hasMoves && dueAtMs !== undefined && noProgressDelayMs(this.#state) > 0) await this.#reportDecisions();
+        return observation;
+      }
       this.#state.needsConsistentRead = false;
       recordObservedWrites(this.#state, observation);
       resetBackoffs(this.#state, observation);
-      if (needsCorrection) await this.#correctStatus();
+      if (isDecisionDue) await this.#reportDecisions();
       if (hasMoves) await this.#applyWave(observation);
-      await this.#reportIfDue();
+      if (this.#isStatusDue() && !signal.aborted) await this.#report();
       if (observation.counts.fleet) this.#reportSoon();
     }
   }
@@ -157,6 +163,11 @@ class WaveLoop {
 
   #isStatusDue(): boolean {
     return this.#shown !== undefined && this.#ports.nowMs() >= this.#shown.againAtMs;
+  }
+
+  /** A plan forgets a refusal when the pod changes, so only the first wave after a backoff shows whether it is over. */
+  #isRetry({ moves }: Pick<Plan, 'moves'>): boolean {
+    return moves.length > 0 && this.#moveCount === 0 && noProgressDelayMs(this.#state) > 0;
   }
 
   /** After waves without progress, the workflow backs off with a timer. */
@@ -197,27 +208,25 @@ class WaveLoop {
     });
   }
 
-  /** A command ends the activity, so one correction is enough. */
-  #needsCorrection(blockers?: Blocker[]): boolean {
-    if (this.#reported !== undefined) return false;
-    const { key, status } = this.#request;
-    const stored = workloadStoreOf(this.#ports.stores, key.kind).get(key);
-    return (
-      (stored !== undefined && hasEditedHolds(stored)) ||
-      isStatusMisleading(stored?.status ?? {}, status.view, blockers)
-    );
-  }
+  /** A new spec has no status before the workflow has handled it. A command does not wait for the outcome of a retry. */
+  readonly #findStatusDueMs = ({ workload, input }: ObservedState, plan: Plan): number | undefined => {
+    const request = this.#reportRequest();
+    const isHandled = input.updateRevision === request.updateRevision && workload.metadata.generation === request.generation;
+    const isKnown = !this.#isRetry(plan) || !isDeepStrictEqual(workload.status?.sequences, request.sequences);
+    const next = isHandled && isKnown ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, request) : undefined;
+    return this.#decisions.compare(workload.status, next);
+  };
 
-  /** This write has no progress to show yet, so it does not postpone the next one. */
-  async #correctStatus(): Promise<void> {
+  /** The write for an obstacle comes before the pods move, so it does not postpone the one that shows their progress. */
+  async #reportDecisions(): Promise<void> {
     if (this.#attempt.signal.aborted) return;
+    if (!this.#decisions.isUrgent) return await this.#report();
     const key = await this.#writeStatus();
-    this.#reported = { count: 0, key, atMs: this.#ports.nowMs() };
+    this.#reported = { count: this.#reported?.count ?? 0, key, atMs: this.#ports.nowMs() };
     this.#shown &&= { ...this.#shown, key };
   }
 
-  async #reportIfDue(): Promise<void> {
-    if (!this.#isStatusDue() || this.#attempt.signal.aborted) return;
+  async #report(): Promise<void> {
     const key = await this.#writeStatus();
     const { statusIntervalsMs } = this.#request;
     const count = (this.#reported?.count ?? 0) + 1;
@@ -232,16 +241,22 @@ class WaveLoop {
   async #writeStatus(): Promise<string> {
     const { nowMs, log } = this.#ports;
     if (nowMs() >= this.#eventsAtMs + EVENT_INTERVAL_MS) this.#queueEvents();
-    const { key, uid = '', context, fence } = this.#observeRequest();
-    const request = { key, uid, context, fence, moving: true, events: this.#state.events, ...this.#request.status };
+    const request = this.#reportRequest();
     try {
-      const written = await report(this.#ports, request, this.#attempt);
+      const written = await writeStatus(this.#ports, request, this.#attempt);
       this.#state.events = [];
+      this.#decisions.recordWrite(written?.status, nowMs());
       return written?.shown ?? '';
     } catch (err) {
-      if (!this.#attempt.signal.aborted) log.warn({ err, workload: key }, 'failed to write the status');
+      if (!this.#attempt.signal.aborted) log.warn({ err, workload: request.key }, 'failed to write the status');
+      this.#decisions.recordWrite(undefined, nowMs());
       return '';
     }
+  }
+
+  #reportRequest(): ReportRequest {
+    const { key, uid = '', context, fence } = this.#observeRequest();
+    return { key, uid, context, fence, moving: true, events: this.#state.events, ...this.#request.status };
   }
 
   #queueEvents(): void {
@@ -284,7 +299,6 @@ const needsWorkflow = (request: ApplyWavesRequest, observation: WorkloadObservat
   isSpecNew(request, observation) ||
   (observation.reached && !request.toldReached) ||
   hasNewUrgentBlocker(observation.blockers, request.toldBlocked) ||
-  isRolloutBlockerOver(request, observation) ||
   isProgressDue(request, observation);
 
 /** Also true for a workload that is gone, terminating or recreated, because it has no update revision. */

@@ -98,12 +98,19 @@ const isStillWaitingForHooks = ({ shown }: ObserveRequest, observed: ObservedSta
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 
+interface Planning {
+  pacer?: PlanPacer;
+  sampler?: PodSampler;
+  /** Is called with each plan. Returns when to write the status, if that cannot wait for `shown.againAtMs`. */
+  findStatusDueMs?: (observed: ObservedState, plan: Plan) => number | undefined;
+}
+
 /** `observe` without the heartbeats. */
 export async function waitForObservation(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-  { pacer = new PlanPacer(ports), sampler }: { pacer?: PlanPacer; sampler?: PodSampler } = {},
+  { pacer = new PlanPacer(ports), sampler, findStatusDueMs }: Planning = {},
 ): Promise<WorkloadObservation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
@@ -139,7 +146,9 @@ export async function waitForObservation(
       fence = observed.fence;
       quorum = false;
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
-      const untilMs = decideWait(request, observed, plan, times);
+      const dueAtMs = findStatusDueMs?.(observed, plan);
+      const shown = dueAtMs === undefined ? request.shown : { key: '', againAtMs: dueAtMs };
+      const untilMs = decideWait({ ...request, shown }, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
       await listenTo(observed.workload).next(untilMs - ports.nowMs(), signal);
       await pacer.collectChanges(signal);

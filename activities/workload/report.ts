@@ -44,11 +44,11 @@ interface StatusDraft {
  * those of the status transitions. Then truncates the revision history and deletes unused HookRuns.
  * @throws ApiError if the API server is unreachable or the write keeps conflicting.
  */
-export async function report(
+export async function writeStatus(
   ports: RecorderPorts,
   request: ReportRequest,
   attempt: Attempt,
-): Promise<ReportResult | undefined> {
+): Promise<(ReportResult & { status: GameWorkloadStatus }) | undefined> {
   for (let round = 1; ; round += 1) {
     const draft = await buildDraft(ports, request, round > 1 || attempt.number > 1, attempt.signal);
     if (draft === null) return undefined;
@@ -59,12 +59,18 @@ export async function report(
       recordEvents(ports, written, mergeEvents(transitions, request.events));
       await pruneRevisions(ports, draft, request, attempt.signal);
       await deleteUnusedHookRuns(ports, draft.input, attempt.signal);
-      return draft.status === null ? undefined : { shown: draft.statusKey };
+      return draft.status === null ? undefined : { shown: draft.statusKey, status: draft.status };
     } catch (error) {
       if (isApiError(error, 'notFound')) return undefined;
       if (!isApiError(error, 'conflict') || round === MAX_ROUNDS) throw error;
     }
   }
+}
+
+/** Keeps the status out of the workflow's history. @throws like `writeStatus`. */
+export async function report(...args: Parameters<typeof writeStatus>): Promise<ReportResult | undefined> {
+  const written = await writeStatus(...args);
+  return written && { shown: written.shown };
 }
 
 /** Returns null if the workload is gone, terminating or recreated. */
@@ -111,21 +117,8 @@ async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request:
   await truncateHistory(ports, workload, revisions, live, signal);
 }
 
-function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportRequest): GameWorkloadStatus {
-  const { view, moving, consumedResume, collisionCount, pauseTrouble, since, sequences, context } = request;
-  const { invalid } = context;
-  return computeStatus({
-    planInput: input,
-    plan,
-    view,
-    invalid,
-    moving,
-    consumedResume,
-    collisionCount,
-    pauseTrouble,
-    since,
-    sequences,
-  });
+export function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportRequest): GameWorkloadStatus {
+  return computeStatus({ ...request, planInput: input, plan, invalid: request.context.invalid });
 }
 
 /** Returns the events for the status transitions and for a new generation, or none if nothing was written. */

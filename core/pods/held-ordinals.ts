@@ -44,10 +44,3 @@ export function findUnrecordedHolds(workload: GameWorkload, holds: readonly Held
     .filter(({ ordinal, revision }) => !recorded.has(ordinal) || recorded.get(ordinal) !== revision)
     .map(({ ordinal }) => ordinal);
 }
-
-/** Whether an ordinal has been held or released since the status was written. */
-export const hasEditedHolds = (workload: GameWorkload): boolean =>
-  sortHeld(workload).join() !==
-  recordedHoldsOf(workload)
-    .map(({ ordinal }) => ordinal)
-    .join();

@@ -208,10 +208,15 @@ export function recordWave(
   wave: ObservedWave & { startFailures?: StartFailures },
   results: (Outcome & BatchResult)[],
 ): void {
+  const { noProgressCount } = state;
   recordWaveResults(state, wave.moves, results);
   if (results.some(({ done }) => done > 0)) state.startFailures = wave.startFailures;
   increaseBackoffs(state, results, wave.asOfMs);
   restartCreateBackoff(state, wave, results);
+  // A fence only takes back a write that was refused, and the next wave may send that write again.
+  const fences = wave.moves.filter(({ act }) => act === 'fence').length;
+  if (results.reduce((sum, { done }) => sum + done, 0) <= fences)
+    state.noProgressCount = Math.max(state.noProgressCount, noProgressCount);
 }
 
 /** The result to assume for moves that may or may not have been sent. */

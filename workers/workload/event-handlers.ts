@@ -61,7 +61,7 @@ export function addWorkloadEventHandlers(
     stores.pods.onChange((change) => onPodChange(queue, stores, change)),
     stores.controllerRevisions.onChange((change) => onRevisionChange(queue, stores, change)),
     stores.controllerRevisions.onChange((change) => onPrewarmProgress(queue, change)),
-    stores.hookRuns.onChange((change) => onHookRunChange(queue, change)),
+    stores.hookRuns.onChange((change) => onHookRunChange(queue, stores, change)),
     stores.hookTemplates.onChange((change) => onTemplateChange(queue, stores, change)),
     stores.persistentVolumeClaims.onChange((change) => onVolumeClaimChange(queue, stores, change)),
     stores.nodes.onChange((change) => onNodeChange(queue, stores, change)),
@@ -115,14 +115,16 @@ function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', eventClass);
 }
 
-/**
- * After waves without effect, a workflow sleeps for up to 30 s and does not observe the pods. The status does not always
- * show that, so an eviction wakes it in any case. The workflow's own deletions are no evictions.
- */
+/** The status does not always show that the workflow backs off, so an eviction wakes it in any case. Its own deletions are no evictions. */
 function classifyPodChange(stores: Stores, change: StoreChange<Pod>): EventClass {
-  if (!changesMembership(stores, change)) return isAwaitedVacancy(stores, change) ? 'related' : 'recurring';
-  if (conditionOf(change.object, 'DisruptionTarget')?.status === 'True') return 'object';
-  const conditions = getCachedOwner(stores, change.object)?.status?.conditions ?? [];
+  const isMembership = changesMembership(stores, change);
+  if (isMembership && conditionOf(change.object, 'DisruptionTarget')?.status === 'True') return 'object';
+  return isMembership || isAwaitedVacancy(stores, change) ? classifyNewWork(stores, change.object) : 'recurring';
+}
+
+/** After waves without effect, a workflow sleeps for up to 30 s and observes nothing. */
+function classifyNewWork(stores: Stores, object: KubernetesObject): EventClass {
+  const conditions = getCachedOwner(stores, object)?.status?.conditions ?? [];
   return conditions.some(({ reason }) => reason === 'MoveRefused') ? 'object' : 'related';
 }
 
@@ -148,12 +150,12 @@ function onPrewarmProgress(queue: EventQueue, change: StoreChange<ControllerRevi
 }
 
 /** A workload waits for a result, or for the deletion of a HookRun that has not succeeded. */
-function onHookRunChange(queue: EventQueue, change: StoreChange<HookRun>): void {
+function onHookRunChange(queue: EventQueue, stores: Stores, change: StoreChange<HookRun>): void {
   const owner = ownerKey(change.object);
   if (owner === undefined || !hasChanged(change, hookRunProjection)) return;
   const phase = change.object.status?.phase;
   const isAwaited = change.kind === 'deleted' ? phase !== 'Successful' : isTerminal(phase);
-  queue.enqueue(owner, 'hook', isAwaited ? 'related' : 'recurring');
+  queue.enqueue(owner, 'hook', isAwaited ? classifyNewWork(stores, change.object) : 'recurring');
 }
 
 /** A workload may be waiting for a HookTemplate to be created or fixed. */

@@ -1,6 +1,6 @@
 /**
  * Decides when the status is written: immediately once pods have settled, and rate-limited while they move.
- * core/workload/status decides its content. A failed status write never blocks pod updates.
+ * `applyWaves` writes a changed decision in between. core/workload/status decides the content. A failed status write never blocks pod updates.
  */
 import { ActivityFailure, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type {
@@ -11,6 +11,7 @@ import type {
 } from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
+import { DEBOUNCE_MS } from '../../core/workload/status/decisions.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 import type { WorkloadContext } from './context.ts';
@@ -23,8 +24,6 @@ const MAX_DOUBLINGS = { wait: 4, waves: 3 };
 const MAX_PENDING_EVENTS = 50;
 
 const RETRY_DELAY_MS = 30_000;
-/** Changes that finish within this time get no intermediate status. */
-const DEBOUNCE_MS = 1_500;
 
 /** Few attempts, because the next reconcile tries again. */
 const { report } = proxyActivities<WorkloadActivities>({
@@ -60,8 +59,6 @@ export class StatusReporter {
   #movingSinceMs: number | undefined;
   /** When a status write was first deferred to the next reconcile. */
   #deferredSinceMs: number | undefined;
-  /** The ProgressDeadlineExceeded message in the last status. */
-  #reportedDeadline: string | undefined;
 
   constructor(context: WorkloadContext) {
     this.#context = context;
@@ -70,11 +67,9 @@ export class StatusReporter {
   /** Lets `observe` return when the status is outdated and may be written again. */
   lastReport(): { key: string; againAtMs: number } {
     const doublings = Math.max(Math.min(this.#waitReports, MAX_DOUBLINGS.wait), this.#waveDoublings());
-    const isDeadlineChanged = this.#deadline() !== this.#reportedDeadline;
-    const waitMs = MIN_INTERVAL_MS * (isDeadlineChanged && !this.#context.pending.isRepairDue ? 1 : 2 ** doublings);
     return {
-      key: isDeadlineChanged ? '' : this.#context.state.sent.shown,
-      againAtMs: Math.max(this.#reportedAtMs + waitMs, this.#debounceUntilMs()),
+      key: this.#context.state.sent.shown,
+      againAtMs: Math.max(this.#reportedAtMs + MIN_INTERVAL_MS * 2 ** doublings, this.#debounceUntilMs()),
     };
   }
 
@@ -91,11 +86,6 @@ export class StatusReporter {
     this.#deferredSinceMs = undefined;
     this.#waitReports = 0;
     this.#waveReports += count;
-  }
-
-  /** This comes from the rollout, so an observation would not detect it. */
-  #deadline(): string | undefined {
-    return this.#context.state.rollout?.view?.blocked?.message;
   }
 
   #debounceUntilMs(): number {
@@ -138,18 +128,13 @@ export class StatusReporter {
     const observedKey = computeStatusKey(observation);
     const digest = reportDigest(state, observation, isMoving);
     const hasEvents = state.events.length > 0;
-    const deadline = this.#deadline();
     if (!hasEvents && digest === sent.report && !pending.isRepairDue) {
       sent.shown = observedKey;
-      this.#reportedDeadline = deadline;
       return;
     }
     const written = await this.#write(isMoving);
     if (written === undefined) pending.requestStatusRepair();
-    else {
-      pending.finishStatusRepair();
-      this.#reportedDeadline = deadline;
-    }
+    else pending.finishStatusRepair();
     this.#count(isMoving, moves.length > 0);
     // The activity reads the pods again, so the status may differ from this observation.
     const matchesObservation = written?.shown === observedKey;

@@ -1,0 +1,38 @@
+/** Tells `applyWaves` when to write a status whose decisions have changed. core/workload/status/decisions.ts says what those are. */
+import { DEBOUNCE_MS, type Decisions, decisionsOf } from '../../core/workload/status/decisions.ts';
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
+
+/** Bounds the writes of a decision that flaps, and of one that the API server refuses. */
+const MIN_INTERVAL_MS = 1_000;
+
+export class DecisionTimer {
+  readonly #startedAtMs: number;
+  /** What this activity last wrote, which the cache may not show yet. */
+  #written: Decisions | undefined;
+  #triedAtMs = Number.NEGATIVE_INFINITY;
+  /** Undefined while the status has the decisions of the last plan. */
+  dueAtMs: number | undefined;
+  /** An obstacle has come, gone or changed. Otherwise pods move on, so the write can double as that of the counters. */
+  isUrgent = false;
+
+  constructor(startedAtMs: number) {
+    this.#startedAtMs = startedAtMs;
+  }
+
+  /** Returns `dueAtMs`. Without `next`, nothing is due. */
+  compare(stored: GameWorkloadStatus | undefined, next: GameWorkloadStatus | undefined): number | undefined {
+    const shown = this.#written ?? decisionsOf(stored);
+    const current = next === undefined ? shown : decisionsOf(next);
+    this.isUrgent = shown.hasObstacle || current.hasObstacle;
+    const earliestMs = this.isUrgent ? 0 : this.#startedAtMs + DEBOUNCE_MS;
+    this.dueAtMs = shown.key === current.key ? undefined : Math.max(earliestMs, this.#triedAtMs + MIN_INTERVAL_MS);
+    return this.dueAtMs;
+  }
+
+  /** `written` is undefined after a failure. */
+  recordWrite(written: GameWorkloadStatus | undefined, nowMs: number): void {
+    if (written !== undefined) this.#written = decisionsOf(written);
+    this.#triedAtMs = nowMs;
+    this.dueAtMs = undefined;
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Decides which changes of a status cannot wait for the next write of its counters. Everything in a status is a decision,
+ * unless it changes with each pod that moves. People, scripts and Releases act on decisions, and only an abort in the
+ * status outlives Temporal's database.
+ */
+import type { GameDeploymentStatus } from '../../../crds/game-deployment.ts';
+import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
+import type { StatusWait } from '../../../crds/waiting.ts';
+import { INITIAL_CREATION } from '../../outcome/waiting.ts';
+import { factsOf } from '../../reasons.ts';
+import { canonicalJson } from '../../util/canonical-json.ts';
+
+type Status = GameDeploymentStatus & GameStatefulSetStatus;
+
+/** Changes that meet no obstacle and finish within this time get no intermediate status. */
+export const DEBOUNCE_MS = 1_500;
+
+/** A new field is a decision until it is listed here. */
+const COUNTERS: ReadonlySet<string> = new Set<keyof Status>([
+  ...(['replicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas', 'currentReplicas'] as const),
+  ...(['updatedReplicas', 'updatedReadyReplicas', 'updatingReplicas', 'waitingReplicas', 'heldReplicas'] as const),
+  ...(['fleet', 'images', 'prewarm', 'movedHostPorts', 'updateStrategy', 'createdInFull', 'moving'] as const),
+  ...(['preDeleteHookCondition', 'preInplaceHookCondition', 'postInplaceHookCondition'] as const),
+]);
+/** These follow the pods. What stops a rollout is also in another condition, or in `waiting`. */
+const POD_CONDITIONS: ReadonlySet<string> = new Set(['Ready', 'Available', 'Degraded']);
+/** In a larger workload, hooks end too often for a write each. */
+const MAX_PODS_WITH_NAMED_HOOKS = 100;
+
+/** Whether something holds the workload up, other than the start or the end of a pod. */
+function isObstacle({ reason, pod, waitsForPlayers }: StatusWait, { replicas = 0 }: Status): boolean {
+  const { isRoutine, degrades } = factsOf(reason);
+  if (reason === 'GateWaiting') return waitsForPlayers === true || replicas <= MAX_PODS_WITH_NAMED_HOOKS;
+  const isNotice = degrades && pod === undefined;
+  return !isRoutine && !isNotice && reason !== 'RolloutInProgress' && reason !== INITIAL_CREATION;
+}
+
+export interface Decisions {
+  /** Equal for two statuses that differ only in counters, messages and times. */
+  key: string;
+  hasObstacle: boolean;
+}
+
+export function decisionsOf(status: Status = {}): Decisions {
+  const { conditions = [], waiting = [], ...fields } = status;
+  const obstacles = waiting.filter((wait) => isObstacle(wait, status));
+  const key = canonicalJson([
+    Object.fromEntries(Object.entries(fields).filter(([name]) => !COUNTERS.has(name))),
+    conditions.filter(({ type }) => !POD_CONDITIONS.has(type)).map(({ type, status, reason }) => [type, status, reason]),
+    // Each attempt to create a pod has another name.
+    obstacles.map(({ reason, pod, conditions }) => [reason, factsOf(reason).isRetried ? '' : pod, conditions]),
+  ]);
+  return { key, hasObstacle: obstacles.length > 0 };
+}
