@@ -13,6 +13,8 @@ export const GATE_OMITTED_ANNOTATION = 'holdfast.dev/without-readiness-gate';
 
 export const REVISION_LABEL = 'controller-revision-hash';
 export const INSTANCE_ID_LABEL = 'tkex.bkbcs.tencent.com/gamedeployment-instance-id';
+/** On an EndpointSlice. */
+export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 /** On a fleet's pod, with its name. */
 export const GAME_SERVER_LABEL = 'agones.dev/gameserver';
 /** Identity of a GameStatefulSet's pod. */

@@ -1,11 +1,11 @@
 /** Knows which pods the EndpointSlices list as ready, and when each has left them. A slice does not say when it was written. */
 import { deleteExpired } from '../../core/util/expiry.ts';
+import { SERVICE_NAME_LABEL } from '../../core/well-known-keys.ts';
 import type { Departure } from '../../core/workload/plan/types.ts';
 import type { EndpointSlice } from '../../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 
-const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 /** Far longer than a drain. After it, the pod's own conditions show that the drain is over. */
 const KEEP_MS = 10_000;
 

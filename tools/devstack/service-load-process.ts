@@ -9,7 +9,7 @@ const TIMEOUT_MS = 5_000;
 /** Sending a few requests at once saves wakeups. */
 const TICK_MS = 20;
 /** Below the ports that the kernel assigns. They last 150 s, and conntrack forgets a UDP request after 30. */
-const UDP_PORTS = { first: 10_000, count: 150 * REQUESTS_PER_SECOND };
+const OWN_PORTS = { first: 10_000, count: 150 * REQUESTS_PER_SECOND };
 
 export interface LoadTarget {
   protocol: 'UDP' | 'TCP';
@@ -27,23 +27,22 @@ export interface LoadResult {
 
 /** Gets the reason of a loss, or nothing for an answer. Only the first call counts. */
 type End = (reason?: string) => void;
-type Send = (target: LoadTarget, number: number, end: End) => Disposable;
+type Send = (target: LoadTarget, localPort: number | undefined, end: End) => Disposable;
 
 const reasonOf = ({ code, message }: NodeJS.ErrnoException): string => code ?? message;
 
-/** The kernel would pick a random port. Conntrack sends one that was used recently to the same pod again. */
-const sendUdp: Send = ({ ip, port, request }, number, end) => {
+const sendUdp: Send = ({ ip, port, request }, localPort, end) => {
   const socket = createSocket('udp4')
     .on('message', () => end())
     .on('error', (error) => end(reasonOf(error)))
     .on('listening', () => socket.connect(port, ip))
     .on('connect', () => socket.send(Buffer.from(request, 'latin1')))
-    .bind(UDP_PORTS.first + (number % UDP_PORTS.count));
+    .bind(localPort);
   return { [Symbol.dispose]: () => socket.close() };
 };
 
-const sendTcp: Send = ({ ip, port, request }, _, end) => {
-  const socket = connect(port, ip)
+const sendTcp: Send = ({ ip, port, request }, localPort, end) => {
+  const socket = connect({ host: ip, port, localPort })
     .on('data', () => end())
     .on('error', (error) => end(reasonOf(error)))
     .on('close', () => end('closed'));
@@ -51,10 +50,17 @@ const sendTcp: Send = ({ ip, port, request }, _, end) => {
   return { [Symbol.dispose]: () => socket.destroy() };
 };
 
-async function sendOne(target: LoadTarget, number: number): Promise<string | undefined> {
+/**
+ * The kernel reuses a port within seconds, and conntrack then treats the request like the earlier one. Over UDP, it goes
+ * to the same pod. Over TCP, it goes nowhere if the earlier one came before kube-proxy had written the Service's rules.
+ */
+const pickPort = ({ protocol }: LoadTarget, number: number, hasRules: boolean): number | undefined =>
+  protocol === 'TCP' && hasRules ? undefined : OWN_PORTS.first + (number % OWN_PORTS.count);
+
+async function sendOne(target: LoadTarget, localPort: number | undefined): Promise<string | undefined> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
   using _timer = setTimeout(resolve, TIMEOUT_MS, 'no answer');
-  using _socket = (target.protocol === 'UDP' ? sendUdp : sendTcp)(target, number, resolve);
+  using _socket = (target.protocol === 'UDP' ? sendUdp : sendTcp)(target, localPort, resolve);
   return await promise;
 }
 
@@ -68,7 +74,7 @@ async function sendUntil(stopped: Promise<unknown>, target: LoadTarget): Promise
   let hasAnswered = false;
   const send = async (number: number): Promise<void> => {
     const [sentAtMs, counts] = [Date.now(), hasAnswered];
-    const reason = await sendOne(target, number);
+    const reason = await sendOne(target, pickPort(target, number, counts));
     if (counts) {
       result.sent++;
       if (reason !== undefined) result.lost.push({ sentAtMs, reason });

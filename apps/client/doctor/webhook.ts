@@ -1,4 +1,5 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
+import { SERVICE_NAME_LABEL } from '../../../core/well-known-keys.ts';
 import { CERTIFICATE_SECRET_ANNOTATION, EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import type { EndpointSlice } from '../../../crds/gateway.ts';
 import type { ServiceRef, Webhook, WebhookConfiguration } from '../../../crds/kubernetes.ts';
@@ -57,7 +58,7 @@ async function listEndpoints(
 ): Promise<NonNullable<EndpointSlice['endpoints']>> {
   const { items } = await client.list(endpointSlices, {
     namespace,
-    labelSelector: `kubernetes.io/service-name=${name}`,
+    labelSelector: `${SERVICE_NAME_LABEL}=${name}`,
   });
   return items.flatMap(({ endpoints }) => endpoints ?? []);
 }

@@ -52,6 +52,6 @@ it.each([
     .notReady(behindMs)
     .build();
   const planAt = (nowMs: number) => planBehindService(pod, { app: 'lobby' }, { nowMs });
-  expect(planAt(NOW + 2_999)).toMatchObject({ moves: [], lookAgainAtMs: NOW + 3_000 });
-  expect(planAt(NOW + 3_000).moves).toMatchObject([{ act: 'patch-images' }]);
+  expect(planAt(NOW + 3_999)).toMatchObject({ moves: [], lookAgainAtMs: NOW + 4_000 });
+  expect(planAt(NOW + 4_000).moves).toMatchObject([{ act: 'patch-images' }]);
 });

@@ -3,6 +3,7 @@
  * See docs/adr/0058-leave-the-gate-open.md.
  */
 
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { listProxiedServices } from '../../pods/in-place/gate-need.ts';
 import { conditionOf, hasReadinessGate } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
@@ -11,20 +12,25 @@ import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
-/** kube-proxy rewrites its rules at most once a second, and takes a moment for that. */
-const DRAIN_MS = 1_200;
+/**
+ * kube-proxy rests for a second after each sync of its rules. A pod that leaves during a sync waits for that one, the rest
+ * and the next. This is the usual case, because the return of the pods before it starts a sync. Each sync gets half a second.
+ */
+const DRAIN_MS = 2_000;
 /** Where the pod was not seen to leave its EndpointSlices, this also covers their controller. */
-const UNSEEN_DRAIN_MS = 2_000;
+const UNSEEN_DRAIN_MS = DRAIN_MS + 1_000;
 const MAX_CLOCK_LEAD_MS = 5_000;
 const OVERDUE_MS = 30_000;
 
 const closedAtMs = ({ pod }: PodView): number =>
   parseTimestampMs(conditionOf(pod, READINESS_GATE)?.lastTransitionTime) || 0;
 
-/** When the kubelet made the pod unready. A node's clock must neither shorten the drain nor stall the update. */
-function getUnreadyAtMs(view: PodView, nowMs: number): number {
-  const reportedMs = parseTimestampMs(conditionOf(view.pod, 'Ready')?.lastTransitionTime) || 0;
-  const closedMs = closedAtMs(view);
+/**
+ * When the kubelet made the pod unready. The gate's own time, `closedMs`, is taken before its patch is sent, so it is too early.
+ * A node's clock must neither shorten a wait nor stall the update.
+ */
+export function getUnreadyAtMs(pod: Pod, closedMs: number, nowMs: number): number {
+  const reportedMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0;
   return reportedMs <= nowMs + MAX_CLOCK_LEAD_MS ? Math.max(reportedMs, closedMs) : closedMs + MAX_CLOCK_LEAD_MS;
 }
 
@@ -36,7 +42,7 @@ export function getDrainEndMs({ input }: PlanSnapshot, view: PodView): number {
   if (services?.length === 0) return 0;
   if (conditionOf(pod, 'Ready')?.status === 'True') return Number.POSITIVE_INFINITY;
   const { atMs = 0, isSeen = false } = (services && input.findDeparture(pod, services)) ?? {};
-  const unreadyAtMs = getUnreadyAtMs(view, input.nowMs);
+  const unreadyAtMs = getUnreadyAtMs(pod, closedAtMs(view), input.nowMs);
   // An earlier departure says nothing about a slice that has yet to show the pod's return.
   const isCurrent = isSeen && atMs >= unreadyAtMs;
   const unseenMs = isCurrent ? 0 : unreadyAtMs + TIMESTAMP_RESOLUTION_MS + UNSEEN_DRAIN_MS;

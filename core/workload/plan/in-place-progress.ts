@@ -8,11 +8,11 @@ import { findFailedRestart } from '../../pods/in-place/admission.ts';
 import { isDelivering } from '../../pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending, patchStageOf } from '../../pods/in-place/state.ts';
 import { playerStateOf } from '../../pods/player-state.ts';
-import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
-import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
+import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
+import { TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { getDeliveryEndMs } from './delivery-wait.ts';
-import { waitForDrain } from './drain.ts';
+import { getUnreadyAtMs, waitForDrain } from './drain.ts';
 import { findRejectionInGrace, planFailedRestart } from './failed-restarts.ts';
 import { planLateClose } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -39,18 +39,9 @@ function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<s
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-/** How long a write may be queued. The limit keeps a node whose clock is ahead from stalling the update. */
-const MAX_WRITE_DELAY_MS = 5_000;
-
-/**
- * Errs on the late side. The readiness gate's timestamp is taken before its patch is sent, so the grace period starts
- * at the Ready=False that follows the patch.
- */
-export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: PodView): number {
+export function getGracePeriodEndMs({ limits, input }: PlanSnapshot, { stage, pod }: PodView): number {
   if (stage.stage !== 'grace' || limits.gracePeriodSeconds === 0) return 0;
-  const unreadySinceMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0;
-  const startMs = Math.min(Math.max(stage.sinceMs, unreadySinceMs), stage.sinceMs + MAX_WRITE_DELAY_MS);
-  return startMs + TIMESTAMP_RESOLUTION_MS + limits.gracePeriodSeconds * 1000;
+  return getUnreadyAtMs(pod, stage.sinceMs, input.nowMs) + TIMESTAMP_RESOLUTION_MS + limits.gracePeriodSeconds * 1000;
 }
 
 function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {

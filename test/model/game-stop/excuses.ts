@@ -73,7 +73,7 @@ export const excuses = new Excuses({
   budgetOfFleet: fleets('An update keeps `replicas - maxUnavailable` pods free, or as few as half of that'),
   gateDisabled: updates('`disableReadinessGate: true`, which patches pods while they stay in their Services.'),
   slicesUnknown: updates(
-    'While it cannot watch Services or EndpointSlices, it waits two to three seconds from `Ready` instead.',
+    'While it cannot watch Services or EndpointSlices, it waits three to four seconds from `Ready` instead.',
   ),
   gateOfHotPatch: updates('It does not close the readiness gate.'),
   // Waits that need a person

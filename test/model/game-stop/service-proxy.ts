@@ -7,8 +7,8 @@ import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import type { Random } from '../random.ts';
 import type { World } from './world.ts';
 
-/** Measured: kube-proxy has routed to a pod for this long after it had left the slice. */
-const PROXY_LAG_MS = 1_150;
+/** A second of rest between two slow syncs. On a busy node, 1.57 s were measured. */
+const PROXY_LAG_MS = 2_000;
 const MAX_LATE_TICKS = 4;
 
 export class ServiceProxy {
