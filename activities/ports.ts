@@ -90,6 +90,7 @@ export interface Stores {
 /** The Services and PodDisruptionBudgets of all namespaces, with only their selectors. Those of `spec.serviceTemplate` are left out. */
 export interface ReaderStores {
   services: StoreReader<Service>;
+  listFormerServices: (namespace: string) => Service[];
   budgets: StoreReader<DisruptionBudget>;
   endpoints: Pick<Endpoints, 'findDeparture'>;
   findUnreadySinceMs: (pod: Pod) => number;

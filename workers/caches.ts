@@ -11,6 +11,7 @@ import {
   uidIndex,
 } from '../activities/ports.ts';
 import { Endpoints, type ReadyPods, SLICE_INDEXES, trimSlice } from '../activities/workload/endpoints.ts';
+import { trackFormerServices } from '../activities/workload/ready-readers.ts';
 import { isClaimed } from '../core/claims/claim.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { SERVICE_KIND_LABEL } from '../core/pods/own-service.ts';
@@ -187,8 +188,10 @@ export function watchReadyReaders(caches: Caches, { stores, nowMs }: Pick<Ports,
   const labelSelector = '!service.kubernetes.io/headless';
   const slices = caches.watch<ReadyPods>(endpointSlices, { trim: trimSlice, indexes: SLICE_INDEXES, labelSelector });
   const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
+  const selectors = caches.watch(services, { trim: trimServiceToSelector, labelSelector: `!${SERVICE_KIND_LABEL}` });
   return {
-    services: caches.watch(services, { trim: trimServiceToSelector, labelSelector: `!${SERVICE_KIND_LABEL}` }),
+    services: selectors,
+    listFormerServices: trackFormerServices(selectors, nowMs),
     budgets: caches.watch(budgetType, { trim: trimBudgetToSelector }),
     endpoints: new Endpoints(slices, stores.pods, nowMs),
     findUnreadySinceMs: trackSyncTimes(stores.pods, nowMs),
