@@ -1,6 +1,5 @@
 /** The page and `holdfast get` describe a workload alike, and the page acts on what it shows. */
 
-import { writeFileSync } from 'node:fs'; // SHOT
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { TargetKind } from '../../../apps/dashboard/protocol/pages.ts';
 import { API_VERSION } from '../../../crds/api.ts';
@@ -147,8 +146,6 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
       await untilText(region(page, 'Pods').getByRole('row', { name }), `${count} player`);
     expect(await textOf(region(page, 'Hooks'))).not.toContain('Before ');
     expect(await textOf(region(page, 'Pods'))).not.toMatch(/hook|failing/i);
-    await page.screenshot({ path: '/tmp/view-shot1.png', fullPage: true });
-    writeFileSync('/tmp/view-get.txt', await cluster.holdfast('get', 'gd/lobby')); // SHOT
     await expectAccessible(page);
 
     // The way out that both name does end the wait.
@@ -187,7 +184,6 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     await confirm(page, 'Abort');
     await untilText(state, new RegExp(`^Aborted .*1 pod still runs .*${canary.metadata.name} has players`));
     await untilText(region(page, 'Waiting for players'), `${canary.metadata.name} 1 Its`);
-    await page.screenshot({ path: '/tmp/view-shot2.png', fullPage: true });
     node.serverOf(canary).players = 0;
     await untilText(state, /^Aborted .*All pods are back/i);
     await region(page, 'Waiting for players').waitFor({ state: 'detached' });
@@ -208,7 +204,6 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
       region(page, 'History'),
       new RegExp(`An earlier rollout \\(Completed\\) .*resumed by ${editor.user}`),
     );
-    await page.screenshot({ path: '/tmp/view-shot3.png', fullPage: true });
     expect(problems).toEqual(NO_PROBLEMS);
   });
 
@@ -224,7 +219,6 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     const dialog = page.getByRole('dialog', { name: 'Restart server zone-1?' });
     await untilText(dialog, 'holdfast restart --pod zone-1 -n default');
     expect((await node.read(zone)).metadata.annotations ?? {}).not.toHaveProperty(['holdfast.dev/restart-requested']);
-    await page.screenshot({ path: '/tmp/view-shot4.png', fullPage: true });
     await button(dialog, 'Restart server').click();
     const untilBoth = await compareViews('GameStatefulSet', 'zone');
     await untilBoth({
