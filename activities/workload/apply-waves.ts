@@ -211,18 +211,22 @@ class WaveLoop {
   /** A new spec has no status before the workflow has handled it. A command does not wait for the outcome of a retry. */
   readonly #findStatusDueMs = ({ workload, input }: ObservedState, plan: Plan): number | undefined => {
     const request = this.#reportRequest();
-    const isHandled = input.updateRevision === request.updateRevision && workload.metadata.generation === request.generation;
+    const isHandled =
+      input.updateRevision === request.updateRevision && workload.metadata.generation === request.generation;
     const isKnown = !this.#isRetry(plan) || !isDeepStrictEqual(workload.status?.sequences, request.sequences);
-    const next = isHandled && isKnown ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, request) : undefined;
+    const next =
+      isHandled && isKnown
+        ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, request)
+        : undefined;
     return this.#decisions.compare(workload.status, next);
   };
 
-  /** The write for an obstacle comes before the pods move, so it does not postpone the one that shows their progress. */
+  /** After a command, the first write comes before the pods move. It must not postpone the one that shows their progress. */
   async #reportDecisions(): Promise<void> {
     if (this.#attempt.signal.aborted) return;
-    if (!this.#decisions.isUrgent) return await this.#report();
+    if (this.#reported !== undefined || !this.#decisions.isUrgent) return await this.#report();
     const key = await this.#writeStatus();
-    this.#reported = { count: this.#reported?.count ?? 0, key, atMs: this.#ports.nowMs() };
+    this.#reported = { count: 0, key, atMs: this.#ports.nowMs() };
     this.#shown &&= { ...this.#shown, key };
   }
 

@@ -9,6 +9,7 @@ import type { StatusWait } from '../../../crds/waiting.ts';
 import { INITIAL_CREATION } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
+import { listVerdicts } from '../../util/conditions.ts';
 
 type Status = GameDeploymentStatus & GameStatefulSetStatus;
 
@@ -24,15 +25,21 @@ const COUNTERS: ReadonlySet<string> = new Set<keyof Status>([
 ]);
 /** These follow the pods. What stops a rollout is also in another condition, or in `waiting`. */
 const POD_CONDITIONS: ReadonlySet<string> = new Set(['Ready', 'Available', 'Degraded']);
-/** In a larger workload, hooks end too often for a write each. */
-const MAX_PODS_WITH_NAMED_HOOKS = 100;
+/** In a larger workload, hooks end and servers empty too often for a write each. */
+const MAX_SMALL_WORKLOAD = 100;
 
 /** Whether something holds the workload up, other than the start or the end of a pod. */
-function isObstacle({ reason, pod, waitsForPlayers }: StatusWait, { replicas = 0 }: Status): boolean {
+function isObstacle({ reason, pod, waitsForPlayers }: StatusWait, isSmall: boolean): boolean {
   const { isRoutine, degrades } = factsOf(reason);
-  if (reason === 'GateWaiting') return waitsForPlayers === true || replicas <= MAX_PODS_WITH_NAMED_HOOKS;
+  if (reason === 'GateWaiting') return waitsForPlayers === true || isSmall;
   const isNotice = degrades && pod === undefined;
   return !isRoutine && !isNotice && reason !== 'RolloutInProgress' && reason !== INITIAL_CREATION;
+}
+
+/** Each attempt to create a pod has another name. */
+function identify({ reason, pod, conditions }: StatusWait, isSmall: boolean): unknown {
+  const hasChangingPod = factsOf(reason).isRetried || (factsOf(reason).isRoutine && !isSmall);
+  return hasChangingPod ? reason : [reason, pod, conditions];
 }
 
 export interface Decisions {
@@ -43,12 +50,12 @@ export interface Decisions {
 
 export function decisionsOf(status: Status = {}): Decisions {
   const { conditions = [], waiting = [], ...fields } = status;
-  const obstacles = waiting.filter((wait) => isObstacle(wait, status));
+  const isSmall = (status.replicas ?? 0) <= MAX_SMALL_WORKLOAD;
+  const obstacles = waiting.filter((wait) => isObstacle(wait, isSmall));
   const key = canonicalJson([
     Object.fromEntries(Object.entries(fields).filter(([name]) => !COUNTERS.has(name))),
-    conditions.filter(({ type }) => !POD_CONDITIONS.has(type)).map(({ type, status, reason }) => [type, status, reason]),
-    // Each attempt to create a pod has another name.
-    obstacles.map(({ reason, pod, conditions }) => [reason, factsOf(reason).isRetried ? '' : pod, conditions]),
+    listVerdicts(conditions.filter(({ type }) => !POD_CONDITIONS.has(type))),
+    obstacles.map((wait) => identify(wait, isSmall)),
   ]);
   return { key, hasObstacle: obstacles.length > 0 };
 }
