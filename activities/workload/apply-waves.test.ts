@@ -223,6 +223,7 @@ describe('a status that is not due', () => {
   it.each([
     ['a resume', pausedAt(1), makeView({ stepIndex: 2 })],
     ['a resume that leads to the next pause', pausedAt(0), paused(STEP)],
+    ['a pause', {}, paused('PausedByUser')],
     ['an abort', {}, makeView({ phase: 'Aborted' })],
     ['the retry of an aborted rollout', stalled('RolloutAborted'), makeView()],
     ["the retry of a pod's hook", stalled('GateFailed'), null],
@@ -248,6 +249,9 @@ describe('a status that is not due', () => {
   });
 
   it('stays while its pause lasts', async () => {
-    expect((await run(new Rollout(), pausedAt(1), paused(STEP))).reported).toBeUndefined();
+    const first = new Rollout();
+    await run(first, {}, paused(STEP));
+    const stored = first.cluster.stores.gameDeployments.get(first.workload.metadata)?.status;
+    expect((await run(new Rollout(), stored!, paused(STEP))).reported).toBeUndefined();
   });
 });

@@ -9,7 +9,7 @@ import type { StatusWait } from '../../../crds/waiting.ts';
 import { INITIAL_CREATION } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
-import { listVerdicts } from '../../util/conditions.ts';
+import { findCondition, listVerdicts } from '../../util/conditions.ts';
 
 type Status = GameDeploymentStatus & GameStatefulSetStatus;
 
@@ -57,5 +57,7 @@ export function decisionsOf(status: Status = {}): Decisions {
     listVerdicts(conditions.filter(({ type }) => !POD_CONDITIONS.has(type))),
     obstacles.map((wait) => identify(wait, isSmall)),
   ]);
-  return { key, hasObstacle: obstacles.length > 0 };
+  // A status that a BCS operator wrote has no `waiting`.
+  const isHalted = Boolean(status.pauseConditions?.length) || findCondition(conditions, 'Stalled') !== undefined;
+  return { key, hasObstacle: isHalted || obstacles.length > 0 };
 }
