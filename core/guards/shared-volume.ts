@@ -5,6 +5,7 @@
 import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { isDeletedWithPods } from '../admission/requests.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
 import { revisionOf } from '../deployment/replica-sets.ts';
 import { hasRunningContainer, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
@@ -81,7 +82,7 @@ export const isEarlyReplacement = ({ pod }: Server, locking: readonly Server[]):
   !hasRunningContainer(pod) &&
   locking.some(({ pod: old }) => hasWorldLock(old) && hasRunningContainer(old) && isOtherRevision(pod, old));
 
-const isDeleted = ({ owner, deployment }: Server): boolean => !owner || isTerminating(deployment ?? owner);
+const isDeleted = ({ owner, deployment }: Server): boolean => isDeletedWithPods(owner && (deployment ?? owner));
 
 /** The volume on which a successor already runs: a newer revision, or any workload if this one has been deleted. */
 export function findSharedWorld(server: Server, servers: readonly Server[]): string | undefined {

@@ -275,3 +275,14 @@ describe('after three rejections with five pods, the create backoff', () => {
     expect(state.unresolved[0]?.backOff).toEqual({ count: want.count, untilMs: want.untilMs });
   });
 });
+
+it.each([
+  ['goes on if the rest of its wave is refused', [{ ...deletion, outcome: 'refused' as const }], 4],
+  ['ends otherwise', [], 0],
+])('after a fence, the backoff %s', (_, unresolved, count) => {
+  const state = { ...newWorkloadState(), noProgressCount: 3 };
+  const fence: Move = { act: 'fence', pod: 'lobby-b', uid: 'u-b', resourceVersion: '41', reason: 'test' };
+  const moves = unresolved.length > 0 ? [deletion, fence] : [fence];
+  recordWave(state, { moves, asOfMs: 0 }, [{ done: 1, unresolved, written: {}, gone: [], quorum: false }]);
+  expect(state.noProgressCount).toBe(count);
+});

@@ -213,10 +213,11 @@ export function recordWave(
   if (results.some(({ done }) => done > 0)) state.startFailures = wave.startFailures;
   increaseBackoffs(state, results, wave.asOfMs);
   restartCreateBackoff(state, wave, results);
-  // A fence only takes back a write that was refused, and the next wave may send that write again.
+  // Pods whose writes are refused take turns at being fenced, which would end the backoff in every other wave.
+  const isRefused = results.some(({ unresolved }) => unresolved.some(({ outcome }) => outcome === 'refused'));
   const fences = wave.moves.filter(({ act }) => act === 'fence').length;
-  if (results.reduce((sum, { done }) => sum + done, 0) <= fences)
-    state.noProgressCount = Math.max(state.noProgressCount, noProgressCount);
+  if (isRefused && results.reduce((sum, { done }) => sum + done, 0) <= fences)
+    state.noProgressCount = noProgressCount + 1;
 }
 
 /** The result to assume for moves that may or may not have been sent. */

@@ -4,6 +4,7 @@
  */
 
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { listProxiedServices } from '../../pods/in-place/gate-need.ts';
 import { conditionOf, hasReadinessGate } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
@@ -66,5 +67,7 @@ export function waitForDrain(snapshot: PlanSnapshot, view: PodView): { blocker?:
   if (endMs <= nowMs) return undefined;
   if (nowMs < sinceMs + OVERDUE_MS || !isStillListed(view, endMs)) return {};
   const message = `Pod ${view.name} is unready, but an EndpointSlice still lists it as ready, so its restart would lose requests. Check kube-controller-manager.`;
-  return { blocker: { reason: 'StillInService', message, pod: view.name, sinceMs } };
+  return {
+    blocker: { reason: 'StillInService', message, pod: view.name, sinceMs, overdueAtMs: sinceMs + STUCK_AFTER_MS },
+  };
 }

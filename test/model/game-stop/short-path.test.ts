@@ -104,4 +104,7 @@ it('a pod that stays in its EndpointSlice is not restarted, and the status says 
   script.world.proxy.sync = () => {};
   await script.run();
   expect([listMoves(), script.status]).toEqual([['close-gate'], expect.stringContaining('StillInService')]);
+  script.world.api.nowMs += 120_000;
+  await script.run();
+  expect(script.holdfast.plan?.trouble?.reason).toBe('StillInService');
 });
