@@ -94,6 +94,10 @@ status:
       verbs: [abort]
       since: "2026-03-03T04:00:00Z"
       warning: The pause could not be written
+      pod: pod-0
+      waitsForPlayers: true
+      forceCommand: holdfast restart --pod pod-0 -n default --force
+      abortedReplicas: 1
   commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   config:
     specHash: b7x9k2m
@@ -140,11 +144,11 @@ status:
   sequences: { rollout: 1767225600000, command: 1767225500000 }
   consumedResume: [lobby-65bb57b6b5/0]
   preDeleteHookCondition:
-    - { podName: lobby-x7k2p, startTime: "2026-01-02T03:04:05Z", phase: Running }
+    - { podName: lobby-x7k2p, startTime: "2026-01-02T03:04:05Z", phase: Running, waitsForPlayers: true }
   preInplaceHookCondition:
-    - { podName: lobby-abcde, startTime: "2026-01-02T03:04:05Z", phase: Failed }
+    - { podName: lobby-abcde, startTime: "2026-01-02T03:04:05Z", phase: Failed, waitsForPlayers: true }
   postInplaceHookCondition:
-    - { podName: lobby-fghij, startTime: "2026-01-02T03:04:05Z", phase: Pending }
+    - { podName: lobby-fghij, startTime: "2026-01-02T03:04:05Z", phase: Pending, waitsForPlayers: true }
 ---
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment

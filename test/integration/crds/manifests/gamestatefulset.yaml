@@ -101,6 +101,10 @@ status:
       verbs: [abort]
       since: "2026-03-03T04:00:00Z"
       warning: The pause could not be written
+      pod: pod-0
+      waitsForPlayers: true
+      forceCommand: holdfast restart --pod pod-0 -n default --force
+      abortedReplicas: 1
   commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   config:
     specHash: b7x9k2m
@@ -152,8 +156,8 @@ status:
   sequences: { rollout: 1767225600000, command: 1767225500000 }
   consumedResume: [world-65bb57b6b5/0, world-65bb57b6b5/1]
   preDeleteHookCondition:
-    - { podName: world-0, startTime: "2026-01-02T03:04:05Z", phase: Terminated }
+    - { podName: world-0, startTime: "2026-01-02T03:04:05Z", phase: Terminated, waitsForPlayers: true }
   preInplaceHookCondition:
-    - { podName: world-2, startTime: "2026-01-02T03:04:05Z", phase: Skipped }
+    - { podName: world-2, startTime: "2026-01-02T03:04:05Z", phase: Skipped, waitsForPlayers: true }
   postInplaceHookCondition:
-    - { podName: world-3, startTime: "2026-01-02T03:04:05Z", phase: Inconclusive }
+    - { podName: world-3, startTime: "2026-01-02T03:04:05Z", phase: Inconclusive, waitsForPlayers: true }
