@@ -96,7 +96,7 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     await untilText(region(page, 'Servers'), `${name} occupied 3 An update waits for the players`);
     await expectAccessible(page);
     await page.setViewportSize({ width: 390, height: 900 });
-    const overflow = await region(page, 'Server list').evaluate((list) => list.scrollWidth - list.clientWidth);
+    const overflow = await page.getByLabel('Server list').evaluate((list) => list.scrollWidth - list.clientWidth);
     expect(overflow).toBe(0);
     expect(problems).toEqual(NO_PROBLEMS);
 

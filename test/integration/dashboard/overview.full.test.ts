@@ -127,8 +127,11 @@ describeWith([CHROMIUM], 'the overview', () => {
     test('the focus follows a row into another group, also beyond its first page', async () => {
       const { page } = await editor.open('/?q=shard-');
       const row = (group: string) => link(region(page, group), 'shard-108');
-      const verdict = { type: 'NeedsAttention', status: 'True', reason: 'PodsFailing', message: 'A pod crashes.' };
-      const conditions = [{ ...verdict, lastTransitionTime: '2030-01-01T00:00:00Z' }];
+      const cause = { reason: 'PodsFailing', message: 'A pod crashes.', lastTransitionTime: '2030-01-01T00:00:00Z' };
+      const conditions = [
+        { ...cause, type: 'Ready', status: 'False', observedGeneration: 1 },
+        { ...cause, type: 'NeedsAttention', status: 'True' },
+      ];
       await setStatus('gamedeployment/shard-108', { observedGeneration: 1, conditions });
       await row('Needs attention').focus();
       await setStatus('gamedeployment/shard-108', { observedGeneration: null, conditions: null });

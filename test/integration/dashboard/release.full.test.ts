@@ -148,7 +148,9 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     await untilButtons(viewer.page, []);
     await button(editor.page, 'Resume').click();
     await untilText(region(viewer.page, 'Activity'), 'by system:serviceaccount:default:may-edit');
-    await button(editor.page, 'Roll back').first().waitFor();
+    await hub.holdfast('promote', 'gamedeployment/lobby');
+    await untilButtons(editor.page, ['Roll back', 'Restart']);
+    await untilButtons(viewer.page, []);
     expect([viewer.problems, editor.problems]).toEqual([NO_PROBLEMS, NO_PROBLEMS]);
   });
 });
