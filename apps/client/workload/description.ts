@@ -51,9 +51,11 @@ export function describeWorkload(objects: WorkloadObjects): WorkloadDescription 
 
 /** A row is made from the workload's status, which has no counts of players and no start of a hook. */
 function refineStatus(status: Status, { rollout, hookRuns }: WorkloadObjects, wait: PlayerWait | undefined): Status {
-  const { outcome, open } = rollout;
+  const { outcome, open, waits } = rollout;
   if (needsAttention(status) || status.tone === 'idle') return status;
-  if (wait !== undefined && (outcome.reason === 'GateWaiting' || outcome.state === 'completed'))
+  // A hook of the user's runs before the wait, and must not be blamed on the players.
+  const isBlocked = outcome.reason === 'GateWaiting' && waits.some(({ waitsForPlayers }) => waitsForPlayers);
+  if (wait !== undefined && (isBlocked || outcome.state === 'completed'))
     return { ...WAITING_FOR_PLAYERS, message: wait.summary, since: wait.servers[0]?.since };
   const awaited = open?.pause ? undefined : hookRuns.find(({ metadata }) => metadata.name === open?.hookRun);
   return { ...status, since: awaited?.status?.startedAt ?? status.since };

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { NO_STALE_STATUSES, shortUidOf } from '../../../core/outcome/stale-statuses.ts';
+import { MOVE_ANNOTATION } from '../../../core/well-known-keys.ts';
+import type { Blocker } from '../../../core/workload/plan/types.ts';
+import { computeStatus } from '../../../core/workload/status/status.ts';
+import { PLAYERS_LABEL } from '../../../crds/api.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { overviewOf } from '../../../test/support/fixtures/descriptions.ts';
+import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
+import { makeInput, makeView, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
+import type { Freshness } from '../overview/freshness.ts';
+
+const WAIT: Blocker = { reason: 'GateWaiting', message: 'Pod a waits.', pod: 'a', waitsForPlayers: true };
+
+function describeWith(state: string, blocker: Blocker, changes: Partial<Freshness> = {}) {
+  const spec = { players: { protocol: 'A2S', port: 'query' } } as const;
+  const input = makeInput({ ...ROLLOUT_DUE, spec, blockers: [blocker] }, { view: makeView() });
+  const mark = { kind: 'update', attempt: '1', hookRun: 'run', waitingSince: iso(NOW) };
+  const pod = aPod('r1', 'a')
+    .annotated({ [MOVE_ANNOTATION]: JSON.stringify(mark) })
+    .build();
+  pod.metadata.labels![PLAYERS_LABEL] = state;
+  const players = new Map([['games', { totals: new Map(), servers: new Map([[shortUidOf(pod), 3]]) }]]);
+  const workload = { ...input.planInput.workload, status: computeStatus(input) } as GameWorkload;
+  return overviewOf(workload, { pods: [pod], freshness: { ...NO_STALE_STATUSES, players, ...changes } }).description;
+}
+
+test.each([
+  ['occupied', {}, 'Waiting for 3 players on a'],
+  ['occupied', { players: undefined }, 'Waiting for an unknown number of players on a'],
+  ['silent', {}, 'Waiting for an unknown number of players on a'],
+])('the wait for a server that is %s has only a count that is known', (state, changes, message) => {
+  const { status } = describeWith(state, WAIT, changes).row;
+  expect(status).toMatchObject({ label: 'Waiting for players', message, since: iso(NOW) });
+});
+
+test.each<[string, Blocker, Partial<Freshness>]>([
+  ['Waiting for hooks', { ...WAIT, waitsForPlayers: undefined }, {}],
+  ['Hook failed', { reason: 'GateFailed', message: 'A hook has failed.' }, {}],
+  ['Stale', WAIT, { outage: { reason: 'NoLeader', message: 'No controller is leading' } }],
+])('a wait for players does not hide the state %s', (label, blocker, changes) => {
+  const { row, playerWait } = describeWith('occupied', blocker, changes);
+  expect([row.status.label, playerWait?.servers.length]).toEqual([label, 1]);
+});
