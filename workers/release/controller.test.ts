@@ -57,7 +57,7 @@ test.each([
   ['message', []],
 ])('the first scan after a change of the %s of a condition wakes %j', async (field, woken) => {
   const metadata = { namespace: 'games', name: 'shards', generation: 1 };
-  const release = { metadata, spec: { version: '1', stages: [stageOf('test')] } } as Release;
+  const release = { kind: 'Release', metadata, spec: { version: '1', stages: [stageOf('test')] } } as Release;
   const ports = {
     releases: { list: () => [release] },
     memberClusters: { get: () => ({ state: { state: 'failed', reason: 'ClusterUnreachable', message: 'down' } }) },
