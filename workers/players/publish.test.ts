@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
+import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { publishPlayers } from './publish.ts';
 
 const aTotal = (namespace: string, players: number) =>
@@ -36,4 +37,19 @@ test("writes a namespace's own counts when they change or grow old, and deletes 
   expect(await after(2_000)).toEqual(['b b:3:0']);
   totals = [aTotal('a', 1)];
   expect(await after(10_000)).toEqual(['b deleted', 'a a:1:0']);
+});
+
+test.each(['notFound', 'forbidden'] as const)('forgets a deleted namespace that answers %s', async (reason) => {
+  vi.useFakeTimers();
+  const client = { patch: vi.fn(), delete: vi.fn(() => Promise.reject(apiError(reason))) };
+  let totals = [aTotal('a', 1)];
+  const stop = publishPlayers({ client, log: { warn: vi.fn() }, nowMs: Date.now } as never, () => totals);
+  onTestFinished(() => {
+    stop();
+    vi.useRealTimers();
+  });
+  await vi.advanceTimersByTimeAsync(1);
+  totals = [];
+  await vi.advanceTimersByTimeAsync(600_000);
+  expect(client.delete).toHaveBeenCalledOnce();
 });

@@ -2,6 +2,7 @@
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { formatPlayers, type PlayerTotal, RENEW_PLAYERS_MS } from '../../core/outcome/player-totals.ts';
 import { PLAYERS_LEASE } from '../../crds/api.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { apiVersionOf, leases } from '../../kubernetes/resource-types.ts';
 import { startLoop } from '../reconcile-loop.ts';
 
@@ -29,7 +30,10 @@ export function publishPlayers(
       const counted = totals.get(ref.namespace);
       if (counted === undefined) {
         written.delete(ref.namespace);
-        return void (await client.delete(leases, ref, { signal }));
+        return void (await client.delete(leases, ref, { signal }).catch((error: unknown) => {
+          // A deleted namespace takes the Lease with it, and the controller's Role if it has one there.
+          if (!isApiError(error, 'notFound', 'forbidden')) throw error;
+        }));
       }
       const annotations = formatPlayers(counted);
       const [text, atMs, last] = [JSON.stringify(annotations), nowMs(), written.get(ref.namespace)];
