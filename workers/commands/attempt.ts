@@ -29,7 +29,7 @@ import {
   type ResourceType,
 } from '../../kubernetes/resource-types.ts';
 import { deliver, describeNoRecipient } from './deliver.ts';
-import type { Runs } from './runs.ts';
+import { RunGoneError, type Runs } from './runs.ts';
 import { ExpiredError, type StoredCommand } from './sender.ts';
 
 export interface AttemptPorts {
@@ -137,6 +137,7 @@ class Attempt implements StoredCommand {
     } catch (error) {
       if (error instanceof UserFacingError) return rejected('Refused', error.message);
       if (error instanceof ExpiredError) return NOT_DELIVERED;
+      if (error instanceof RunGoneError) return UNKNOWN;
       if (this.#ports.nowMs() >= expiresAtMs(this.current) + OUTCOME_WAIT_MS) return UNKNOWN;
       throw error;
     }

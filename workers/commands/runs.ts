@@ -20,9 +20,12 @@ export interface Runs {
   rebuildIfBehind(rollout: RolloutKey): Promise<void>;
   /** Returns undefined if the run has closed. @throws UserFacingError if the workflow rejects the update. */
   update(run: Delivery, updateId: string, name: string, input: object): Promise<unknown>;
-  /** Returns undefined if the run has not accepted this update. Works on a closed run too. */
+  /** Returns undefined if the run has not accepted this update. Works on a closed run too. @throws RunGoneError. */
   findResult(run: Delivery, updateId: string): Promise<unknown>;
 }
+
+/** Temporal has deleted or lost the run, so nobody knows which updates it took. */
+export class RunGoneError extends Error {}
 
 const CALL_TIMEOUT_MS = 5_000;
 
@@ -54,7 +57,12 @@ export function createRuns(ports: RebuildPorts & { nowMs(): number }): Runs {
     rebuildIfBehind: (key) => rebuildIfBehind(ports, key, 'rollout'),
     update: ({ workflowId, runId }, updateId, name, input) =>
       call(() => workflow.getHandle(workflowId, runId).executeUpdate(name, { updateId, args: [input] })),
-    findResult: ({ workflowId, runId }, updateId) =>
-      call(() => workflow.getHandle(workflowId, runId).getUpdateHandle(updateId).result()),
+    async findResult({ workflowId, runId }, updateId) {
+      const handle = workflow.getHandle(workflowId, runId);
+      const result = await call(() => handle.getUpdateHandle(updateId).result());
+      // Temporal gives the same answer for an unknown update and an unknown run.
+      if (result === undefined && (await call(() => handle.describe())) === undefined) throw new RunGoneError();
+      return result;
+    },
   };
 }

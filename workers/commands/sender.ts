@@ -33,7 +33,7 @@ export class Sender {
 
   /**
    * Returns the workflow's response, or undefined if it is not running.
-   * @throws UserFacingError if the command is rejected, ExpiredError, or an error that another attempt may not meet.
+   * @throws UserFacingError if the command is rejected, ExpiredError, RunGoneError, or an error that another attempt may not meet.
    */
   async send<Result>(workflowId: string, input: object): Promise<Result | undefined> {
     const { metadata, spec } = this.#command.current;
