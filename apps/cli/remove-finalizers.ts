@@ -3,11 +3,12 @@ import { type Command, Option } from 'commander';
 import { DISK_FINALIZER } from '../../core/compute-node/names.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { SERVERS_FINALIZER } from '../../crds/api.ts';
+import { PLAYERS_LEASE, SERVERS_FINALIZER } from '../../crds/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { computeDisks, FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
+import { computeDisks, FINALIZED_TYPES, leases } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { argsOf, listAll } from '../client/doctor/resources.ts';
 import { readConfiguration } from '../client/doctor/webhook.ts';
@@ -23,12 +24,20 @@ export function addRemoveFinalizersCommand(program: Command): void {
       "Removes Holdfast's finalizer from game workloads, PlayerGuards, HookTemplates and ComputeDisks, for when no controller does. Those that are deleted then go without waiting for players, and no disk is erased. --namespace takes several, separated by commas.",
     )
     .option('-A, --all-namespaces', 'in all namespaces')
-    .addOption(new Option('--if-uninstalled', "do nothing while the chart's webhooks exist").hideHelp());
+    .addOption(
+      new Option(
+        '--if-uninstalled',
+        "do nothing while the chart's webhooks exist; otherwise also delete the player counts",
+      ).hideHelp(),
+    );
   addNamespaceOption(addClusterOptions(command)).action((flags: Flags) =>
     withCluster(flags, async (client, namespaces) => {
       const webhooks = flags.ifUninstalled && (await readConfiguration({ client }));
-      if (webhooks && !isTerminating(webhooks)) process.stdout.write('Holdfast is installed: its finalizers stay.\n');
-      else for (const each of flags.allNamespaces ? [undefined] : namespaces.split(',')) await removeIn(client, each);
+      if (webhooks && !isTerminating(webhooks))
+        return void process.stdout.write('Holdfast is installed: its finalizers stay.\n');
+      const scopes = flags.allNamespaces ? [undefined] : namespaces.split(',');
+      for (const each of scopes) await removeIn(client, each);
+      if (flags.ifUninstalled) for (const each of scopes) await deletePlayerCounts(client, each);
     }),
   );
 }
@@ -46,4 +55,12 @@ async function removeIn(client: KubernetesClient, namespace: string | undefined)
       process.stdout.write(`Removed the finalizer of ${argsOf(listed)}\n`);
     }
   }
+}
+
+async function deletePlayerCounts(client: KubernetesClient, namespace: string | undefined): Promise<void> {
+  const { items } = await client.list(leases, { namespace, fieldSelector: `metadata.name=${PLAYERS_LEASE}` });
+  for (const { metadata } of items)
+    await client.delete(leases, metadata).catch((error: unknown) => {
+      if (!isApiError(error, 'notFound')) throw error;
+    });
 }

@@ -209,6 +209,7 @@ export const FINALIZER_RULES: PolicyRule[] = [...onFinalizedKinds(['patch']), ru
 export const UNINSTALL_RULES: PolicyRule[] = [
   ...onFinalizedKinds(['get', 'list', 'patch']),
   rule(computeDisks.group, [computeDisks.plural], ['get', 'list', 'patch']),
+  { ...rule('coordination.k8s.io', ['leases'], ['list', 'delete']), resourceNames: [PLAYERS_LEASE] },
   { ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get']), resourceNames: [NAME] },
 ];
 

@@ -574,6 +574,15 @@ uninstall:
       - list
       - patch
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - list
+      - delete
+    resourceNames:
+      - holdfast-players
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingwebhookconfigurations

@@ -88,10 +88,17 @@ test("the hook does nothing until the uninstall, and then removes the finalizers
   await cluster.kubectl('create', 'namespace', 'gone');
   await upgrade(['staying', 'gone']);
   await cluster.kubectl('delete', 'namespace', 'gone');
+  for (const name of ['holdfast-players', 'other'])
+    await cluster.apply({
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { namespace: 'staying', name },
+    });
   const uninstalled = cluster.helm(['uninstall', 'holdfast', SYSTEM]);
   const job = await eventually('the Job exists', async () => (await cluster.get('jobs', SYSTEM)).items[0]);
   await runSetupPod(installation.stack, 'holdfast-system', job.spec.template.spec);
   expect(await countFinalizers('staying')).toBe(0);
+  expect((await cluster.kubectl('get', 'leases', '--namespace=staying', '-o=name')).trim()).toMatch(/^\S+\/other$/);
   const pod = await eventually('its pod exists', async () => {
     return (await cluster.get('pods', SYSTEM, `--selector=job-name=${job.metadata.name}`)).items[0];
   });
