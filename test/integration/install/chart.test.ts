@@ -30,6 +30,13 @@ beforeAll(async () => {
 afterAll(() => stack?.stop());
 
 describe('rendering', () => {
+  test('no Temporal that Holdfast ships has fairness on, which can stop a task queue in 1.31', async () => {
+    const charts = await Promise.all(WITH_EVERY_POD.map((values) => renderChart(cluster, values)));
+    const compose = readFileSync(join(ROOT, 'deploy/compose/dynamic-config.yaml'), 'utf8');
+    for (const text of [...charts.map((objects) => JSON.stringify(objects)), compose])
+      expect([text.includes('frontend.keepAliveTime'), text.includes('enableFairness')]).toEqual([true, false]);
+  });
+
   test('the defaults are two controllers with probes and a PDB, and a trial Temporal', async () => {
     const objects = await renderChart(cluster);
     const { replicas, template } = objects['Deployment/holdfast'].spec;
