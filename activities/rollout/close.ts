@@ -29,7 +29,10 @@ export async function closeRollout(
     const text = summaryText({ ...result, runId });
     // An earlier attempt may have written the summary and lost the response.
     if (revision.metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] === text) return;
-    const earlier = readSummaries(revision).slice(0, MAX_EARLIER);
+    // A workflow task that is repeated closes the same run again, at another time.
+    const earlier = readSummaries(revision)
+      .filter((each) => each.runId !== runId || each.number !== result.number)
+      .slice(0, MAX_EARLIER);
     const annotations = {
       [ROLLOUT_SUMMARY_ANNOTATION]: text,
       ...(earlier.length > 0 && { [EARLIER_ROLLOUTS_ANNOTATION]: JSON.stringify({ rollouts: earlier }) }),

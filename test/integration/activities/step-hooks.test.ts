@@ -224,9 +224,10 @@ describe('the rollout summary', () => {
     expect(JSON.parse((await annotationOf('closed-own')) ?? '')).toEqual(result('closed-own'));
     expect(await annotationOf('closed-foreign')).toBeUndefined();
 
-    // The second `b` repeats a call whose response was lost.
-    for (const runId of ['a', 'b', 'b', 'c']) {
-      const request = { key, uid: workload.metadata.uid ?? '', result: result('closed-own'), runId };
+    // The second `b` is from a repeated workflow task, which has another time.
+    for (const [index, runId] of ['a', 'b', 'b', 'c'].entries()) {
+      const ended = { ...result('closed-own'), endedAt: new Date(index).toISOString() };
+      const request = { key, uid: workload.metadata.uid ?? '', result: ended, runId };
       await closeRollout(server.ports, request, makeAttempt());
     }
     const summaries = readSummaries(
