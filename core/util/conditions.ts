@@ -8,10 +8,6 @@ export const findCondition = <T extends { type: string; status: string }>(
   status?: string,
 ): T | undefined => conditions?.find((each) => each.type === type && (status === undefined || each.status === status));
 
-/** What conditions say apart from their messages and times, in any order. */
-export const listVerdicts = (conditions: readonly Condition[] = []): string[] =>
-  conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`).sort();
-
 /** The `lastTransitionTime` of a condition: the previous one if its status is unchanged, and otherwise now. */
 export function transitionTime({ type, status }: Condition, previous: Condition[], nowMs: number): string {
   const unchanged = findCondition(previous, type, status);

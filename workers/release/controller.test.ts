@@ -1,10 +1,7 @@
 import { expect, test } from 'vitest';
-import { type ReleasePorts, readInput } from '../../activities/release/ports.ts';
-import { planRelease } from '../../core/release/planner.ts';
+import type { ReleasePorts } from '../../activities/release/ports.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { FakeTemporal } from '../../test/support/fixtures/dispatch.ts';
-import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
-import { stageOf } from '../../test/support/fixtures/release.ts';
 import { sendRequest } from '../dispatch/reconcile-sender.ts';
 import { WorkQueue } from '../dispatch/work-queue.ts';
 import { createReleaseController, MAX_DELETED_RELEASES } from './controller.ts';
@@ -50,21 +47,4 @@ test('remembers the clusters of only the latest deleted Releases', async () => {
   for (const name of ['r0', 'r1'])
     await sendRequest(temporal.client, controller, { key: `release/games/${name}`, reason: 'resync' });
   expect(temporal.calls).toMatchObject([{ args: [{ clusters: [] }] }, { args: [{ clusters }] }]);
-});
-
-test.each([
-  ['reason', [ID]],
-  ['message', []],
-])('the first scan after a change of the %s of a condition wakes %j', async (field, woken) => {
-  const metadata = { namespace: 'games', name: 'shards', generation: 1 };
-  const release = { kind: 'Release', metadata, spec: { version: '1', stages: [stageOf('test')] } } as Release;
-  const ports = {
-    releases: { list: () => [release] },
-    memberClusters: { get: () => ({ state: { state: 'failed', reason: 'ClusterUnreachable', message: 'down' } }) },
-    stores: new FakeCluster().stores,
-    nowMs: () => 0,
-  } as unknown as ReleasePorts;
-  release.status = planRelease(readInput(ports, release)).status;
-  Object.assign(release.status.conditions![0]!, { [field]: 'Earlier' });
-  expect(await createReleaseController(ports).scans?.[0]?.find()).toEqual(woken);
 });

@@ -4,7 +4,6 @@ import type { ReleaseArgs } from '../../activities/release/types.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { startCursor } from '../../core/release/notes.ts';
 import { hasActions, planRelease } from '../../core/release/planner.ts';
-import { listVerdicts } from '../../core/util/conditions.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { RELEASE } from '../../crds/api.ts';
 import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
@@ -66,9 +65,8 @@ function findWork(ports: ReleasePorts, release: Release): 'urgent' | 'report' | 
   try {
     const plan = planRelease(readInput(ports, release));
     if (hasActions(plan) || plan.events.length > 0) return 'urgent';
-    // People, `holdfast status` and GitOps tools act on the conditions.
-    if (String(listVerdicts(release.status?.conditions)) !== String(listVerdicts(plan.status.conditions)))
-      return 'urgent';
+    // Until this is stored, `holdfast status` and GitOps tools take the release for done.
+    if (release.status?.phase === 'Completed' && plan.status.phase !== 'Completed') return 'urgent';
     return plan.isChanged ? 'report' : undefined;
   } catch (error) {
     ports.log.warn({ ...keyOf(release), problem: formatErrorLine(error) }, 'failed to check a Release');

@@ -9,7 +9,7 @@ import type { StatusWait } from '../../../crds/waiting.ts';
 import { INITIAL_CREATION } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
-import { findCondition, listVerdicts } from '../../util/conditions.ts';
+import { findCondition } from '../../util/conditions.ts';
 
 type Status = GameDeploymentStatus & GameStatefulSetStatus;
 
@@ -54,7 +54,9 @@ export function decisionsOf(status: Status = {}): Decisions {
   const obstacles = waiting.filter((wait) => isObstacle(wait, isSmall));
   const key = canonicalJson([
     Object.fromEntries(Object.entries(fields).filter(([name]) => !COUNTERS.has(name))),
-    listVerdicts(conditions.filter(({ type }) => !POD_CONDITIONS.has(type))),
+    conditions
+      .flatMap(({ type, status, reason }) => (POD_CONDITIONS.has(type) ? [] : `${type} ${status} ${reason}`))
+      .sort(),
     obstacles.map((wait) => identify(wait, isSmall)),
   ]);
   // A status that a BCS operator wrote has no `waiting`.
