@@ -65,11 +65,12 @@ export async function timeReplacement(
   const list = async () =>
     (await cluster.list(pods, { namespace: 'default', labelSelector: `app=${app}` })).items
       .filter(isActive)
-      .map(({ metadata }) => metadata.name);
+      .map(({ metadata }) => metadata);
   const before = await list();
-  await consume(before[0] ?? '');
+  await consume(before[0]?.name ?? '');
   const consumedAtMs = performance.now();
-  const until = (names: string[]): boolean => names.some((name) => !before.includes(name));
+  // A create whose result was lost is repeated under the same name.
+  const until = (now: typeof before): boolean => now.some(({ uid }) => before.every((old) => old.uid !== uid));
   await eventually(`${app} has a new pod`, list, { until, intervalMs: 25 });
   return Math.round(performance.now() - consumedAtMs);
 }
