@@ -4,7 +4,7 @@ import { memberWait } from './blockers.ts';
 import { type Draft, hasVersion, membersOf, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { findRevertedMembers } from './going-back.ts';
 import { isReverted } from './revisions.ts';
-import { commandFor, describeVersion, listMembers } from './text.ts';
+import { commandFor, describeVersion, listIds, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 /** The members that `retry` would take up after the release has completed. */
@@ -43,9 +43,11 @@ export function describeCompletion(draft: Draft): Wait {
     ({ name, state }) => state === 'failed' && draft.skipped.has(skipKey('cluster', name)),
   );
   const names = [...clusters.map(({ name }) => `cluster ${name}`), ...(left.length > 0 ? [listMembers(left)] : [])];
+  const message = names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`;
+  const untested = stages.flatMap((stage) => (stage.status.untested ? stage.spec.name : []));
   return {
     reason: 'ReleaseCompleted',
-    message: names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`,
+    message: untested.length === 0 ? message : `${message}. It is untested in stage ${listIds(untested)}`,
     detail: status.freeze && `${status.freeze.message}, which holds the next version`,
     hint: left.length > 0 ? hintAt('ReleaseCompleted') : undefined,
   };
