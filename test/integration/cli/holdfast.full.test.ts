@@ -51,7 +51,7 @@ describe('install', () => {
     expect(code).toBe(0);
     expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(15);
     expect(stdout).toMatch(/^kind: ClusterRoleBinding$/m);
-    expect(stdout.match(/^kind: ValidatingAdmissionPolicy$/gm)).toHaveLength(15);
+    expect(stdout.match(/^kind: ValidatingAdmissionPolicy$/gm)).toHaveLength(16);
     expect(stdout).not.toContain('holdfast-write-paused');
     expect(await installation.kubectl(['get', 'crd', '-o', 'name'])).not.toContain('tkex');
   });
