@@ -6,8 +6,7 @@ import { findFleetChange } from '../../core/pods/declared-values.ts';
 import { describeRollbackRequest, ROLLBACK_ENTRY } from '../../core/rollout/rollback-request.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { AppliedCommand } from '../client/commands/applied.ts';
-import { hasInvalidTemplate } from '../client/overview/rollout.ts';
-import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
+import { findRole, formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
 import { describeFleet, listContents, summarizeRevision } from '../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff } from '../client/revisions/template-diff.ts';
 import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
@@ -53,10 +52,8 @@ export function renderHistory(
   return { text: [text, requests.join('\n'), verified].filter(Boolean).join('\n\n'), data };
 }
 
-/** The status names a workload's first revision as the stable one, even if no pod can be created from it. */
 function formatRoles(history: History, entry: HistoryEntry): string {
-  const isInvalid =
-    entry.name === history.workload.status?.updateRevision && entry.pods === 0 && hasInvalidTemplate(history);
+  const isInvalid = entry.pods === 0 && findRole(history, entry.name) === 'invalid';
   return isInvalid ? 'invalid' : getRevisionRoles(history, entry).join(', ');
 }
 

@@ -18,6 +18,7 @@ import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import type { Status } from '../client/overview/types.ts';
 import { describeTrouble, readTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
+import { findRole } from '../client/revisions/history.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { describeHolds } from '../client/workload/held-ordinals.ts';
 import { describeOtherImages } from '../client/workload/other-images.ts';
@@ -176,9 +177,8 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   if (revisions.length === 0) return 'No active pods.';
   const target = getRolloutTarget(overview);
   const role = ({ name }: RevisionCount): string => {
-    if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
-    if (name === target) return 'update';
-    return workload.status?.heldOrdinals?.some(({ revision }) => revision === name) ? 'held' : '';
+    const found = findRole(overview, name, target);
+    return found === 'old' ? '' : found;
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
   const held = target === workload.status?.updateRevision ? (workload.status?.heldReplicas ?? 0) : 0;

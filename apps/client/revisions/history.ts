@@ -6,7 +6,9 @@ import { findEqualRevision, getReferencedRevisionNames } from '../../../core/rev
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isUnsettled, type LiveContents, readLiveContents, withLiveConfig } from '../config-maps/live.ts';
 import { createConfigMapReader } from '../config-maps/read.ts';
+import { hasInvalidTemplate } from '../overview/rollout.ts';
 import { readWorkload } from '../workload/adapters.ts';
+import type { RevisionRole } from '../workload/description-types.ts';
 import { formatWorkloadName, type HistoryEntry, type WorkloadKey, type WorkloadView } from '../workload/view.ts';
 
 export interface History {
@@ -45,6 +47,22 @@ export function toHistory(workload: WorkloadView, entries: HistoryEntry[]): Hist
     ? undefined
     : (findEqualRevision(entries, revisionTemplateOf(workload), referenced) ?? undefined);
   return { workload, entries, stable, update };
+}
+
+/** The one role that the dashboard and `holdfast get` give a revision. `target` is the revision that the rollout leads to. */
+export function findRole(
+  { workload }: Pick<History, 'workload'>,
+  revision: string,
+  target = workload.status?.updateRevision,
+): RevisionRole {
+  const { spec, status = {} } = workload;
+  const isCurrent = revision === status.currentRevision;
+  const isHeld = status.heldOrdinals?.some((hold) => hold.revision === revision);
+  if (revision !== target) return isCurrent ? 'stable' : isHeld ? 'held' : 'old';
+  // The status names a workload's first revision as the current one before any pod has been created from it.
+  if (isCurrent && (status.replicas ?? 0) > 0) return 'stable';
+  if (hasInvalidTemplate({ workload })) return 'invalid';
+  return isCurrent && spec.replicas === 0 ? 'stable' : 'update';
 }
 
 /** The roles appear in JSON output, so their names must not change. Empty for an old revision. */

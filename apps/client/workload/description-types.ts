@@ -3,6 +3,8 @@
  * browser code imports them too. Times are ISO 8601.
  */
 
+export type RevisionRole = 'stable' | 'update' | 'invalid' | 'held' | 'old';
+
 export interface StepCommand {
   verb: string;
   time: string;

@@ -1,6 +1,6 @@
 /** What a workload's page shows. Times are ISO 8601. */
 
-import type { PlayerWait, StepProgress } from '../../client/workload/description-types.ts';
+import type { PlayerWait, RevisionRole, StepProgress } from '../../client/workload/description-types.ts';
 import type { HookCard } from './hook-card.ts';
 import type { Activity, Badge, ObjectPage, Section, TroubledPod } from './pages.ts';
 
@@ -22,8 +22,6 @@ export const POD_STATES = [
   'Free',
 ] as const;
 export type PodState = (typeof POD_STATES)[number];
-
-export type RevisionRole = 'stable' | 'update' | 'invalid' | 'held' | 'old';
 
 export interface PodRow {
   name: string;

@@ -2,6 +2,7 @@
 
 import { UserFacingError } from '../../../../core/errors.ts';
 import { revisionOf } from '../../../../core/pods/predicates.ts';
+import { requestCommand } from '../../../../core/pods/stop-commands.ts';
 import { isControlledBy } from '../../../../core/util/ownership.ts';
 import type { KubernetesClient } from '../../../../kubernetes/client.ts';
 import { readWorkload } from '../../../client/workload/adapters.ts';
@@ -27,7 +28,7 @@ export async function restartServer(
     facts: [{ label: 'Pod', value: [name, revisionOf(pod)].filter(Boolean).join(', revision ') }],
     effects: ['Only this pod is replaced, once its match has ended, its hook has passed and its players have left.'],
     warnings: [],
-    command: `holdfast restart --pod ${name} -n ${key.namespace}`,
+    command: requestCommand(key.namespace, name),
   });
   const result = await restartPod(client, pod, { dryRun });
   return `Pod ${name} ${result === 'deleted' ? 'is already stopping' : 'restarts as soon as it may stop'}.`;

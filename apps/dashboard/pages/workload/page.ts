@@ -30,6 +30,7 @@ import {
 } from '../../../client/overview/rollout.ts';
 import { describePlayers, type PlayerCount } from '../../../client/overview/types.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
+import { findRole } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { findSetName, ownedSets } from '../../../client/workload/deployment-sets.ts';
@@ -61,7 +62,7 @@ import {
 import type { Sources } from '../sources.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
-import { findRole, toRevisions } from './revisions.ts';
+import { toRevisions } from './revisions.ts';
 import { describeRevision } from './spec-text.ts';
 import { toStepRows } from './steps.ts';
 

@@ -22,9 +22,10 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../../crds/workload-status.ts';
 import { formatHolders, listAddress } from '../../../client/claims/describe.ts';
 import { describePlayers } from '../../../client/overview/types.ts';
+import type { RevisionRole } from '../../../client/workload/description-types.ts';
 import { isServer } from '../../../client/workload/restart-pods.ts';
 import type { Server } from '../../../client/workload/view.ts';
-import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/workload-page.ts';
+import { POD_STATES, type PodRow, type Pods } from '../../protocol/workload-page.ts';
 import { hasEndedMatch } from '../diagnosis/pod-trouble.ts';
 import { listRunningImages } from '../running-images.ts';
 

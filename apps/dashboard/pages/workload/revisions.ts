@@ -6,26 +6,15 @@ import { isFields, itemsOf } from '../../../../core/util/plain-json.ts';
 import { printable } from '../../../../core/util/printable.ts';
 import type { Command } from '../../../../crds/command.ts';
 import { hasInvalidTemplate, type Rollout } from '../../../client/overview/rollout.ts';
-import { type History, toHistory } from '../../../client/revisions/history.ts';
+import { findRole, type History, toHistory } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { type Comparison, formatTemplateDiff, readChangedKeys } from '../../../client/revisions/template-diff.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
 import type { Activity, Badge } from '../../protocol/pages.ts';
-import type { RevisionRole, RevisionRow, Revisions, RolloutRow } from '../../protocol/workload-page.ts';
+import type { RevisionRow, Revisions, RolloutRow } from '../../protocol/workload-page.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
-
-export function findRole(rollout: Rollout, revision: string): RevisionRole {
-  const { spec, status = {} } = rollout.workload;
-  const isCurrent = revision === status.currentRevision;
-  const isHeld = status.heldOrdinals?.some((hold) => hold.revision === revision);
-  if (revision !== status.updateRevision) return isCurrent ? 'stable' : isHeld ? 'held' : 'old';
-  // The status names a workload's first revision as the current one before any pod has been created from it.
-  if (isCurrent && (status.replicas ?? 0) > 0) return 'stable';
-  if (hasInvalidTemplate(rollout)) return 'invalid';
-  return isCurrent && spec.replicas === 0 ? 'stable' : 'update';
-}
 
 /** Returns the address of a run of the rollout workflow, by default the latest. */
 type LinkRun = (runId?: string) => string | undefined;

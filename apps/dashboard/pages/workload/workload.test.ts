@@ -10,13 +10,13 @@ import { aPod, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../../test/support/fixtures/status.ts';
 import { fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
+import { findRole } from '../../../client/revisions/history.ts';
 import { describeZones } from '../../../client/workload/held-ordinals.ts';
 import type { Server } from '../../../client/workload/view.ts';
 import { explainPod } from '../diagnosis/pod-trouble.ts';
 import { trimOf } from '../trim.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
-import { findRole } from './revisions.ts';
 
 const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
 
