@@ -4,7 +4,7 @@ import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { CONDITION_CASES } from '../../test/support/fixtures/condition-cases.ts';
 import { overviewOf } from '../../test/support/fixtures/descriptions.ts';
-import { makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
+import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import type { RolloutLookup } from '../client/rollout/lookup.ts';
 import type { RolloutOverview } from '../client/rollout/overview.ts';
@@ -241,8 +241,9 @@ describe.each(['run', 'status'] as const)(
   (from) => {
     const pageFor = (input: Parameters<typeof computeStatus>[0]) => {
       const { view, planInput } = input;
+      const toRevision = planInput.updateRevision;
       const rollout: RolloutLookup =
-        from === 'run' && view ? { from, report: { ...report, view }, startedAt: '' } : { from: 'status', why: 'down' };
+        from === 'run' && view ? { from, report: { ...report, toRevision, view }, startedAt: '' } : { from: 'status', why: 'down' };
       const stored = { ...planInput.workload, status: computeStatus(input) } as GameDeployment;
       const given = { ...overviewOf(stored), revisions: overview(rollout).revisions, rollout };
       return renderRollout(given, NOW_MS);
@@ -254,6 +255,12 @@ describe.each(['run', 'status'] as const)(
       const commands = page.match(/holdfast(?: \w+|\.dev\/resume)|temporal workflow/g) ?? [];
       expect(commands).toEqual([...new Set(commands)]);
       expect(commands).not.toContain('temporal workflow');
+      expect(page).not.toContain('lags');
+    });
+
+    test('a rollback whose pods are refused does not blame the status', () => {
+      const blockers = [{ reason: 'PodCreateFailed' as const, message: 'Quota exceeded.' }];
+      expect(pageFor(makeInput({ blockers }, { view: makeView() }))).not.toContain('lags');
     });
 
     test('keeps an error that follows the ways to resume', () => {
@@ -336,4 +343,10 @@ test('names who has acted on each step, also without Temporal', () => {
   expect(page).toMatch(
     /^- +0 .* past\n✔ +1 +pause +resumed +60s +ana\n✘ +2 +hook drain +failed, skipped +60s +bob, eve$/m,
   );
+});
+
+test('a first revision from which no pod can be created is not called stable', () => {
+  const conditions = [{ type: 'Progressing', status: 'False' as const, reason: 'InvalidTemplate' }];
+  const given = overview({ from: 'nothing' }, { currentRevision: 'r2', replicas: 0, conditions });
+  expect(renderRollout(given, NOW)).toMatch(/^r2 .* invalid$/m);
 });

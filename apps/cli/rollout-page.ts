@@ -134,10 +134,12 @@ function describeState({ tone, label, since, until = '' }: Status, nowMs: number
 }
 
 /** The status follows the workflow within seconds, unless it is stale. */
-function isLagging({ rollout, standing: { open } }: RolloutOverview): boolean {
+function isLagging({ workload, rollout, standing: { open } }: RolloutOverview): boolean {
   if (rollout.from !== 'run') return false;
   const { toRevision, view } = rollout.report;
-  if (toRevision !== open?.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return true;
+  // A return to the stable revision does not look open while its pods are refused, or a partition holds it.
+  if (open === undefined) return toRevision !== workload.status?.updateRevision;
+  if (toRevision !== open.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return true;
   // A wait for the confirmation of a Release is a pause only in the status.
   const isSamePause = view.pause?.reason === open.pause?.reason || open.pause?.reason === 'PausedByRelease';
   return !isSamePause || open.isAborted !== (view.phase === 'Aborted');

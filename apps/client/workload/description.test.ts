@@ -4,11 +4,14 @@ import { MOVE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Blocker } from '../../../core/workload/plan/types.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import { PLAYERS_LABEL } from '../../../crds/api.ts';
+import type { Deployment } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { overviewOf } from '../../../test/support/fixtures/descriptions.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import type { Freshness } from '../overview/freshness.ts';
+import { fromDeployment } from '../overview/rollout.ts';
+import { describeWorkload } from './description.ts';
 
 const WAIT: Blocker = { reason: 'GateWaiting', message: 'Pod a waits.', pod: 'a', waitsForPlayers: true };
 
@@ -41,4 +44,25 @@ test.each<[string, Blocker, Partial<Freshness>]>([
 ])('a wait for players does not hide the state %s', (label, blocker, changes) => {
   const { row, playerWait } = describeWith('occupied', blocker, changes);
   expect([row.status.label, playerWait?.servers.length]).toEqual([label, 1]);
+});
+
+test.each<[Freshness['outage'], number | undefined]>([
+  [undefined, 0],
+  [{ reason: 'NoLeader', message: 'No controller is leading' }, undefined],
+])('the guarded pod of a Deployment is empty only while its label is kept: %j', async (outage, players) => {
+  const { metadata, spec } = makeInput().planInput.workload;
+  const deployment = { kind: 'Deployment', metadata, spec: { selector: {}, template: spec.template } } as Deployment;
+  const pod = aPod('r1', 'a').build();
+  pod.metadata.labels![PLAYERS_LABEL] = 'empty';
+  const objects = { rollout: await fromDeployment(deployment, []), pods: [pod], hookRuns: [], commands: [] };
+  const { servers } = describeWorkload({ ...objects, freshness: { ...NO_STALE_STATUSES, outage } });
+  expect(servers?.map((server) => server.players)).toEqual([players]);
+});
+
+test('a workload without a status has not begun, and has no count', () => {
+  const spec = { players: { protocol: 'A2S', port: 'query' }, updateStrategy: { canary: { steps: [{ pause: {} }] } } };
+  const workload = { ...makeInput({ spec } as object).planInput.workload, status: undefined } as GameWorkload;
+  const { row, steps } = overviewOf(workload, { pods: [] }).description;
+  expect([row.status.label, row.players]).toEqual(['Pending', undefined]);
+  expect(steps.map(({ state }) => state)).toEqual(['pending', 'pending']);
 });

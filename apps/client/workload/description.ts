@@ -30,7 +30,7 @@ export interface WorkloadDescription {
   row: Row;
   /** The last one is the update of the remaining pods. Empty without canary steps. */
   steps: StepProgress[];
-  /** Absent without `spec.players`. */
+  /** Absent without `pods`, and for a game workload without `spec.players`. */
   servers?: Server[];
   playerWait?: PlayerWait;
 }
@@ -42,8 +42,9 @@ export function describeWorkload(objects: WorkloadObjects): WorkloadDescription 
   const { rollout, pods, hookRuns, commands, freshness } = objects;
   const { workload } = rollout;
   const row = withFreshness(toWorkloadRow(rollout), workload, freshness);
-  const servers =
-    workload.spec.players && pods && addServerPlayers(freshness, row.namespace, toServers(pods, hookRuns));
+  // A PlayerGuard may label the pods of a Deployment. Their waits are on the guard's page.
+  const runs = workload.spec.players ? hookRuns : workload.kind === 'Deployment' ? [] : undefined;
+  const servers = pods && runs && addServerPlayers(freshness, row.namespace, toServers(pods, runs));
   const playerWait = servers && describePlayerWait(workload, servers);
   const status = refineStatus(row.status, objects, playerWait);
   return { row: { ...row, status }, steps: describeSteps(rollout, commands), servers, playerWait };

@@ -214,6 +214,14 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     )[1]!;
     await node.join(zone);
     const { page, problems } = await editor.open('/ns/default/gamestatefulset/zone');
+    const { uid } = (await cluster.get('gamestatefulset/zone')).metadata;
+    const target = { kind: 'GameStatefulSet', namespace: 'default', name: 'zone' };
+    const restart = async ({ origin, token }: UserDashboard, changes: object) => {
+      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', origin };
+      const body = JSON.stringify({ target, uid, verb: 'restart', pod: 'zone-0', ...changes });
+      return await (await fetch(`${origin}/api/edits`, { method: 'POST', headers, body })).json();
+    };
+    const { fingerprint } = (await restart(editor, { pod: 'zone-1' })).preview;
     await untilText(region(page, 'Pods'), /zone-0 Named in step 0 .*zone-2 Held/);
     await button(page.getByRole('row', { name: 'zone-1' }), 'Restart server').click();
     const dialog = page.getByRole('dialog', { name: 'Restart server zone-1?' });
@@ -236,16 +244,11 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     const seen = await viewer.open('/ns/default/gamestatefulset/zone');
     await untilText(seen.page.getByRole('main'), /Read-only.*zone-2 Held/);
     expect(await button(seen.page, 'Restart server').count()).toBe(0);
-    const { uid } = (await cluster.get('gamestatefulset/zone')).metadata;
-    const target = { kind: 'GameStatefulSet', namespace: 'default', name: 'zone' };
-    const restart = async ({ origin, token }: UserDashboard, changes: object) => {
-      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', origin };
-      const body = JSON.stringify({ target, uid, verb: 'restart', pod: 'zone-0', ...changes });
-      return (await (await fetch(`${origin}/api/edits`, { method: 'POST', headers, body })).json()).message;
-    };
-    expect(await restart(viewer, {})).toContain('cannot patch resource "pods"');
-    expect(await restart(editor, { pod: 'probe' })).toContain('does not belong to zone');
-    expect(await restart(editor, { fingerprint: 'of its predecessor' })).toContain('nothing was written');
+    expect((await restart(viewer, {})).message).toContain('cannot patch resource "pods"');
+    expect((await restart(editor, { pod: 'probe' })).message).toContain('does not belong to zone');
+    const { message } = await restart(editor, { pod: 'zone-1', fingerprint });
+    expect(message).toContain('nothing was written. Now: pod zone-1 has been replaced');
+    expect((await node.read(zone)).metadata.annotations ?? {}).not.toHaveProperty(['holdfast.dev/restart-requested']);
   });
 
   test('a plain Deployment has a page without steps, commands or a workflow, and its simulated pods have no log', async () => {

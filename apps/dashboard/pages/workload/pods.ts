@@ -59,7 +59,7 @@ export function toPods(all: readonly Pod[], context: PodContext): Pods {
       name,
       revision,
       ...judgePod(pod, hooks.get(name) ?? describeStop(pod, server), nowMs),
-      players: describeGame(pod, server),
+      players: server && describeGame(server),
       zone: zones?.get(name),
       isRestartable: isActive(pod) && isServer(pod) && !isRestartRequested(pod),
       images: listRunningImages(pod),
@@ -102,19 +102,16 @@ const hasClaimant = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayer
 const describeClaim = (pod: Pod): string =>
   isJoined(pod) ? formatHolders(listHolderIds(pod)) : listClaimIds(pod).join(', ');
 
-const GAME_TEXTS: Readonly<Record<PlayerState, string>> = {
+const UNCOUNTED: Readonly<Record<PlayerState, string>> = {
   starting: 'Its game has not answered yet',
-  empty: 'No players',
+  empty: 'Players unknown',
   occupied: 'Has players, count unknown',
   silent: 'Its game is silent, and may have players',
 };
 
-/** Nobody asks a pod that is ending, so its label is out of date. The pod of a PlayerGuard has no `server`. */
-function describeGame(pod: Pod, server: Server | undefined): string | undefined {
-  const game = playerStateOf(pod);
-  if (game === undefined || !isActive(pod)) return undefined;
-  if (server?.players) return describePlayers({ count: server.players, silentServers: 0 });
-  return game === 'empty' && server && server.players === undefined ? 'Players unknown' : GAME_TEXTS[game];
+function describeGame({ state, players }: Server): string {
+  if (players === undefined) return UNCOUNTED[state];
+  return players === 0 ? 'No players' : describePlayers({ count: players, silentServers: 0 });
 }
 
 function describeStop(pod: Pod, server: Server | undefined): PodStanding | undefined {

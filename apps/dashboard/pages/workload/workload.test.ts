@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { NO_STALE_STATUSES } from '../../../../core/outcome/stale-statuses.ts';
 import { revisionOf } from '../../../../core/pods/predicates.ts';
 import type { StatusInput } from '../../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../../core/workload/status/status.ts';
@@ -8,10 +9,12 @@ import { pods as podType } from '../../../../kubernetes/resource-types.ts';
 import { aFleetPod } from '../../../../test/support/fixtures/fleet-pods.ts';
 import { aPod, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../../test/support/fixtures/status.ts';
+import { addServerPlayers } from '../../../client/overview/freshness.ts';
 import { fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { findRole } from '../../../client/revisions/history.ts';
 import { describeZones } from '../../../client/workload/held-ordinals.ts';
+import { toServers } from '../../../client/workload/servers.ts';
 import type { Server } from '../../../client/workload/view.ts';
 import { explainPod } from '../diagnosis/pod-trouble.ts';
 import { trimOf } from '../trim.ts';
@@ -211,7 +214,8 @@ test.each<[string, string | undefined, object]>([
     { [PLAYERS_LABEL]: label },
     id && { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: id },
   );
-  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, nowMs: NOW });
+  const servers = addServerPlayers(NO_STALE_STATUSES, 'games', toServers([pod], []));
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, servers, nowMs: NOW });
   expect(pods.map(({ state, players, claim }) => ({ state, players, claim }))).toEqual([expected]);
 });
 
