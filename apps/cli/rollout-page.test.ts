@@ -243,7 +243,9 @@ describe.each(['run', 'status'] as const)(
       const { view, planInput } = input;
       const toRevision = planInput.updateRevision;
       const rollout: RolloutLookup =
-        from === 'run' && view ? { from, report: { ...report, toRevision, view }, startedAt: '' } : { from: 'status', why: 'down' };
+        from === 'run' && view
+          ? { from, report: { ...report, toRevision, view }, startedAt: '' }
+          : { from: 'status', why: 'down' };
       const stored = { ...planInput.workload, status: computeStatus(input) } as GameDeployment;
       const given = { ...overviewOf(stored), revisions: overview(rollout).revisions, rollout };
       return renderRollout(given, NOW_MS);
