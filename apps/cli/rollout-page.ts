@@ -18,6 +18,7 @@ import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import type { Status } from '../client/overview/types.ts';
 import { describeTrouble, readTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
+import { findRole } from '../client/revisions/history.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { describeHolds } from '../client/workload/held-ordinals.ts';
 import { describeOtherImages } from '../client/workload/other-images.ts';
@@ -133,10 +134,12 @@ function describeState({ tone, label, since, until = '' }: Status, nowMs: number
 }
 
 /** The status follows the workflow within seconds, unless it is stale. */
-function isLagging({ rollout, standing: { open } }: RolloutOverview): boolean {
+function isLagging({ workload, rollout, standing: { open } }: RolloutOverview): boolean {
   if (rollout.from !== 'run') return false;
   const { toRevision, view } = rollout.report;
-  if (toRevision !== open?.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return true;
+  // A return to the stable revision does not look open while its pods are refused, or a partition holds it.
+  if (open === undefined) return toRevision !== workload.status?.updateRevision;
+  if (toRevision !== open.revision || view.stepIndex !== (open.step ?? view.stepIndex)) return true;
   // A wait for the confirmation of a Release is a pause only in the status.
   const isSamePause = view.pause?.reason === open.pause?.reason || open.pause?.reason === 'PausedByRelease';
   return !isSamePause || open.isAborted !== (view.phase === 'Aborted');
@@ -176,9 +179,8 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   if (revisions.length === 0) return 'No active pods.';
   const target = getRolloutTarget(overview);
   const role = ({ name }: RevisionCount): string => {
-    if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
-    if (name === target) return 'update';
-    return workload.status?.heldOrdinals?.some(({ revision }) => revision === name) ? 'held' : '';
+    const found = findRole(overview, name, target);
+    return found === 'old' ? '' : found;
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
   const held = target === workload.status?.updateRevision ? (workload.status?.heldReplicas ?? 0) : 0;
