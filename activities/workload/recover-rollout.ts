@@ -23,6 +23,7 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
     ...(pausedBy === 'PausedByStepBasedHook' ? findFailedHook(workload, input) : {}),
     ...(isSameRollout ? findBackgroundRun(input, pausedBy) : {}),
     ...(isSameRollout ? findReleaseGate(status) : {}),
+    ...(isSameRollout && status.canary?.stepEvents ? { stepEvents: status.canary.stepEvents } : {}),
     aborted: isSameRollout && isAborted(status),
     partial: podRevisions.has(input.updateRevision) && podRevisions.size > 1,
   };

@@ -1,5 +1,6 @@
 /** Asks before a command goes on past a failure. */
 import { createInterface } from 'node:readline';
+import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { readTarget } from '../client/commands/binding.ts';
@@ -34,6 +35,6 @@ export async function confirmFailure(verb: string, read: () => Promise<Target>, 
 function identify(target: Target, verb: string): string {
   if (target === undefined) return '';
   const { uid, generation } = target.metadata;
-  const position = target.kind === 'Deployment' ? undefined : target.status?.commands;
+  const position = (target.kind === 'Deployment' ? readDeploymentWaiting(target) : target.status)?.commands;
   return canonicalJson({ uid, generation, position, failure: findKnownFailure(target, verb)?.id });
 }

@@ -11,6 +11,7 @@ import {
   type ReleaseInput,
   reopenStage,
   type StageDraft,
+  skipKey,
   timeOf,
   type Wait,
 } from './draft.ts';
@@ -127,6 +128,9 @@ function skip({ draft, wait, stage }: Situation): string | undefined {
     return `Ended the pause of stage ${stage.spec.name}`;
   }
   if (stage !== undefined && (wait.reason === 'RunningHook' || wait.reason === 'HookFailed')) {
+    // Whoever ends the pause is asked first.
+    if (wait.reason === 'HookFailed')
+      draft.status.skipped = [...new Set(draft.skipped).add(skipKey('failure', stage.spec.name))].slice(-MAX_SKIPPED);
     Object.assign(stage.status, { phase: 'Pause', hookFailure: undefined, interrupted: undefined });
     return `Skipped the hook of stage ${stage.spec.name}`;
   }

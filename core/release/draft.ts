@@ -91,8 +91,10 @@ export interface Draft extends ReleaseInput {
 const MAX_LOG_MESSAGE_BYTES = 300;
 
 /** The keys of `status.skipped`, besides the IDs of members. */
-export const skipKey = (what: 'cluster' | 'stage' | 'hook' | 'windows' | 'pods' | 'pauses', name: string): string =>
-  `${what}:${name}`;
+export const skipKey = (
+  what: 'cluster' | 'stage' | 'hook' | 'failure' | 'windows' | 'pods' | 'pauses',
+  name: string,
+): string => `${what}:${name}`;
 
 export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_CLUSTER];
 

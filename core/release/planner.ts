@@ -79,8 +79,12 @@ export function planDraft(draft: Draft): ReleasePlan {
   };
 }
 
-const isUpToDate = ({ revisions: old, ...stored }: ReleaseStatus, { revisions, ...next }: ReleaseStatus): boolean =>
-  old === revisions && canonicalJson(stored) === canonicalJson(next);
+/** The CRD of 0.8.0 drops `untested`, so that field alone must cause no write. A pause's message changes with it. */
+const toComparable = ({ revisions: _, stages, ...status }: ReleaseStatus): string =>
+  canonicalJson([status, stages?.map(({ untested: _untested, ...stage }) => stage)]);
+
+const isUpToDate = (stored: ReleaseStatus, next: ReleaseStatus): boolean =>
+  stored.revisions === next.revisions && toComparable(stored) === toComparable(next);
 
 const findFailedOrder = ({ orders, status }: Draft): Order | undefined =>
   orders.find(({ member }) => member.id === status.commandFailure?.member);

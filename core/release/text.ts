@@ -48,6 +48,7 @@ export function hintAtOtherVersion({ release, status }: Draft): string {
 const SKIPPED_PARTS: Partial<Record<string, string>> = {
   windows: 'the windows of stage',
   hook: 'the hook of stage',
+  failure: 'the failed hook of stage',
   pods: 'the check for pods in stage',
   pauses: "the members' pauses in stage",
 };

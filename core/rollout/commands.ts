@@ -176,6 +176,7 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
   closeEntry(draft, RESTART_ENTRY, 'done', nowMs);
   delete draft.aborted;
   delete draft.ignoresCrashes;
+  delete draft.stepEvents;
   closeGateForRetry(draft, nowMs);
   resetBackgroundHook(draft, 'retried', nowMs);
   draft.movesSinceMs = nowMs;

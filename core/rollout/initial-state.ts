@@ -135,6 +135,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
     ...(backgroundHook && { backgroundHook }),
     ...(skipReason && { skipReason }),
     ...(release && { release }),
+    ...(view?.stepEvents && { stepEvents: view.stepEvents }),
   };
 }
 
@@ -144,6 +145,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
  */
 function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): void {
   const step = currentStep(state);
+  if (at.stepEvents) state.stepEvents = at.stepEvents;
   if (at.backgroundHook) restoreBackgroundHook(state, at.backgroundHook, nowMs);
   // The step is repeated once the user has dealt with that failure.
   if (isPausedByBackgroundHook(at)) return;

@@ -9,6 +9,11 @@ import type { CommandInput, RolloutCommand } from './types.ts';
 const MAX_EVENTS = 64;
 const MAX_TEXT_BYTES = 200;
 
+export const isExit = ({ event }: StepEvent): boolean => event === 'skip' || event === 'promote';
+
+/** Clients ask before they go on after such an event, so it stays for the whole attempt. */
+export const passesFailure = (event: StepEvent): boolean => isExit(event) && event.afterFailure === true;
+
 /** `before` is the state that the event has found. */
 export function addStepEvent(
   draft: RolloutState,
@@ -26,10 +31,14 @@ export function addStepEvent(
     ...(typeof commandUid === 'string' && { commandUid: truncateToBytes(commandUid, MAX_TEXT_BYTES) }),
     ...(hasFailed && event !== 'ended' && { afterFailure: true }),
   };
-  draft.stepEvents = [...(draft.stepEvents ?? []), added].slice(-MAX_EVENTS);
+  const events = [...(draft.stepEvents ?? []), added];
+  const oldest = events.findIndex((each) => !passesFailure(each));
+  draft.stepEvents = events.length > MAX_EVENTS ? events.toSpliced(Math.max(oldest, 0), 1) : events;
 }
 
-/** A step that begins again has not been acted on, and neither have those after it. */
+/** A step that begins again has not been acted on, and neither have those after it. A skipped check may stay off, however. */
 export function forgetStepEvents(draft: RolloutState, fromStep: number): void {
-  draft.stepEvents &&= draft.stepEvents.filter(({ step }) => step < fromStep);
+  draft.stepEvents &&= draft.stepEvents.filter(
+    (each) => each.step < fromStep || (each.event === 'skip' && passesFailure(each)),
+  );
 }

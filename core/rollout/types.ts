@@ -110,6 +110,7 @@ export interface ResumePoint {
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
   release?: ReleaseView;
+  stepEvents?: StepEvent[];
 }
 
 /** The part of a rollout that appears in the workload's status. Sent with every `allow` signal. */

@@ -73,10 +73,17 @@ export function phaseOf(state: RolloutState): RolloutPhase {
   return pauseOf(state) ? 'Paused' : 'Progressing';
 }
 
-/** In order of precedence: a failed background hook, a crash, a `pause` command, a Release, a step's pause, `paused` in the spec. */
+/** A step's hook can fail during a `pause` command. The step reacts only afterwards, but the user must know at once. */
+function findOverridingFailure(state: RolloutState): ReturnType<typeof failureOutsideStep> {
+  const { hold, hook } = state;
+  if (hold === undefined || hook?.status !== 'failed' || isVersion11(state)) return failureOutsideStep(state);
+  return failureOutsideStep(state) ?? { atMs: hold.startedAtMs, message: hook.message ?? 'its hook did not succeed' };
+}
+
+/** In order of precedence: a failed hook, a crash, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
   if (state.closed || state.aborted) return undefined;
-  const failure = failureOutsideStep(state);
+  const failure = findOverridingFailure(state);
   if (failure) return { reason: 'PausedByStepBasedHook', startedAtMs: failure.atMs };
   if (state.hold) {
     const reason = state.hold.isLoss ? 'PausedByLostRun' : 'PausedByUser';
@@ -103,7 +110,7 @@ const toMessage = ({ summary, cause = summary, hint }: RolloutText): string =>
 function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
-  const failure = failureOutsideStep(state);
+  const failure = findOverridingFailure(state);
   if (failure) return describeHookPause(state, stepLabel(state), failure);
   if (state.hold) return { summary: describeHold(state), hint: resumeHint(state) };
   if (isAtGate(state)) return describeGateWait(state);

@@ -20,8 +20,7 @@ type Owners = Pick<GuardedPod, 'owner' | 'deployment'>;
 export const listSelected = (watched: NamespaceStores, selector: LabelSelector): Pod[] =>
   watched.pods.list().filter((pod) => matchesLabelSelector(selector, pod.metadata.labels) && nativeOwnerOf(pod));
 
-/** Tells a workload that is scaled to zero, or between two pods, from a wrong selector. */
-/** The replicas of each Deployment and StatefulSet whose template is selected. */
+/** The replicas of each selected Deployment and StatefulSet. They tell a workload without pods from a wrong selector. */
 export const listReplicas = ({ deployments, statefulSets }: NamespaceStores, selector: LabelSelector): number[] =>
   [...deployments.list(), ...statefulSets.list()].flatMap(({ spec }) =>
     matchesLabelSelector(selector, spec.template.metadata?.labels) ? (spec.replicas ?? 1) : [],

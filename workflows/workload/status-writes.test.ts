@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { Random } from '../../test/model/random.ts';
+import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import type { LargeRolloutOptions } from '../../test/support/fixtures/large-rollout.ts';
 import { templateOf } from '../../test/support/fixtures/pods.ts';
 import { DRAIN_HOOK, RunningWorkload, WITH_PLAYERS } from '../../test/support/fixtures/running-workload.ts';
@@ -58,3 +59,12 @@ it.each(variants(CASES))(
     expect(world.statusWrites).toBeLessThanOrEqual(writes);
   },
 );
+
+it('a decision that the API server refuses is sent less and less often', async () => {
+  const world = new RunningWorkload({ type: 'RollingUpdate', pods: 6, maxUnavailable: 3, spec: WITH_PLAYERS }, 6);
+  const error = apiError('forbidden');
+  world.cluster.fail({ verb: 'replaceStatus', plural: 'gamedeployments', error, times: Number.POSITIVE_INFINITY });
+  await world.runUntil(() => world.elapsedMs >= 50_000);
+  await world.stop();
+  expect(world.statusWrites).toBeLessThan(15);
+});

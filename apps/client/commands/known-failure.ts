@@ -1,28 +1,33 @@
 /** Decides whether a command would go on past a failure. The CLI and the dashboard then ask first. */
+import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
 import { factsOf } from '../../../core/reasons.ts';
+import { skipKey } from '../../../core/release/draft.ts';
 import { describeUntested } from '../../../core/release/text.ts';
+import { passesFailure } from '../../../core/rollout/step-events.ts';
 import { printable } from '../../../core/util/printable.ts';
+import type { Deployment } from '../../../crds/deployment.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Release } from '../../../crds/release/release.ts';
+import type { StepEvent } from '../../../crds/step-events.ts';
 import type { KnownFailure } from '../overview/types.ts';
 
-export type Commanded = Release | { kind: string; status?: { conditions?: readonly Condition[] } };
+interface Workload {
+  kind: string;
+  status?: { conditions?: readonly Condition[]; canary?: { stepEvents?: StepEvent[] } };
+}
+
+export type Commanded = Release | Workload;
 
 export const GOING_ON: readonly string[] = ['resume', 'skip', 'promote'];
 
 const isRelease = (object: Commanded): object is Release => object.kind === 'Release';
 
 /** Undefined also if the controller will not let `verb` pass the failure. Its own rejection says what helps. */
-export function findKnownFailure(
-  object: Commanded,
-  verb: string,
-  earlier: KnownFailure[] = [],
-): KnownFailure | undefined {
+export function findKnownFailure(object: Commanded, verb: string): KnownFailure | undefined {
   if (!GOING_ON.includes(verb)) return undefined;
   const found = isRelease(object) ? listReleaseFailures(object, verb) : listWorkloadFailures(object, verb);
-  found.push(...earlier);
   if (found.length === 0) return undefined;
   const sentences = found.map(({ message }) => `${printable(toSummary(message))}.`);
   return { id: found.map(({ id }) => id).join(), message: sentences.join(' ') };
@@ -33,14 +38,29 @@ function listVerdict({ status }: Commanded): KnownFailure[] {
   return verdict && isFailure(verdict) ? [{ id: verdict.reason, message: verdict.message }] : [];
 }
 
-const listWorkloadFailures = (workload: Commanded, verb: string): KnownFailure[] =>
-  listVerdict(workload).filter(({ id: reason }) => {
-    const { isHalt, isPodHookFailure } = factsOf(reason);
-    return verb === 'resume' ? !isHalt && !isPodHookFailure : reason !== 'RolloutAborted';
-  });
+function listWorkloadFailures(workload: Workload, verb: string): KnownFailure[] {
+  const verdict = listVerdict(workload);
+  const reason = verdict[0]?.id;
+  const { isHalt, isPodHookFailure } = factsOf(reason);
+  if (verb === 'resume' ? isHalt : reason === 'RolloutAborted') return [];
+  // The verdict no longer names a failure that someone has skipped.
+  const skipped = readStepEvents(workload)
+    .filter(passesFailure)
+    .map(({ step, by }) => ({
+      id: `step ${step}`,
+      message: `A check failed at step ${step}, and ${by || 'someone'} skipped it`,
+    }));
+  return verb === 'resume' && isPodHookFailure ? skipped : [...verdict, ...skipped];
+}
+
+/** A Deployment has them in its record, unless it comes as a view. */
+function readStepEvents(workload: Workload): StepEvent[] {
+  const record = readRecord(workload as Deployment);
+  return (isCompleted(record) ? [] : (record?.last?.view ?? workload.status?.canary)?.stepEvents) ?? [];
+}
 
 function listReleaseFailures(release: Release, verb: string): KnownFailure[] {
-  const { version, phase, waiting, stages, currentStage } = release.status ?? {};
+  const { version, phase, waiting, stages, currentStage, skipped } = release.status ?? {};
   if (version !== release.spec.version || phase === 'Aborted' || (phase === 'Halted' && verb === 'resume')) return [];
   // A block becomes a verdict only after a while. Its summary names what `skip` would leave out.
   const summary = phase === 'Halted' || (phase === 'Blocked' && verb === 'skip') ? waiting?.[0]?.summary : undefined;
@@ -52,6 +72,8 @@ function listReleaseFailures(release: Release, verb: string): KnownFailure[] {
     updated,
     members,
   } = stages?.find((each) => each.name === currentStage) ?? {};
+  if (skipped?.includes(skipKey('failure', name)))
+    found.push({ id: 'hook', message: `The hook of stage ${name} failed, and someone skipped it` });
   if (failed > 0 && phase !== 'Halted')
     found.push({ id: `${failed} failed`, message: `Failed members in stage ${name}: ${failed} of ${members}` });
   if (untested || (failed > 0 && updated === 0))

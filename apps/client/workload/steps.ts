@@ -1,15 +1,11 @@
 /** How far the open rollout has come in its canary steps, and who has acted on each. */
 
+import { isExit, passesFailure } from '../../../core/rollout/step-events.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { StepEvent } from '../../../crds/step-events.ts';
 import type { AppliedCommand } from '../commands/applied.ts';
 import type { Rollout } from '../overview/rollout.ts';
-import type { KnownFailure } from '../overview/types.ts';
 import type { StepCommand, StepProgress } from './description-types.ts';
-
-const isExit = ({ event }: StepEvent): boolean => event === 'skip' || event === 'promote';
-
-const passesFailure = (event: StepEvent): boolean => isExit(event) && event.afterFailure === true;
 
 export function describeSteps({ workload, steps, open }: Rollout, applied: readonly AppliedCommand[]): StepProgress[] {
   if (steps.length === 0) return [];
@@ -39,16 +35,3 @@ const toCommand = ({ event, time, by, commandUid }: StepEvent, applied: readonly
   ...{ verb: printable(event), time, by: printable(by) || undefined },
   isVerified: applied.some(({ uid, user, verb }) => uid === commandUid && user === by && verb === event),
 });
-
-/** The failures of this attempt that the verdict does not name: someone has skipped them, or a `pause` covers one. */
-export function listStepFailures({ workload, open }: Rollout): KnownFailure[] {
-  const events = open === undefined ? [] : (workload.status?.canary?.stepEvents ?? []);
-  const covers = (each: StepEvent): boolean =>
-    each === events.at(-1) && each.event === 'pause' && open?.pause?.reason === 'PausedByUser';
-  return events
-    .filter((each) => passesFailure(each) || (each.afterFailure && covers(each)))
-    .map((each) => ({
-      id: `step ${each.step}`,
-      message: `A check failed at step ${each.step}${isExit(each) ? `, and ${each.by ?? 'someone'} skipped it` : ''}`,
-    }));
-}

@@ -36,6 +36,11 @@ it.each<[string, State, State]>([
   expect(keyOf(after)).not.toBe(keyOf(before));
 });
 
+it('a warning about some pods is no decision, because a sample of the pods may lack them', () => {
+  const waiting = [{ reason: 'HostPortReplaced', conditions: ['Degraded'], summary: '' }];
+  expect(decisionsOf({ waiting })).toEqual(decisionsOf({}));
+});
+
 it.each<[string, State, State]>([
   ['the loss of ready pods', {}, { ready: 1, ...on('PodsNotReady', 'a') }],
   ['the next pod that starts or ends', on('PodsNotReady', 'a'), on('PodTerminating', 'b')],

@@ -29,10 +29,10 @@ const POD_CONDITIONS: ReadonlySet<string> = new Set(['Ready', 'Available', 'Degr
 const MAX_SMALL_WORKLOAD = 100;
 
 /** Whether something holds the workload up, other than the start or the end of a pod. */
-function isObstacle({ reason, pod, waitsForPlayers }: StatusWait, isSmall: boolean): boolean {
+function isObstacle({ reason, pod, conditions, waitsForPlayers }: StatusWait, isSmall: boolean): boolean {
   const { isRoutine, degrades } = factsOf(reason);
   if (reason === 'GateWaiting') return waitsForPlayers === true || isSmall;
-  const isNotice = degrades && pod === undefined;
+  const isNotice = pod === undefined && (degrades || String(conditions) === 'Degraded');
   return !isRoutine && !isNotice && reason !== 'RolloutInProgress' && reason !== INITIAL_CREATION;
 }
 

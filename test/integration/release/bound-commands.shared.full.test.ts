@@ -44,7 +44,8 @@ test('the approval of one version does not pass the failed hook of the next', as
 
   expect(await run('resume release/r')).toMatch(/^1: .* use retry or skip/);
   expect(await run('skip release/r --step 0 --yes')).toMatch(/^0: Skipped the hook/);
-  expect(await run('resume release/r --version 3 --stage test')).toMatch(/^0: Ended the pause/);
+  expect(await run('resume release/r --version 3 --stage test')).toMatch(/^1: .* add --yes/s);
+  expect(await run('resume release/r --version 3 --stage test --yes')).toMatch(/^0: Ended the pause/);
   expect(await run('status release/r --version 3 --stage test')).toMatch(/^0: .*has passed stage test/s);
 });
 

@@ -10,7 +10,6 @@ import {
   type OpenRollout,
   type Rollout,
 } from '../../../client/overview/rollout.ts';
-import { listStepFailures } from '../../../client/workload/steps.ts';
 import type { Action } from '../../protocol/pages.ts';
 import { warnDespiteTrouble } from '../despite-trouble.ts';
 
@@ -27,7 +26,7 @@ export function listActions(rollout: Rollout): Action[] {
   const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
   // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.
   if (outcome.reason === NOT_OBSERVED.reason) return actions.filter(({ verb }) => verb === 'abort');
-  return warnDespiteTrouble(actions, rollout.workload, listStepFailures(rollout));
+  return warnDespiteTrouble(actions, rollout.workload);
 }
 
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {

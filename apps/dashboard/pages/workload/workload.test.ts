@@ -137,7 +137,6 @@ test('a return to the stable revision can be paused and resumed', () => {
 
 test.each([
   ['skip', 'PausedByCanaryPauseStep', 'A check failed at step 0, and ana skipped it.'],
-  ['pause', 'PausedByUser', 'A check failed at step 0.'],
   ['retry', 'PausedByCanaryPauseStep', undefined],
 ] as const)('after a failure and a %s, going on asks first if the failure stands', (event, reason, message) => {
   const stepEvents = [{ step: 0, event, time: iso(NOW), by: 'ana', afterFailure: true }];
