@@ -18,6 +18,8 @@ export const stepEvents = z
   .array(stepEvent)
   .max(64)
   .optional()
-  .describe("The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.");
+  .describe(
+    "The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.",
+  );
 
 export type StepEvent = z.infer<typeof stepEvent>;

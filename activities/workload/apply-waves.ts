@@ -221,10 +221,10 @@ class WaveLoop {
     return this.#decisions.compare(workload.status, next);
   };
 
-  /** After a command, the first write comes before the pods move. It must not postpone the one that shows their progress. */
+  /** Stands in for the next write of the counters, unless no pod has moved yet, as after a command. */
   async #reportDecisions(): Promise<void> {
     if (this.#attempt.signal.aborted) return;
-    if (this.#reported !== undefined || !this.#decisions.isUrgent) return await this.#report();
+    if (this.#reported !== undefined || !this.#decisions.isUrgent || this.#moveCount > 0) return await this.#report();
     const key = await this.#writeStatus();
     this.#reported = { count: 0, key, atMs: this.#ports.nowMs() };
     this.#shown &&= { ...this.#shown, key };
@@ -235,9 +235,11 @@ class WaveLoop {
     const { statusIntervalsMs } = this.#request;
     const count = (this.#reported?.count ?? 0) + 1;
     const intervalMs = statusIntervalsMs[Math.min(count, statusIntervalsMs.length) - 1] ?? 0;
+    // A long wait pays for the writes at its start and its end.
+    const isLongWait = count >= statusIntervalsMs.length && this.#decisions.showsObstacle;
     const atMs = this.#ports.nowMs();
     this.#reported = { count, key, atMs };
-    this.#shown = { key, againAtMs: atMs + intervalMs };
+    this.#shown = { key, againAtMs: atMs + intervalMs * (isLongWait ? 2 : 1) };
     this.#hasUnreportedWave = false;
   }
 

@@ -22,6 +22,10 @@ export class DecisionTimer {
     this.#startedAtMs = startedAtMs;
   }
 
+  get showsObstacle(): boolean {
+    return this.#written?.hasObstacle === true;
+  }
+
   /** Returns `dueAtMs`. Without `next`, nothing is due. */
   compare(stored: GameWorkloadStatus | undefined, next: GameWorkloadStatus | undefined): number | undefined {
     const shown = this.#written ?? decisionsOf(stored);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { planRelease } from './planner.ts';
 import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
+import { planRelease } from './planner.ts';
 
 const hook = { templateName: 'check' };
 const [IDLE, SERVING] = [{ isServing: false }, { isServing: true }];

@@ -1643,7 +1643,7 @@ spec:
                       type: string
                       maxLength: 253
                     stepEvents:
-                      description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own.
+                      description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.
                       maxItems: 64
                       type: array
                       items:

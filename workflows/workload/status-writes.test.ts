@@ -23,7 +23,7 @@ const canary = (...steps: object[]) => ({
   updateStrategy: { type: 'RollingUpdate' as const, maxUnavailable: 25, maxSurge: 0, canary: { steps } },
 });
 
-/** `writes` is the count from before decisions were written at once, unless a comment says otherwise. */
+/** `writes` is the count from before decisions were written at once. */
 const CASES: Case[] = [
   { what: 'recreates 25% at a time', writes: 3 },
   { what: 'recreates 10 at a time', maxUnavailable: 10, writes: 5 },
@@ -32,9 +32,8 @@ const CASES: Case[] = [
   { what: 'runs a hook for each', maxUnavailable: 50, spec: DRAIN_HOOK, writes: 6 },
   { what: 'has timed pauses', spec: canary({ partition: 900 }, PAUSE, { partition: 500 }, PAUSE), writes: 10 },
   { what: 'has steps without pauses', spec: canary({ partition: 900 }, { partition: 500 }), writes: 4 },
-  // These were 5 and 9. The start and the end of the wait are decisions, but no server that empties in between is.
-  { what: 'waits for 30 servers', maxUnavailable: 100, spec: WITH_PLAYERS, occupied: 30, writes: 6 },
-  { what: 'waits for 150 servers', maxUnavailable: 100, spec: WITH_PLAYERS, occupied: 150, writes: 12 },
+  { what: 'waits for 30 servers', maxUnavailable: 100, spec: WITH_PLAYERS, occupied: 30, writes: 5 },
+  { what: 'waits for 150 servers', maxUnavailable: 100, spec: WITH_PLAYERS, occupied: 150, writes: 9 },
 ];
 
 it.each(variants(CASES))(

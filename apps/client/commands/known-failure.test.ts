@@ -24,7 +24,7 @@ test.each([
   expect(listAsking({ kind: 'GameDeployment', status: { conditions } })).toBe(verbs);
 });
 
-const STEPS = [{ partition: 2, hook: { templateName: 'errors' }, pause: {} }, { pause: { duration: 600 } }];
+const STEPS = [{ partition: 2, hook: { templateName: 'errors' }, pause: {} }, { pause: { durationSeconds: 600 } }];
 const atHook = () => new RolloutScenario(STEPS).reach(2);
 
 function send(rollout: RolloutScenario, ...verbs: Parameters<RolloutScenario['send']>[0][]): RolloutScenario {
@@ -89,11 +89,22 @@ test.each([
   ],
   [
     'has skipped a failed hook',
-    () => after(start({ hook: { templateName: 'check' } }).finish().finishHook('Failed'), 'skip'),
+    () =>
+      after(
+        start({ hook: { templateName: 'check' } })
+          .finish()
+          .finishHook('Failed'),
+        'skip',
+      ),
     'resume skip promote',
     'The hook of stage a failed, and someone skipped it.',
   ],
-  ['has skipped a running hook', () => after(start({ hook: { templateName: 'check' } }).finish(), 'skip'), '', undefined],
+  [
+    'has skipped a running hook',
+    () => after(start({ hook: { templateName: 'check' } }).finish(), 'skip'),
+    '',
+    undefined,
+  ],
   [
     'has a failure within maxFailed',
     () => start({ maxFailed: 1 }, ['a-1', 'a-2', 'b-1']).finish().set('a-2', { state: 'Failed' }).settle(),
