@@ -151,6 +151,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     await web.reports(`${metadata.name} was deleted before it finished`);
     expect(await web.send('get')).toMatch(/background\s+hook.*was\s+deleted.*To run the hook again:/s);
     await web.send('skip', '--yes');
+    await web.reports('PausedByCanaryPauseStep');
     await expect(web.send('resume')).rejects.toThrow(/skipped\s+it.*add\s+--yes/s);
     await web.send('resume', '--yes');
     await web.isDone();

@@ -42,15 +42,15 @@ function listWorkloadFailures(workload: Workload, verb: string): KnownFailure[] 
   const verdict = listVerdict(workload);
   const reason = verdict[0]?.id;
   const { isHalt, isPodHookFailure } = factsOf(reason);
-  if (verb === 'resume' ? isHalt : reason === 'RolloutAborted') return [];
-  // The verdict no longer names a failure that someone has skipped.
+  if (reason === 'RolloutAborted') return [];
+  // The verdict no longer names a failure that someone has skipped. A Deployment's can be one write behind these events.
   const skipped = readStepEvents(workload)
     .filter(passesFailure)
     .map(({ step, by }) => ({
       id: `step ${step}`,
       message: `A check failed at step ${step}, and ${by || 'someone'} skipped it`,
     }));
-  return verb === 'resume' && isPodHookFailure ? skipped : [...verdict, ...skipped];
+  return verb === 'resume' && (isHalt || isPodHookFailure) ? skipped : [...verdict, ...skipped];
 }
 
 /** A Deployment has them in its record, unless it comes as a view. */
