@@ -60,7 +60,7 @@ export function findRole(
   const isHeld = status.heldOrdinals?.some((hold) => hold.revision === revision);
   if (revision !== target) return isCurrent ? 'stable' : isHeld ? 'held' : 'old';
   // The status names a workload's first revision as the current one before any pod has been created from it.
-  if (isCurrent && (status.replicas ?? 0) > 0) return 'stable';
+  if (isCurrent && (status.replicas ?? 0) + (status.fleet?.claimed ?? 0) > 0) return 'stable';
   if (hasInvalidTemplate({ workload })) return 'invalid';
   return isCurrent && spec.replicas === 0 ? 'stable' : 'update';
 }

@@ -56,6 +56,7 @@ status:
       clusters: [{ name: local, members: 3, updated: 1, updating: 1, failed: 1 }]
       images: [x7k2p, m4d8b]
       untestedImages: [m4d8b]
+      untested: true
       interrupted: true
       unchecked: false
       superseded: "1.41"
