@@ -1,6 +1,7 @@
 /** The caches of the objects that act on the readiness of pods. See core/pods/in-place/gate-need.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import { listReadyReaders, type ReadyReader } from '../../core/pods/in-place/gate-need.ts';
+import { deleteExpired } from '../../core/util/expiry.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { ReaderStores } from '../ports.ts';
@@ -13,18 +14,16 @@ export function trackFormerServices(
   services: StoreReader<Service>,
   nowMs: () => number,
 ): ReaderStores['listFormerServices'] {
-  const former: { service: Service; untilMs: number }[] = [];
-  const expire = (): void => {
-    while (former[0] !== undefined && former[0].untilMs <= nowMs()) former.shift();
-  };
+  const editedAtMs = new Map<Service, number>();
+  const expire = (): void => deleteExpired(editedAtMs, nowMs() - FORMER_SERVICE_MS);
   services.onChange((change) => {
     if (change.kind !== 'modified' || isDeepStrictEqual(change.previous.spec, change.object.spec)) return;
     expire();
-    former.push({ service: change.previous, untilMs: nowMs() + FORMER_SERVICE_MS });
+    editedAtMs.set(change.previous, nowMs());
   });
   return (namespace) => {
     expire();
-    return former.flatMap(({ service }) => (service.metadata.namespace === namespace ? service : []));
+    return [...editedAtMs.keys()].filter(({ metadata }) => metadata.namespace === namespace);
   };
 }
 
