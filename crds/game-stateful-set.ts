@@ -93,6 +93,7 @@ const gameStatefulSetSpecSchema = withRules(
       'Name of the headless Service that gives each pod the DNS name `<pod>.<serviceName>`. You must create the ' +
         'Service yourself. Immutable once set to a valid name.',
     ),
+    // Unlike in a StatefulSet, this can change, because switching to Parallel unblocks a stuck ordered workload.
     podManagementPolicy: z
       .enum(['OrderedReady', 'Parallel'])
       .optional()

@@ -100,7 +100,7 @@ const podHookConditions = z.array(podHookConditionSchema).max(10_000).optional()
 
 /**
  * The default status until the first reconcile. Without `observedGeneration`, kstatus (used by Helm and Flux) would
- * consider a new object ready. See docs/adr/0015.
+ * consider a new object ready. A CRD default changes how stored objects read, but this one affects only objects without a status.
  */
 export const UNOBSERVED_STATUS = { observedGeneration: -1 } as const;
 

@@ -1,5 +1,5 @@
 /**
- * The state of a store that has missed changes, and is being listed again beside its new watch (docs/adr/0056). The list
+ * The state of a store that has missed changes, and is being listed again beside its new watch (see relist.ts). The list
  * shows exactly the version at which the watch begins, so an object is right once either of them has delivered it.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';

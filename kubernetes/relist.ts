@@ -1,4 +1,10 @@
-/** Lists a large collection again, in pages, while its reflector already watches (docs/adr/0056). */
+/**
+ * Lists a large collection again, in pages, while its reflector already watches. After an expired watch, such a list can take
+ * a minute or more, and a fleet that waited for it could run out of free servers.
+ *
+ * Until the last page, the store gets every new change, but may lack those of the gap between the two watches. Work that
+ * concludes something from all objects must wait for that page.
+ */
 import { performance } from 'node:perf_hooks';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { Backoff } from './backoff.ts';

@@ -1,6 +1,7 @@
 /**
  * Lets similar JSON objects hold their equal parts once. The pods of a revision differ in little but names, addresses
- * and times. No value changes, so a reader cannot miss a field, as it could after trimming.
+ * and times. No value changes, so a reader cannot miss a field, as it could after trimming. Code must therefore
+ * never mutate a cached object.
  */
 
 type Parts = Record<string, unknown>;

@@ -1,6 +1,6 @@
 /**
  * Selects the moves that an attempt sends. While the plan is fresh, these are the requested moves. Otherwise they are
- * the requested moves that a new plan also contains (docs/adr/0005).
+ * the requested moves that a new plan also contains (docs/adr/0006).
  */
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';

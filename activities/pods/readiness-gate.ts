@@ -1,4 +1,4 @@
-/** Sets a pod's readiness gate True without a plan. The pod alone shows whether that is safe (docs/adr/0020). */
+/** Sets a pod's readiness gate True without a plan. The pod alone shows whether that is safe (docs/adr/0006). */
 import { buildFirstReadinessGate, buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
 import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';

@@ -1,7 +1,7 @@
 /**
  * Limits concurrent pod writes per process, so that a move finishes soon after it starts. Without the limit, writes
  * would queue in the client until their plan is stale, and the second write to a pod would conflict with the kubelet
- * (docs/adr/0020).
+ * (docs/adr/0006).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { RoundRobinSet } from '../../core/util/round-robin-set.ts';

@@ -110,7 +110,7 @@ describe('the status while the revision is rejected', () => {
     expect(await record()).toMatchObject({ updateRevision: revisionName('lobby', templateOf('game:r3'), 0) });
   });
 
-  it('keeps the counts and the revision name if the template was recorded earlier (docs/adr/0017)', async () => {
+  it('keeps the counts and the revision name if the template was recorded earlier', async () => {
     put(2, { ...status, observedGeneration: 2, ...counts, conditions: availableConditions(2) });
     expect(await recordRejected()).toMatchObject(counts);
     expect(await record()).toMatchObject({ updateRevision: 'made-before' });

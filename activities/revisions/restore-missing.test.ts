@@ -1,4 +1,4 @@
-/** Pods whose revision was deleted must not be restarted if they already run the spec's template (docs/adr/0017). */
+/** Pods whose revision was deleted must not be restarted if they already run the spec's template. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { revisionName } from '../../core/revisions/revisions.ts';
 import { INSTANCE_ID_LABEL, POD_ORDINAL_LABEL } from '../../core/well-known-keys.ts';

@@ -1,5 +1,5 @@
 /**
- * Restores deleted revisions that pods still refer to (docs/adr/0017). If those pods match the spec's template, it is
+ * Restores deleted revisions that pods still refer to. If those pods match the spec's template, it is
  * recorded under their revision name, so that they are not restarted over a name. Other templates cannot be recovered.
  */
 

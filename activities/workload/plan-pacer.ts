@@ -1,4 +1,4 @@
-/** Spaces out the plans of one activity, so that each covers many pod changes (docs/adr/0038). */
+/** Spaces out the plans of one activity, so that each covers many pod changes (docs/adr/0046). */
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCollectTimeMs, getPlanIntervalMs } from '../../core/workload/plan/pace.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';

@@ -1,6 +1,6 @@
 /**
- * Implements `writePaused`, which mirrors a rollout pause in `spec.updateStrategy.paused` for workloads that opt in
- * (docs/adr/0014). The workflow decides what to write. This module only checks that the write still applies.
+ * Implements `writePaused`, which mirrors a rollout pause in `spec.updateStrategy.paused` for workloads that opt in.
+ * The workflow decides what to write. This module only checks that the write still applies.
  */
 
 import { isFields } from '../../core/util/plain-json.ts';

@@ -1,6 +1,6 @@
 /**
  * What a pod records of each recent join, and of each claim that has changed a counter. Joins share patches, and no reader
- * sees each version of a pod, so only this has a join's own result. See docs/adr/0068-joins.md.
+ * sees each version of a pod, so only this has a join's own result. See docs/adr/0059-allocator.md.
  */
 import { ALLOCATION_LOG_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

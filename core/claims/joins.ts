@@ -1,4 +1,4 @@
-/** Allocates a claimed pod again. A join adds no claim, but keeps the pod's claim open. See docs/adr/0068-joins.md. */
+/** Allocates a claimed pod again. A join adds no claim, but keeps the pod's claim open. See docs/adr/0059-allocator.md. */
 import {
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,

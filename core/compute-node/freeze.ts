@@ -1,6 +1,6 @@
 /**
  * Decides whether a backup may freeze a guest. A freeze that did not end is remembered twice: by the agent, which needs no
- * controller for that, and in the VM's status, which outlasts the disk. See docs/adr/0061-guest-agent.md.
+ * controller for that, and in the VM's status, which outlasts the disk. See docs/adr/0025-vm-pod.md.
  */
 import type { FreezeSpec } from '../../crds/compute/guest-agent.ts';
 import type { Consistency } from './snapshot.ts';

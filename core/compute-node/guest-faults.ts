@@ -1,6 +1,6 @@
 /**
  * Why a guest that qemu runs is not working. The agent gives these as the reason of the state `running`, so the VM is not
- * Ready but can still be moved and backed up. See docs/adr/0063-hung-guests.md.
+ * Ready but can still be moved and backed up. See docs/adr/0025-vm-pod.md.
  */
 
 export const GUEST_HUNG = {

@@ -1,4 +1,4 @@
-/** Which edits of a Deployment take turns in a bulk edit, and when a turn ends (docs/adr/0032). */
+/** Which edits of a Deployment take turns in a bulk edit, and when a turn ends (docs/adr/0065). */
 import { isTerminating } from '../pods/predicates.ts';
 import { isManaged, isPausedByUser } from './forms.ts';
 import { planDeployment } from './planner.ts';

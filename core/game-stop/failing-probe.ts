@@ -1,4 +1,4 @@
-/** The only evidence that nobody plays on a running game that gives no count. See docs/adr/0057-waits-that-end.md. */
+/** The only evidence that nobody plays on a running game that gives no count. See docs/adr/0054-player-counts.md. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';

@@ -1,6 +1,6 @@
 /**
  * The players of each workload and server, which no status has, because each change would be a write. The leader writes them
- * to a Lease in their namespace. See docs/adr/0052-stale-statuses.md.
+ * to a Lease in their namespace. See docs/adr/0042-one-verdict.md.
  */
 import { PLAYER_TOTALS_ANNOTATION, SERVER_PLAYERS_ANNOTATION } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';

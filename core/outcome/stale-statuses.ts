@@ -1,6 +1,6 @@
 /**
  * What the leader sees in its caches, and an object's status does not show. It publishes that on
- * its Lease, which it renews anyway. See docs/adr/0052-stale-statuses.md.
+ * its Lease, which it renews anyway. See docs/adr/0042-one-verdict.md.
  */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 

@@ -15,7 +15,7 @@ import { listNamedPorts } from './named-ports.ts';
 import { findServiceAddress, hasServiceAddress } from './own-service.ts';
 import { getReadinessGateState, hasStarted, isActive } from './predicates.ts';
 
-/** Whether the scheduler, the kubelet and the first patch of the readiness gate are done with the pod (docs/adr/0020). */
+/** Whether the scheduler, the kubelet and the first patch of the readiness gate are done with the pod (docs/adr/0006). */
 export const isPastStart = (pod: Pod): boolean => hasStarted(pod) && getReadinessGateState(pod) !== 'absent';
 
 const FIELD_PATHS: unknown[] = ['metadata.annotations', `metadata.annotations['${ADDRESS_ANNOTATION}']`];

@@ -6,7 +6,10 @@ import { type Fields, parseObject } from '../util/plain-json.ts';
 import { ADDRESS_ANNOTATION, type Address, listNodeAddresses } from './host-ports.ts';
 import { isTerminating } from './predicates.ts';
 
-/** On a Service: its workload. It has no owner reference (docs/adr/0071). */
+/**
+ * On a Service: its workload. With an owner reference, a foreground deletion, which is how Argo CD prunes, would delete the
+ * Service while the server still waits for its players. A load balancer is then torn down, whatever finalizers the Service has.
+ */
 export const SERVICE_KIND_LABEL = 'holdfast.dev/workload-kind';
 export const SERVICE_WORKLOAD_LABEL = 'holdfast.dev/workload';
 /** On a Service: what Holdfast last wrote to it, as JSON. */

@@ -1,4 +1,10 @@
-/** Stores a workload's prewarm progress in an annotation of the target ControllerRevision (docs/adr/0026). */
+/**
+ * Stores a workload's prewarm progress in an annotation of the target ControllerRevision. The planner updates pods only while
+ * the record covers their nodes, so a missing or stale record only delays them, and a lost workflow loses nothing.
+ *
+ * A step of the rollout would miss the nodes that get an old pod during a long canary. An activity for each node would add tens
+ * of thousands of history events in a large cluster.
+ */
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { shortHash } from '../util/hash.ts';
 import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
@@ -7,7 +13,10 @@ import type { PullProgress } from './types.ts';
 
 export const RECORD_ANNOTATION = 'holdfast.dev/prewarm-progress';
 
-/** The names of 5,000 nodes would not fit in an annotation. No node name starts with `#`. */
+/**
+ * The names of 5,000 nodes would not fit in an annotation. No node name starts with `#`. If two hashes collide, one of
+ * those nodes pulls during the update instead of before it.
+ */
 const hashNode = (node: string): string => (node.startsWith('#') ? node : `#${shortHash(node)}`);
 
 export const formatRecord = ({ revision }: ControllerRevision, progress: PullProgress): string =>

@@ -1,6 +1,6 @@
 /**
  * Keeps `status.revisions`: which revision of each member belongs to the version, and which ones it had before. Only a
- * recorded revision is admitted. See docs/adr/0040-release-evidence.md.
+ * recorded revision is admitted. See docs/adr/0036-release-position-in-the-status.md.
  */
 import { MAX_EARLIER_REVISIONS, MAX_STAGE_IMAGES } from '../../crds/release/constants.ts';
 import type { MemberRecord } from '../../crds/release/status.ts';

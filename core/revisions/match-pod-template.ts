@@ -1,7 +1,8 @@
 /**
- * Compares a pod with a template when the pod's revision no longer exists (docs/adr/0017). Admission, the kubelet and
+ * Compares a pod with a template when the pod's revision no longer exists. Admission, the kubelet and
  * users also modify pods, so only two results are conclusive. If a field set by the template differs in the pod, the
  * pod came from another template. If the pod equals the result of a dry run, it came from this template.
+ * Any other pod is kept and reported as `RevisionMissing`, because a restart might disconnect its players for nothing.
  */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -90,6 +90,8 @@ const byAge = (left: RecordedRevision, right: RecordedRevision) =>
  * 1. The newest revision, so that no pod is updated when a new version starts to treat two revisions as equal.
  * 2. The earliest created, regardless of its current number.
  * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
+ *    A finalizer can keep it for days, and a new name would start a rollout.
+ * Observing and recording must both use this function, or they could disagree and loop.
  */
 export function findEqualRevision<R extends RecordedRevision>(
   revisions: R[],

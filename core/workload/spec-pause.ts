@@ -1,9 +1,10 @@
 /**
  * Implements `holdfast.dev/write-paused`: canary pauses are mirrored to `spec.updateStrategy.paused`, and setting the
- * field to false ("lifting" the pause) resumes the rollout (docs/adr/0014).
+ * field to false ("lifting" the pause) resumes the rollout. Scripts written for BCS rely on both.
  * The logic is level-triggered. Holdfast writes the field together with a mark, the `holdfast.dev/paused-at`
  * annotation, which identifies one pause. A delayed write is therefore recognized and reverted, and cannot end a later
- * pause.
+ * pause. Workflow state could be lost, and `managedFields` does not identify a pause. The write precedes that of the
+ * status, so that a script cannot resume too early.
  */
 import type { PauseReason } from '../rollout/types.ts';
 import { backoffMs } from '../util/backoff.ts';

@@ -99,7 +99,7 @@ export class StatefulSetChecker extends InvariantChecker {
     if (missing.length > 0 && !this.#wasClaimDeleted) this.report(`${name} is created without ${missing.join()}`);
   }
 
-  /** Surplus pods do not block the creation of a missing ordinal (docs/adr/0022). */
+  /** Surplus pods do not block the creation of a missing ordinal. */
   protected override countedPods(sentMs: number): Pod[] {
     const recent = this.recentSpecs(sentMs);
     return this.active().filter((pod) => recent.every((spec) => getPosition(spec, podOrdinal(pod)) >= 0));

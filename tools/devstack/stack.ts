@@ -1,6 +1,7 @@
 /**
  * Starts real servers on free ports, with their data in one directory, and exposes them for use and fault injection.
- * Used for development, tests and the demo.
+ * Used for development, tests and the demo. Holdfast's guarantees depend on what these servers do when they are slow or
+ * failing, and a fake would only repeat our assumptions. As plain processes they need no container engine, and start in seconds.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { rm } from 'node:fs/promises';

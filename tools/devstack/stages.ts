@@ -1,4 +1,7 @@
-/** Combines the kwok Stages in stages/*.yaml, and the files they include, into one kwok configuration. */
+/**
+ * Combines the kwok Stages in stages/*.yaml, and the files they include, into one kwok configuration. The stock stages
+ * would not do: they set readiness gates, and do not restart a container when its image changes.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';

@@ -1,4 +1,13 @@
-/** Ends the syncs of Argo CD that a newer commit has superseded. See docs/adr/0043-argo-cd-watcher.md. */
+/**
+ * Ends the syncs of Argo CD that a newer commit has superseded. A sync with later waves or PostSync hooks stays open until its
+ * resources are Healthy, and no other sync starts meanwhile. So a revert would wait for the rollout that it should stop.
+ *
+ * A health check cannot see Git, and calling a paused canary Healthy would run later waves for a version that has not passed.
+ * The same goes for a member that waits for its Release. A sync timeout would also end the syncs of good canaries.
+ *
+ * This is a process of its own, because Argo CD often runs in another cluster, and whoever may patch an Application can deploy
+ * anything. The chart starts it only on request: it cannot tell Argo CD's namespace, and would read every team's Applications.
+ */
 import type { Logger } from '../../activities/ports.ts';
 import { type Application, REFRESH_ANNOTATION } from '../../core/argocd/application.ts';
 import { chooseIntervention, type SyncIntervention } from '../../core/argocd/superseded-sync.ts';

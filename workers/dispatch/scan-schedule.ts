@@ -12,8 +12,8 @@ const RESYNC_MS = 300_000;
 const JITTER = 0.2;
 
 /**
- * Runs scans on their schedules. Starts with a resync, to catch up on changes made while there was no leader
- * (docs/adr/0007). Another follows each outage of Temporal, which may have come back with an older database.
+ * Runs scans on their schedules. Starts with a resync, to catch up on changes made while there was no leader.
+ * Another follows each outage of Temporal, which may have come back with an older database.
  */
 export function startScans(
   scans: Scan[],

@@ -1,7 +1,7 @@
 /**
  * Limits how many idle workloads are woken for a spec change at once, or how many new HookRuns are started.
  * Without a limit, a bulk edit delays the tasks that finish rollouts and replace pods until all its rollouts have
- * started (docs/adr/0032).
+ * started (docs/adr/0065).
  */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';

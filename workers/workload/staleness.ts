@@ -1,6 +1,9 @@
 /**
- * Finds workloads that may have missed a reconcile request. Runs when a process becomes leader and on every resync
- * (docs/adr/0007). Reads only the stores; the dispatcher finds missing workflows.
+ * Finds workloads that may have missed a reconcile request. Runs when a process becomes leader and on every resync.
+ * Reads only the stores; the dispatcher finds missing workflows.
+ *
+ * The work queue is in memory, because storing it would cost a write per request. Reconciling every workload instead would add
+ * to every history, and delay those that have work. So whatever affects a decision must show in the plan or the status.
  */
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';

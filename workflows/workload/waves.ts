@@ -1,6 +1,6 @@
 /**
  * Runs `applyWaves` and takes over the state that it ends with. A new allowance or a command cancels the activity: no
- * further writes are sent, and those in flight are awaited (docs/adr/0009).
+ * further writes are sent, and those in flight are awaited (docs/adr/0006).
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Tells from the leader's Lease whether statuses are being kept up to date. See docs/adr/0052-stale-statuses.md. */
+/** Tells from the leader's Lease whether statuses are being kept up to date. See docs/adr/0042-one-verdict.md. */
 
 import { formatErrorLine } from '../../../core/errors.ts';
 import { parseServed } from '../../../core/installation/confinement.ts';

@@ -1,6 +1,9 @@
 /**
  * The data of one open page, read as its user. A page is a function that asks for what it needs each time it is built.
  * A watch starts when it is first asked for, and ends when a build no longer asks for it.
+ *
+ * So the API server decides all access. With permissions of its own, the dashboard would need a login system and a second copy
+ * of RBAC. It never connects to Temporal, which would give every viewer a way around Commands.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { printable } from '../../../core/util/printable.ts';

@@ -1,6 +1,6 @@
 /**
  * Does the work that needs qemu-guest-agent, one task at a time and in the background. The VM agent's loop never waits for the
- * guest. See docs/adr/0061-guest-agent.md.
+ * guest. See docs/adr/0025-vm-pod.md.
  */
 import type { SshKeysReport, SshKeysRequest } from '../../../core/compute-node/guest-agent.ts';
 import type { PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';

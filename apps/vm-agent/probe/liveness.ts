@@ -1,4 +1,4 @@
-/** Decides whether a guest has failed its liveness probe. It is pure. See docs/adr/0063-hung-guests.md. */
+/** Decides whether a guest has failed its liveness probe. It is pure. See docs/adr/0025-vm-pod.md. */
 import type { LivenessProbe } from '../../../core/compute-node/protocol.ts';
 import type { Boot, LivenessResult, PowerObservation } from '../power/types.ts';
 

@@ -1,4 +1,4 @@
-/** The readiness probe of a VM's pod. See docs/adr/0062-who-probes-a-guest.md. */
+/** The readiness probe of a VM's pod. See docs/adr/0025-vm-pod.md. */
 import type { GuestProbe } from '../../../crds/compute/readiness-probe.ts';
 import { AGENT_PORT, usesTap } from '../pod-network.ts';
 import type { VmDefinition } from '../protocol.ts';

@@ -1,6 +1,6 @@
 /**
  * Checks the size of a pattern before re2js compiles it. Also rewrites the syntax that the first release accepted and
- * re2js does not (docs/adr/0013).
+ * re2js does not.
  */
 import { RE2JS } from 're2js';
 import { PATTERN_LIMITS, PatternError } from './limits.ts';

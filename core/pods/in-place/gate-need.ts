@@ -1,6 +1,6 @@
 /**
  * Decides whether a restart in place closes the readiness gate. That costs two writes and two syncs of the kubelet, and
- * protects only those who read the pod's condition Ready. See docs/adr/0058-leave-the-gate-open.md.
+ * protects only those who read the pod's condition Ready. See docs/adr/0011-in-place-completion.md.
  */
 
 import { IN_USE_BUDGET } from '../../../crds/api.ts';

@@ -1,4 +1,7 @@
-/** Creates a new workload's pods in batches (`createBatch`), so that a bad template affects only one batch. */
+/**
+ * Creates a new workload's pods in batches (`createBatch`), so that a bad template affects only one batch. BCS does not
+ * specify the field further. Holdfast waits for whole batches, because a sliding window would cost a wave per pod.
+ */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';

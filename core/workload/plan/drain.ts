@@ -1,6 +1,6 @@
 /**
  * Decides when a pod whose readiness gate is closed gets no more requests from its Services, so that a container may stop.
- * See docs/adr/0058-leave-the-gate-open.md.
+ * See docs/adr/0011-in-place-completion.md.
  */
 
 import type { Pod } from '../../../crds/kubernetes.ts';

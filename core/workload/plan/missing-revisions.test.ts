@@ -1,6 +1,5 @@
 /**
- * A pod whose revision is missing is updated if it clearly differs from the target. Otherwise it is kept and reported
- * (docs/adr/0017).
+ * A pod whose revision is missing is updated if it clearly differs from the target. Otherwise it is kept and reported.
  */
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';

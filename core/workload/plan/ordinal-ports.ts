@@ -1,6 +1,6 @@
 /**
  * Chooses the host ports of a GameStatefulSet's pods. Players bookmark them, so a pod leaves its home only after it was
- * refused there, and only for a place that gets it a node. See docs/adr/0047-failed-starts.md.
+ * refused there, and only for a place that gets it a node.
  */
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { MovedHostPort } from '../../../crds/host-ports.ts';

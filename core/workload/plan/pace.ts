@@ -1,6 +1,6 @@
 /**
  * Decides how soon a workload is planned again. Each plan reads all pods, so a plan for every change would make a
- * rollout's cost grow with the square of its size (docs/adr/0038).
+ * rollout's cost grow with the square of its size (docs/adr/0046).
  */
 
 import { isClaimed } from '../../claims/claim.ts';

@@ -40,7 +40,10 @@ export interface PlanSnapshot extends PodGroups {
   prewarm: PrewarmHold;
   hold: RolloutHold;
   saves: Saves | undefined;
-  /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
+  /**
+   * The update strategy is OnDelete: a pod is updated only when the user deletes it. Within the partition, every new pod gets
+   * the update revision, because a deletion and a scale-out look the same.
+   */
   isOnDelete: boolean;
   /**
    * While paused, a percentage or a number of canary pods splits new pods between revisions. An integer partition creates

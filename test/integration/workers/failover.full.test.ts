@@ -1,4 +1,4 @@
-/** After a failover, the new leader sends reconcile requests only for workloads with missed changes (docs/adr/0007). */
+/** After a failover, the new leader sends reconcile requests only for workloads with missed changes. */
 
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';

@@ -64,7 +64,7 @@ export function hasDesiredOrdinal(workload: GameStatefulSet, pod: Pod, surge = 0
   return !reserveOrders.includes(ordinalOf(pod)) && getPosition(workload, pod)! < replicas + surge;
 }
 
-/** Whether the pod counts toward `replicas + maxSurge`. Surplus GameStatefulSet pods do not (docs/adr/0022). */
+/** Whether the pod counts toward `replicas + maxSurge`. Surplus GameStatefulSet pods do not. */
 export const countsTowardMaxPods = (workload: GameWorkload, pod: Pod): boolean =>
   !isStatefulSet(workload) || hasDesiredOrdinal(workload, pod, getLimits(workload).maxSurge);
 

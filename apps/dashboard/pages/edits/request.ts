@@ -1,6 +1,7 @@
 /**
  * Roll back and Restart edit the spec with the user's credentials, as the CLI does. Each takes two requests. The first is a
  * dry run, whose preview the user reads. The second plans again, and writes only if the preview is still the same.
+ * A hash of the templates shows that. The generation would not, because an autoscaler raises it.
  */
 
 import { createHash } from 'node:crypto';

@@ -1,4 +1,4 @@
-/** What a workload remembers of the pods that failed to start. See docs/adr/0047-failed-starts.md. */
+/** What a workload remembers of the pods that failed to start. */
 
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import { fleetOf, isClaimed, isReserved } from '../../../claims/claim.ts';

@@ -1,4 +1,10 @@
-/** Decides when the pods that have failed to start are deleted, so that others take their places. Only a game that still runs gets its hook. */
+/**
+ * Decides when the pods that have failed to start are deleted, so that others take their places. Only a game that still runs gets its hook.
+ *
+ * Only an attempt that would repeat the failure waits. A delay for the whole workload would also hold back a rollback, and the
+ * pods of healthy nodes. So a pod goes at once if it had served, or if its replacement gets another revision or node. The
+ * others go in rounds with a growing delay, and stay until their round so that their logs can be read.
+ */
 
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { hasUntoleratedTaint } from '../../../pods/node-taints.ts';

@@ -1,4 +1,4 @@
-/** Decides how long a fleet waits for a pod that shows no failure, and may only be slow. See docs/adr/0047-failed-starts.md. */
+/** Decides how long a fleet waits for a pod that shows no failure, and may only be slow. */
 import { STARTING_AFTER_MS, STUCK_AFTER_MS } from '../../../outcome/pod-trouble.ts';
 import { listStartsMs } from '../../../pods/containers.ts';
 import { findCutOffSidecar } from '../../../pods/cut-off-sidecar.ts';

@@ -39,7 +39,8 @@ const isMissing = ({ view, name }: Slot, { issued, open }: PendingWrites): boole
 /**
  * Counts the pods that use up the pod limit. Condemned pods count only if this plan deletes one of them. Otherwise a
  * hook, the deletion order, the budget or a rejected delete may hold them for as long as their players stay, and a
- * missing ordinal must not wait for that (docs/adr/0022).
+ * missing ordinal must not wait for that. No other pod can take over its disk or DNS name. Never counting them would
+ * exceed the limit without need.
  */
 function countOccupied({ active, condemned, input }: StatefulSetSnapshot, scaleIn: Move[]): number {
   const rejected = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));

@@ -88,7 +88,7 @@ describe('scale-in', () => {
     });
   });
 
-  describe('a missing ordinal (docs/adr/0022)', () => {
+  describe('a missing ordinal', () => {
     const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
     const marked = (kind: string) => {
       const mark = JSON.stringify({ kind, revision: 'r2', attempt: '9', hookRun: 'run' });
