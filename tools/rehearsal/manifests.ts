@@ -142,7 +142,7 @@ export function buildShards(version: number): object[] {
   ];
   const web = { url: `http://${SHARDS[0]}.default.svc:${GAME_PORTS.admin}/status` };
   return [
-    ...readFirstExample('guides/draining-players'),
+    ...readFirstExample('reference/stopping-a-game'),
     {
       apiVersion: API_VERSION,
       kind: 'HookTemplate',

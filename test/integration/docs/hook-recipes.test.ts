@@ -13,7 +13,7 @@ import { type HookTemplate, hookTemplateDefinition } from '../../../crds/hook-te
 const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', path), 'utf8');
 const HOOK_PAGES = [
   'reference/hooks.md',
-  'guides/draining-players.md',
+  'reference/stopping-a-game.md',
   'reference/hook-recipes.md',
   'guides/migrating-from-argo-rollouts.md',
 ]
