@@ -45,7 +45,7 @@ export function useArgoCd(cluster: { stack: Devstack }, config: Record<string, s
   const fixture = {} as ArgoCdFixture;
   aroundAll(async (runSuite) => {
     const { stack } = cluster;
-    const [, actionPolicy] = /`(p, role:ops, .*?)`/.exec(readDoc('reference/other-tools.md')) ?? [];
+    const [, actionPolicy] = /`(p, role:ops, .*?)`/.exec(readDoc('guides/argo-cd.md')) ?? [];
     const policies = [
       actionPolicy?.replace('shop/*', '*/*'),
       ...['get', 'sync'].map((verb) => `p, role:ops, applications, ${verb}, */*, allow`),
