@@ -82,7 +82,7 @@ test('60 callers on two replicas, each asking twice, fill 6 shared pods and leav
 });
 
 test("the reference's release by a patch, when repeated, leaves the next match alone", async () => {
-  const reference = readFileSync(new URL('../../../docs/reference/fleets.md', import.meta.url), 'utf8');
+  const reference = readFileSync(new URL('../../../docs/reference/allocator.md', import.meta.url), 'utf8');
   const patch = /```json\n(\[[^`]+)```/.exec(reference)![1]!;
   await cluster.apply(aFleet('single', 27_800, { replicas: 1, fleet: { maxPods: 1 } }));
   await using allocator = await start();
