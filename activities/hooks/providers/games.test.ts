@@ -190,7 +190,7 @@ test.each([
   { players: 1, saved: 'Saved the game', minutes: 10, phase: 'Successful' },
   { players: 0, saved: 'Unable to save the game', minutes: 0, phase: 'Failed' },
 ])('the recipe announces, waits and saves: %j', async ({ players, saved, minutes, phase }) => {
-  const page = readFileSync(new URL('../../../docs/reference/hook-recipes.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/hook-providers.md', import.meta.url), 'utf8');
   const recipe = parse(page.split(/```(?:yaml)?/).find((block) => block.includes('name: restart-politely')) ?? '');
   const { game, commands, ports, run } = await setUp((command) => (command.startsWith('save') ? saved : ''));
   game.players = players;

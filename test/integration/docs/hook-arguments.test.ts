@@ -47,7 +47,7 @@ function listValues(text: string, name: string): string[] {
 
 test('finds the templates of both', () => {
   expect(templates.map(({ source }) => source)).toEqual(
-    expect.arrayContaining(['docs/reference/hook-recipes.md', 'examples/ranked']),
+    expect.arrayContaining(['docs/reference/hook-providers.md', 'examples/ranked']),
   );
 });
 

@@ -14,12 +14,12 @@ const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..'
 const HOOK_PAGES = [
   'reference/hooks.md',
   'reference/stopping-a-game.md',
-  'reference/hook-recipes.md',
+  'reference/hook-providers.md',
   'guides/migrating-from-argo-rollouts.md',
 ]
   .map(read)
   .join('');
-const EXPRESSIONS = read('reference/expressions.md');
+const EXPRESSIONS = read('reference/hooks.md');
 
 const codeBlocks = (page: string, language: string): string[] =>
   [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, 'gm'))].map(([, text = '']) => text);
@@ -30,7 +30,7 @@ const templates = manifests.filter(({ kind }) => kind === HOOK_TEMPLATE.kind);
 test('the docs contain every recipe', () => {
   expect(templates.map(({ metadata }) => metadata.name)).toEqual([
     ...['no-players', 'drain-players', 'match-over', 'restart-politely', 'save-palworld'],
-    ...['error-rate', 'migrate', 'canary-errors'],
+    ...['error-rate', 'migrate', 'datadog-errors', 'new-relic-errors', 'canary-errors'],
   ]);
 });
 

@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/reference/hosted-metrics.md against stand-ins for the services. */
+/** Runs the recipes of docs/reference/hook-providers.md#hosted-metrics against stand-ins for the services. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
@@ -17,12 +17,14 @@ import { serveJson } from '../../support/json-server.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8');
 const listYaml = (text: string) => [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, block = '']) => block);
-const PAGE = read('reference/hosted-metrics.md');
+const SECTION = read('reference/hook-providers.md')
+  .split('\n## ')
+  .find((section) => section.startsWith('Hosted metrics\n'))!;
 const GUIDE_TEMPLATE = listYaml(read('guides/canary.md')).find((block) => block.includes('\n  name: error-rate\n'))!;
 
 /** Changes only the scheme and the host of each URL that the hook calls. */
 function readRecipe(heading: string, origin: string): HookTemplate {
-  const [block = ''] = listYaml(PAGE.slice(PAGE.indexOf(`# ${heading}`)));
+  const [block = ''] = listYaml(SECTION.slice(SECTION.indexOf(`# ${heading}`)));
   const recipe = parse(block.replace(/((?:url|address|tokenUrl): )https?:\/\/[^/\s]+/g, `$1${origin}`));
   if (recipe.kind === 'HookTemplate') return recipe;
   const template = parse(GUIDE_TEMPLATE);
@@ -82,7 +84,7 @@ async function measure(heading: keyof typeof STAND_INS, requests: GameRequest[],
 }
 
 test('every recipe has a stand-in', () => {
-  expect(listYaml(PAGE)).toHaveLength(Object.keys(STAND_INS).length);
+  expect(listYaml(SECTION)).toHaveLength(Object.keys(STAND_INS).length);
 });
 
 describe.each(Object.keys(STAND_INS) as (keyof typeof STAND_INS)[])('%s', (service) => {
