@@ -49,7 +49,7 @@ const readExample = (path: string, version: number): string =>
     ? execFileSync('git', ['show', `${LATEST_RELEASE.commit}:examples/${path}`], { cwd: ROOT, encoding: 'utf8' })
     : read(`examples/${path}`);
 
-export const readVmAuthorRole = (): object[] => readFirstExample('reference/permissions');
+export const readVmAuthorRole = (): object[] => readFirstExample('security');
 
 /** Without the example's PodDisruptionBudget, which only a warning of the guide asks for. */
 export function buildFleet(version: number, settings?: Settings): object[] {

@@ -36,7 +36,7 @@ async function createBackup(name: string, status: object, spec: object = {}) {
 beforeAll(async () => {
   stack = await startTestCluster();
   admin = commandsFor(stack.env, NAMESPACE);
-  const page = readFileSync(join(ROOT, 'docs/reference/permissions.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/security.md'), 'utf8');
   await admin.apply(parse(/## A Role for VM authors.*?```yaml\n(.*?)```/s.exec(page)?.[1] ?? ''));
   await admin.kubectl('create', 'serviceaccount', 'ada');
   await admin.kubectl('create', 'rolebinding', 'ada', '--role=vm-author', `--serviceaccount=${NAMESPACE}:ada`);

@@ -48,8 +48,8 @@ test('documented search attributes and workflow names match the code', () => {
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
     expect(read('docs/installing.md')).toMatch(listed);
   }
-  for (const page of ['docs/reference/controller.md', 'docs/reference/installation.md'])
-    expect(read(page)).toContain(`temporal workflow terminate -w ${CLUSTER_IDENTITY_WORKFLOW_ID}`);
+  const terminated = read('docs/guides/operating.md').match(/(?<=temporal workflow terminate -w )[^\s`]+/g);
+  expect(new Set(terminated)).toEqual(new Set([CLUSTER_IDENTITY_WORKFLOW_ID]));
 });
 
 test('the downgrade query names every workflow type, except the one that binds the namespace to its cluster', async () => {

@@ -40,7 +40,7 @@ async function fallBackWithoutDocker(error: unknown): Promise<string[]> {
   console.warn('docker compose is not on this machine: docker-compose.yml was checked against the specification only');
   return Object.keys(compose.services);
 }
-const guide = read('docs/reference/installation.md');
+const guide = read('docs/local-cluster.md');
 
 describe('docker-compose.yml', () => {
   test.each(services)('%s: the image is pinned to the version in the guide', (_, { image }) => {

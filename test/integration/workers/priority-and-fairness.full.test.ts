@@ -71,7 +71,7 @@ test('pods are created and rolled while the controller competes with itself for 
 });
 
 test('with the documented FlowSchema, the leader renews its Lease while all its other requests are rejected', async () => {
-  const page = readFileSync(join(ROOT, 'docs', 'reference', 'controller.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs', 'production.md'), 'utf8');
   await cluster.apply(parse(/```yaml\n(apiVersion: flowcontrol[^`]+)```/.exec(page)?.[1] ?? ''));
   await eventually('it is in use', async () => (await countRequests('dispatched', 'holdfast-leader-election')) > 0);
   const webhook = await startBlockingWebhook(join(cluster.stack.dir, 'certs'), 'default');
