@@ -1,5 +1,6 @@
 /** Sets up what the events act on: Holdfast, the workloads, and the clients that keep them under load. */
 import { join } from 'node:path';
+import { publishMeteredGame } from '../../test/support/metered-game.ts';
 import { connectToChartAllocator } from '../devstack/arena/allocator.ts';
 import type { Log } from '../devstack/build.ts';
 import { startTraefik } from '../devstack/gateway/traefik.ts';
@@ -20,6 +21,7 @@ import { Ledger } from './harm.ts';
 import { installCheckout, installLatestRelease, publishHoldfast } from './installation.ts';
 import { BACKUP_SCHEDULE, DDNET, FLEET, GUARDED, SHARDS } from './manifests.ts';
 import { Observer } from './observer.ts';
+import { publishPrometheus } from './prometheus.ts';
 
 export interface World extends Cluster {
   applications: Applications;
@@ -56,6 +58,8 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
     prepareApplications(cluster),
     startTraefik(stack, accessLogFlags(accessLog)),
     publishHoldfast(cluster, log, signal),
+    publishPrometheus(cluster, log),
+    publishMeteredGame(stack),
   ]);
 
   log(`installing ${isBeforeUpgrade ? 'the latest release of Holdfast' : 'Holdfast'}`);

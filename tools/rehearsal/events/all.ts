@@ -1,5 +1,6 @@
 /** The events of a whole rehearsal, in their order. */
 import { badConfig } from './bad-config.ts';
+import { badMetrics } from './bad-metrics.ts';
 import { databaseRefuses } from './database-refuses.ts';
 import { databaseRestored } from './database-restored.ts';
 import type { RehearsalEvent } from './event.ts';
@@ -22,6 +23,7 @@ export const EVENTS: readonly RehearsalEvent[] = [
   goodVersion,
   badVersion,
   badConfig,
+  badMetrics,
   frozenVersion,
   leaderKilled,
   temporalAway,
