@@ -22,7 +22,7 @@ const waitSchema = z.object({
 const podWaitSchema = waitSchema.extend({
   pod: z.string().max(253).optional().describe('The pod that is waited for. Of several, the first.'),
   waitsForPlayers: z.boolean().optional().describe('True if that pod waits for its players, and not for a hook.'),
-  forceCommand: text.optional().describe('The command line that ends a wait for players, and cuts them off.'),
+  forceCommand: text.optional().describe('The next command to end a wait for players, which cuts them off.'),
   abortedReplicas: count.optional().describe('With `RolloutAborted`: how many pods still run the aborted revision.'),
 });
 

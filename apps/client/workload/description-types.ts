@@ -2,6 +2,7 @@
  * The description of a workload. `holdfast get -o json` prints these types, so the names must not change. The dashboard's
  * browser code imports them too. Times are ISO 8601.
  */
+import type { WaitCause } from '../../../core/players/ways-out.ts';
 
 export type RevisionRole = 'stable' | 'update' | 'invalid' | 'held' | 'old';
 
@@ -26,7 +27,7 @@ export interface StepProgress {
 
 export interface ServerWait {
   since: string;
-  cause: 'update' | 'removal' | 'restart' | 'drain';
+  cause: WaitCause;
 }
 
 export interface PlayerWait {

@@ -1,8 +1,6 @@
 /** Says which servers a stop waits for, and how that ends. */
 
-import { overrideCommand } from '../../../core/admission/pod-removal.ts';
-import { forceCommand } from '../../../core/pods/stop-commands.ts';
-import { holdfastCommand } from '../../../core/rollout/command-text.ts';
+import { listWaysOut } from '../../../core/players/ways-out.ts';
 import { describePlayers } from '../overview/types.ts';
 import type { PlayerWait } from './description-types.ts';
 import type { Server, WorkloadView } from './view.ts';
@@ -25,16 +23,6 @@ export function describePlayerWait(workload: WorkloadView, all: readonly Server[
     summary: `Waiting for ${whom} on ${name}${more}`,
     servers,
     advice: `${bound} To go on now, and cut off the players of ${name}:`,
-    commands: listWaysOut(workload, first),
+    commands: listWaysOut(workload, name, first.cause),
   };
-}
-
-function listWaysOut(workload: WorkloadView, { name, cause }: PlayerWait['servers'][number]): string[] {
-  const { namespace } = workload.metadata;
-  if (cause === 'drain') return [overrideCommand({ metadata: { name, namespace } })];
-  const { preDeleteUpdateStrategy, preInplaceUpdateStrategy } = workload.spec;
-  // `--force` would also pass over a hook, which may save the game.
-  if (cause === 'restart' || !(preDeleteUpdateStrategy?.hook ?? preInplaceUpdateStrategy?.hook))
-    return [forceCommand(namespace, [name])];
-  return ['abort', 'skip'].map((verb) => holdfastCommand(verb, workload, `--pod ${name}`));
 }

@@ -88,5 +88,5 @@ export function planLeavingServices(
 
 function toBlocker({ name, pod }: PodView): Blocker {
   const message = `Pod ${name} has left its Services, and waits for its players because node ${pod.spec.nodeName} is being drained.`;
-  return { reason: 'GateWaiting', message, pod: name, waitsForPlayers: true };
+  return { reason: 'GateWaiting', message, pod: name, waitsForPlayers: true, isDrained: true };
 }

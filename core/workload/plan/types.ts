@@ -270,6 +270,8 @@ export interface Blocker {
   overdueAtMs?: number;
   /** The pod waits for its players, and for no hook of the user's. */
   waitsForPlayers?: true;
+  /** It waits because its node is drained, and not for an update or a scale-in. */
+  isDrained?: true;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
   /** An updated pod is not available, so the progress deadline runs even if another blocker would stop it. */

@@ -7,9 +7,9 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
+import { listWaysOut } from '../../players/ways-out.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
-import { forceCommand } from '../../pods/stop-commands.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
@@ -132,15 +132,16 @@ function describeBlocker(blocker: Omit<Blocker, 'reason'>): Omit<Finding, 'reaso
 }
 
 /** The pod of a notice is only an example, and nothing waits for it. */
-function describePodBlocker(blocker: Blocker, { metadata }: GameWorkload): Omit<Finding, 'reason'> {
-  const { pod, isNotice, waitsForPlayers } = blocker;
+function describePodBlocker(blocker: Blocker, workload: GameWorkload): Omit<Finding, 'reason'> {
+  const { pod, isNotice, waitsForPlayers, isDrained } = blocker;
   const { message, wait } = describeBlocker(blocker);
   if (!pod || isNotice) return { message, wait };
   if (!waitsForPlayers) return { message, wait: { ...wait, pod } };
-  const command = forceCommand(metadata.namespace, [pod]);
+  const commands = listWaysOut(workload, pod, isDrained ? 'drain' : 'update');
+  const advice = commands.map((command) => `\`${command}\``).join(', and then ');
   return {
-    message: `${message} To stop it anyway, run \`${command}\`.`,
-    wait: { ...wait, summary: message, pod, waitsForPlayers, forceCommand: command },
+    message: `${message} To stop it anyway, run ${advice}.`,
+    wait: { ...wait, summary: message, pod, waitsForPlayers, forceCommand: commands[0] },
   };
 }
 

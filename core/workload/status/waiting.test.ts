@@ -34,6 +34,19 @@ describe('a wait for players', () => {
     expect(JSON.stringify(status)).not.toContain('HookRun');
   });
 
+  it('never advises a command that passes over the hook that saves the game', () => {
+    const input = aWaitingInput(WAITING);
+    const workload = structuredClone(input.planInput.workload);
+    workload.spec.preDeleteUpdateStrategy = { hook: { templateName: 'save' } };
+    const status = computeStatus({ ...input, planInput: { ...input.planInput, workload } });
+    const [abort, skip] = ['abort', 'skip'].map(
+      (verb) => `holdfast ${verb} gamedeployment/lobby -n games --pod lobby-0`,
+    );
+    expect(status.waiting).toMatchObject([{ forceCommand: abort }]);
+    expect(status.conditions?.[0]?.message).toContain(`\`${abort}\`, and then \`${skip}\``);
+    expect(JSON.stringify(status)).not.toContain('--force');
+  });
+
   it("differs from the wait for a user's hook", () => {
     const status = computeStatus(aWaitingInput({ ...UPDATE, gate: 'preinplace' }));
     expect(status.waiting).toMatchObject([{ pod: 'lobby-0', summary: expect.stringContaining('HookRun run') }]);
