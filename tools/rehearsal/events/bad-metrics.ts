@@ -22,7 +22,8 @@ export const badMetrics: RehearsalEvent = {
       await developer.apply(GUIDE_TEMPLATE);
       await ship(world, 'good');
       try {
-        await waitUntilAllRun(world, 'good');
+        // Until a pod of the first version is ready, the next version replaces it without a canary.
+        await developer.holdfast('status', TARGET, '--timeout=3m');
         await shipBadVersion(world);
         await shipFix(world);
       } finally {
