@@ -111,7 +111,7 @@ jobs:
               helm install holdfast oci://$REGISTRY/charts/holdfast --version $VERSION --namespace holdfast-system --create-namespace
               npm install --global ./holdfast-$VERSION.tgz    # attached below
 
-          [Images]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$VERSION/docs/reference/images.md) shows how to verify the signatures.
+          [Security]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$VERSION/docs/security.md#signatures-and-sboms) shows how to verify the signatures.
           NOTES
           gh release create "v$VERSION" assets/* --repo "$GITHUB_REPOSITORY" --verify-tag \
             --title "Holdfast $VERSION" --notes-file notes.md

@@ -1,4 +1,4 @@
-/** Decides what a game server's annotations tell node autoscalers. See docs/reference/fleets.md#node-autoscalers. */
+/** Decides what a game server's annotations tell node autoscalers. See docs/guides/match-servers.md#node-autoscalers. */
 import { AUTOSCALER_ANNOTATIONS } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { formatManagedKeys, isSkippedByKarpenter, KEEP_NODE, managedKeysOf } from '../pods/autoscaler-annotations.ts';

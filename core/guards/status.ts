@@ -1,4 +1,4 @@
-/** The status of a PlayerGuard. docs/reference/player-guards.md explains each reason. */
+/** The status of a PlayerGuard. docs/guides/helm-charts.md explains the common reasons. */
 
 import { MAX_GUARD_SERVERS } from '../../crds/api.ts';
 import type { Condition } from '../../crds/kubernetes.ts';

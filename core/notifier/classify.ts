@@ -1,6 +1,6 @@
 /**
  * Decides which Kubernetes events become messages. Where one cause emits two events, only one of them is listed. See
- * docs/reference/notifications.md.
+ * docs/guides/notifications.md.
  */
 import { DNS_NAME_PATTERN, MAX_DNS_NAME } from '../../crds/api.ts';
 import type { NotifierEvent } from '../../crds/notifier.ts';

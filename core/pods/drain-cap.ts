@@ -1,6 +1,6 @@
 /**
  * Implements `--max-drain-seconds`. The clock depends only on the Node and on a Lease in Holdfast's namespace, so nothing
- * that a team can edit extends it. See docs/reference/admission.md.
+ * that a team can edit extends it. See docs/guides/drains.md.
  */
 import type { Node, Taint } from '../../crds/kubernetes.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';

@@ -1,4 +1,4 @@
-/** Decides which Services a workload has, and what its status says about them. See docs/reference/services.md. */
+/** Decides which Services a workload has, and what its status says about them. See docs/guides/zones.md. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

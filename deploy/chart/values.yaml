@@ -19,7 +19,8 @@ singleNode: false
 
 # The replicas share the work.
 replicas: 2
-# The shortest duration of the leader's Lease. See docs/reference/controller.md#a-slow-api-server.
+# The shortest duration of the leader's Lease. The chart has no FlowSchema for it, because Kubernetes' own controllers
+# depend on the priority level leader-election. See docs/production.md#a-busy-api-server.
 leaseSeconds: 10
 logLevel: info
 # full or small. With small, /metrics has totals in place of series for each object. The chart's alerts work with both.
@@ -121,10 +122,10 @@ deployments:
     - system:kube-controller-manager
 
 # How long players, claims, hooks and VMs may delay the drain of a node. After that, players are cut off and VMs are shut
-# down. 0 means no limit. See docs/guides/admission.md.
+# down. 0 means no limit. See docs/guides/drains.md.
 maxDrainSeconds: 0
 
-# Validating webhooks, served by two pods of their own. See docs/guides/admission.md.
+# Validating webhooks, served by two pods of their own. See docs/guides/drains.md.
 admission:
   # Evictions and deletions of servers wait either way. If true, each of them starts the pod's hook, also without a cordon,
   # and so can anyone who reaches the server. HookTemplates and canary annotations are then checked too.

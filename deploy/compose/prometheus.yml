@@ -6,7 +6,7 @@ scrape_configs:
   - job_name: holdfast
     scheme: https
     tls_config: { insecure_skip_verify: true }
-    # docs/reference/installation.md says how to write this file.
+    # docs/local-cluster.md says how to write this file.
     authorization: { credentials_file: metrics-token }
     static_configs:
       - targets: ["host.docker.internal:10251"]

@@ -1,4 +1,4 @@
-/** What runs without Temporal, and after how long. docs/reference/controller.md has the same table. */
+/** What runs without Temporal, and after how long. See docs/guides/operating.md#when-temporal-is-down. */
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 
 export type Fallback = 'gates' | 'bootstrap' | 'fleets' | 'pods' | 'drainHooks';

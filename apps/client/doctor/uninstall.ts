@@ -155,7 +155,7 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
 }
 
 const WIDEN =
-  'Let its rollout end. Without the controller, see docs/reference/deployments.md#opt-out-without-holdfast.';
+  'Let its rollout end. Without the controller, see docs/guides/deployments.md#opt-out-without-holdfast.';
 
 function checkService(service: Service): Finding[] {
   const target = argsOf(service);

@@ -1,4 +1,4 @@
-/** The syntax tree, limits and operators of the expression language. See docs/reference/expressions.md. */
+/** The syntax tree, limits and operators of the expression language. See docs/reference/hooks.md#expressions. */
 
 /** A measured or computed value. `null` is written `nil` in expressions. */
 export type Value = number | string | boolean | null | Value[] | { [key: string]: Value };

@@ -41,6 +41,15 @@ const QUESTIONS: [query: string, path: string][] = [
   ['match servers', 'guides/match-servers.html'],
   ['production', 'production.html'],
   ['how to restore a VM', 'guides/vm-backups.html'],
+  ['drain a node with players', 'guides/drains.html'],
+  ['roll back a bad version', 'guides/canary.html'],
+  ['canary with prometheus', 'guides/canary.html'],
+  ['blue green', 'guides/traffic.html'],
+  ['migrate from agones', 'guides/moving-from-agones.html'],
+  ['import a vm from proxmox', 'guides/vm-images.html'],
+  ['send slack notifications', 'guides/notifications.html'],
+  ['who approved a rollout', 'guides/auditing.html'],
+  ['can a disk be lost', 'promises.html'],
 ];
 
 /** What VitePress would treat differently from GitHub. */

@@ -1,6 +1,5 @@
 /**
- * A fleet with a pre-delete hook, and rollouts, on a small volume. `SOAK_MINUTES=30 SOAK_MIB=64` is the long form, whose
- * figures are in docs/reference/temporal.md.
+ * A fleet with a pre-delete hook, and rollouts, on a small volume. `SOAK_MINUTES=30 SOAK_MIB=64` is the long form.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,4 @@
-/** Checks the promises of docs/reference/pod-updates.md#sigkill-after-the-grace-period for updates that recreate pods. */
+/** Checks the promises of docs/reference/rollouts.md#sigkill-after-the-grace-period for updates that recreate pods. */
 import { expect, test } from 'vitest';
 import { workloadTypeOf } from '../../../activities/workload/kinds.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';

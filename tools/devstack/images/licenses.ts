@@ -1,4 +1,4 @@
-/** Puts licenses where docs/reference/images.md says that they are. */
+/** Puts licenses where docs/security.md says that they are. */
 import { copyFileSync, cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PREBUILT_ASSETS } from '../../../apps/dashboard/server/assets-folder.ts';
