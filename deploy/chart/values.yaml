@@ -133,7 +133,10 @@ admission:
   # The port at which the API server calls the pods, from 1024 to 65534. The Service keeps 443. Private GKE admits 10250.
   port: 9443
   # Runs the pods on their nodes' network, for a control plane that cannot reach pods, such as EKS with an overlay. Metrics
-  # and probes then use the next port. The namespace needs the Pod Security level `privileged`.
+  # and probes then use the next port. The namespace needs the Pod Security level `privileged`. NetworkPolicies do not apply
+  # to these pods, so admit only the control plane and Prometheus in the nodes' firewall. A game's NetworkPolicy must admit
+  # the nodes' addresses. Each replica needs its own node: with one node under Argo CD or `helm template`, or if `affinity`
+  # leaves only one, set `replicas: 1`. It cannot be combined with `singleNode`.
   hostNetwork: false
   # A label selector. If empty, all namespaces except kube-system.
   namespaceSelector: {}
