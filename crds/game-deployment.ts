@@ -128,7 +128,6 @@ export const gameDeploymentStatusSchema = z.object({
 });
 
 export type GameDeploymentSpec = z.infer<typeof gameDeploymentSpecSchema>;
-export type GameDeploymentUpdateStrategy = z.infer<typeof updateStrategySchema>;
 export type GameDeploymentStatus = z.infer<typeof gameDeploymentStatusSchema>;
 export type GameDeployment = CustomResource<typeof GAME_DEPLOYMENT.kind, GameDeploymentSpec, GameDeploymentStatus>;
 

@@ -42,14 +42,7 @@ export const FORMATS = ['table', 'json', 'yaml'] as const;
 export const WORKLOAD_HELP =
   'the workload, as gamedeployment/<name> (gd/<name>), gamestatefulset/<name> (gsts/<name>) or deployment/<name> (deploy/<name>)';
 
-/** Accepts a workload as `<kind>/<name>` or `<kind> <name>`. */
-export function addWorkloadArguments(command: Command): Command {
-  return command
-    .argument('<workload/name>', WORKLOAD_HELP)
-    .argument('[name]', 'name of the workload, if the first argument is only a kind');
-}
-
-/** Like `addWorkloadArguments`, for a command that also takes a Release. */
+/** Accepts a workload or a Release as `<kind>/<name>` or `<kind> <name>`. */
 export function addWorkloadOrReleaseArguments(command: Command): Command {
   return command
     .argument('<kind/name>', `${WORKLOAD_HELP}, or release/<name>`)

@@ -27,7 +27,7 @@ export const buildDeletionPatch = ({ metadata: { uid } }: Pod, resourceVersion?:
   },
 });
 
-export type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
+type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
 
 /** `owner` is the pod's controller. The garbage collector repeats a refused deletion only after minutes, and taint eviction never. */
 export function findStoredRequest(

@@ -17,7 +17,7 @@ const KEEP_MS = 130_000;
 /** Holds 1,000 of the longest IDs. Kubernetes allows 256 KiB for all annotations, of which the values may take 64. */
 const MAX_LOG_BYTES = 98_304;
 
-export interface LogEntry {
+interface LogEntry {
   /** Empty once it is released. */
   id: string;
   atMs: number;

@@ -37,7 +37,7 @@ import { activeRestore, awaitsUserData } from './restore/record.ts';
 import { isLeavingPlacement, nextEarlierDisksStep, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
 
 /** Each step is an activity type, so the names must not change. */
-export const STEPS = [
+const STEPS = [
   'addVmFinalizer',
   'placeVm',
   'reserveVmChange',

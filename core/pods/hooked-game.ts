@@ -14,7 +14,7 @@ export const HOOKED_ANNOTATION = 'holdfast.dev/pre-delete-hook';
 /** `"true"` once the stop has failed to come. The planner reads only this label. */
 export const NOT_REOPENED_LABEL = 'holdfast.dev/not-reopened';
 
-export interface HookedGame {
+interface HookedGame {
   cause: HookCause;
   container: string;
   process: string;

@@ -69,7 +69,7 @@ function pause(draft: RolloutState, message: CommandInput, nowMs: number): undef
 }
 
 /** Ends one pause, a `pause` command first. A pause step that is also active keeps its timer and needs its own `resume`. */
-export function resume(draft: RolloutState, message: CommandInput, nowMs: number): string {
+function resume(draft: RolloutState, message: CommandInput, nowMs: number): string {
   draft.resumedAtMs = nowMs;
   if (draft.hold) {
     releaseHold(draft, draft.hold, message, nowMs);

@@ -41,14 +41,14 @@ const OWNER_USERS: readonly string[] = [
   'system:kube-controller-manager',
 ];
 
-export interface Removal extends Target {
+interface Removal extends Target {
   /** `owner` is a deletion by a ReplicaSet or StatefulSet. `stored` is no request, but the leader's look for one. */
   kind: 'eviction' | 'deletion' | 'owner' | 'stored';
   /** The request and its user, in words. */
   cause?: string;
 }
 
-export interface Verdict {
+interface Verdict {
   response: AdmissionResponse;
   /** The version that was judged. Absent if the pod is gone, or the leader finds no request. */
   pod?: Pod;

@@ -13,7 +13,7 @@ import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts'
 import { WatchGroup } from '../../kubernetes/watch-group.ts';
 import { trimToIdentity } from '../trim.ts';
 
-export type NativeWorkload = Deployment | ReplicaSet | StatefulSet;
+type NativeWorkload = Deployment | ReplicaSet | StatefulSet;
 
 export interface NamespaceStores {
   /** With only their identity, owners, labels and phase. */

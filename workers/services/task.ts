@@ -31,7 +31,7 @@ import { type Key, type Queue, type Requeue, startLoop } from '../reconcile-loop
 import { workloadProjection } from '../workload/projections.ts';
 import { ServiceWriter } from './writer.ts';
 
-export interface ServicePorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'log'> {
+interface ServicePorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'log'> {
   own: StoreReader<Service>;
   /** All other Services. */
   others: StoreReader<Service>;

@@ -24,7 +24,7 @@ export function overviewUrl({ namespace, search, kind, group }: OverviewFilter =
 }
 
 /** Where the user left the overview. It is kept in the history, with that entry and those that follow from it. */
-export interface Place {
+interface Place {
   filter: OverviewFilter;
   scrollY: number;
 }

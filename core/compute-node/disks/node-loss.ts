@@ -7,7 +7,7 @@ import type { Instance } from '../observation.ts';
 import { REMNANTS } from '../protocol.ts';
 import { findProblem, type KeptDisk, type NodeState } from './kept-disk.ts';
 
-export const LIST_LOST_MS = 7 * 24 * 3_600_000;
+const LIST_LOST_MS = 7 * 24 * 3_600_000;
 
 export function toNodeState({
   node,

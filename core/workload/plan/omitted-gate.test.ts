@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { GameDeploymentUpdateStrategy } from '../../../crds/game-deployment.ts';
+import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, revision } from '../../../test/support/fixtures/pods.ts';
@@ -19,7 +19,7 @@ function ungatedPod(revisionName = 'r1', annotations: Record<string, string> = O
 }
 
 interface Options {
-  strategy?: GameDeploymentUpdateStrategy;
+  strategy?: GameDeploymentSpec['updateStrategy'];
   disableReadinessGate?: boolean;
   revisions?: Revision[];
 }

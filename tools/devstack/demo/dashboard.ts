@@ -20,7 +20,7 @@ export async function withDashboard(
   }
 }
 
-export const formatDashboardLine = ({ url }: Dashboard): string => `Dashboard: ${url}`;
+const formatDashboardLine = ({ url }: Dashboard): string => `Dashboard: ${url}`;
 
 /** Keeps the result on screen in the browser. Returns at once if standard input has ended. */
 export async function waitForEnter(dashboard: Dashboard, purpose = 'stop everything'): Promise<void> {

@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { checkPrerequisites, onPath } from '../prerequisites.ts';
 import { run } from '../run.ts';
 
-export interface NodeInfo {
+interface NodeInfo {
   bootID: string;
   kubeletVersion: string;
   /** Such as `containerd://2.1.4-k3s1`. */
   containerRuntimeVersion: string;
 }
 
-export interface Machine {
+interface Machine {
   bootId: string;
   isRoot: boolean;
 }
