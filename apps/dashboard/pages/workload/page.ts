@@ -29,7 +29,6 @@ import {
   type Rollout,
 } from '../../../client/overview/rollout.ts';
 import { describePlayers, type PlayerCount } from '../../../client/overview/types.ts';
-import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { findRole } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
@@ -104,7 +103,7 @@ export async function buildWorkloadPage(
     toPods(all, { ...podContext, zones: describeZones(rollout), nowMs: sources.nowMs }),
   );
   const linkRun = (runId?: string): string | undefined => linkWorkflow(context, rolloutId(key), runId)?.url;
-  const { tone } = toWorkloadRow(rollout).status;
+  const { tone } = row.status;
   return {
     ...row,
     type: 'workload',
