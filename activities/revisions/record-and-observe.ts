@@ -25,8 +25,8 @@ const QUIET_ATTEMPTS = 4;
 
 /**
  * An observation always follows a new revision. Making it here saves six history events.
- * @throws like `recordRevision`. A rejection is first written to the status, because the workflow is blocked on this
- * activity.
+ * @throws like `recordWorkloadRevision`. A rejection is first written to the status, because the workflow is blocked on
+ * this activity.
  */
 export async function recordAndObserve(
   ports: RecorderPorts,

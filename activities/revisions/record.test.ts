@@ -7,9 +7,9 @@ import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
+import { recordRevision } from '../../test/support/fixtures/record-revision.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { observe } from '../workload/observe.ts';
-import { recordRevision } from './record.ts';
 
 useTestClock('skipping');
 

@@ -33,7 +33,7 @@ import {
   warnRevisionRecreated,
 } from './history.ts';
 import { restoreMissingRevisions } from './restore-missing.ts';
-import { type RevisionSources, readRevisionSources } from './sources.ts';
+import type { RevisionSources } from './sources.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /** How many name collisions to tolerate in one call. Each collision count gives a different hash. */
@@ -54,23 +54,13 @@ interface RecordContext extends RevisionSources {
   signal: AbortSignal;
 }
 
-/**
- * Idempotent. Returns an empty `updateRevision` if the workload is gone, terminating or recreated, which the next
- * observation detects.
- * @throws ApiError (retryable) if the API server is unreachable or a revision write conflicts.
- */
-export async function recordRevision(
-  ports: RecorderPorts,
-  request: RecordRevisionRequest,
-  attempt: Attempt,
-): Promise<RecordRevisionResult> {
-  const sources = await readRevisionSources(ports, request, attempt);
-  return sources === undefined ? NOTHING_RECORDED : await recordWorkloadRevision(ports, sources, request, attempt);
-}
-
+/** The result for a workload that is gone, terminating or recreated, which the next observation detects. */
 export const NOTHING_RECORDED: RecordRevisionResult = { updateRevision: '', written: {} };
 
-/** Like `recordRevision`, for a workload that the caller has just read. */
+/**
+ * Idempotent.
+ * @throws ApiError (retryable) if the API server is unreachable or a revision write conflicts.
+ */
 export async function recordWorkloadRevision(
   ports: RecorderPorts,
   sources: RevisionSources,

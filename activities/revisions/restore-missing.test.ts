@@ -8,6 +8,7 @@ import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
+import { recordRevision } from '../../test/support/fixtures/record-revision.ts';
 import {
   STATEFUL_SET_KEY,
   STATEFUL_SET_UID,
@@ -15,7 +16,6 @@ import {
 } from '../../test/support/fixtures/stateful-set-activities.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { observe } from '../workload/observe.ts';
-import { recordRevision } from './record.ts';
 
 useTestClock('skipping');
 

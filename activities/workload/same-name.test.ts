@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { anAttempt, KEY } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
+import { recordRevision } from '../../test/support/fixtures/record-revision.ts';
 import {
   STATEFUL_SET_KEY,
   STATEFUL_SET_UID,
   StatefulSetActivityFixture,
 } from '../../test/support/fixtures/stateful-set-activities.ts';
-import { recordRevision } from '../revisions/record.ts';
 import { observe } from './observe.ts';
 
 const revisionsOf = (fixture: StatefulSetActivityFixture) =>

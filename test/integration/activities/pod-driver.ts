@@ -5,7 +5,6 @@
 
 import { runMoves } from '../../../activities/pods/moves.ts';
 import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts';
-import { recordRevision } from '../../../activities/revisions/record.ts';
 import { observe } from '../../../activities/workload/observe.ts';
 import type { PlanContext, WorkloadObservation } from '../../../activities/workload/types.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
@@ -17,6 +16,7 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
+import { recordRevision } from '../../support/fixtures/record-revision.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import type { TestController } from './test-controller.ts';
 

@@ -4,7 +4,6 @@
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { recordRevision } from '../../../activities/revisions/record.ts';
 import { report } from '../../../activities/workload/report.ts';
 import type { ReportRequest } from '../../../activities/workload/types.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
@@ -12,6 +11,7 @@ import { UNOBSERVED_STATUS } from '../../../crds/workload-status.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
+import { recordRevision } from '../../support/fixtures/record-revision.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ActivityFixture, makeAttempt, startActivityFixture, withMethods } from './fixture.ts';
 import { createPod, createWorkload, setImage } from './workloads.ts';

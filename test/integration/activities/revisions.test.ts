@@ -1,11 +1,11 @@
 /** Tests how `recordRevision` creates, renumbers, adopts, deletes and validates revisions on a real API server. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { recordRevision } from '../../../activities/revisions/record.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { ApiError } from '../../../kubernetes/errors.ts';
 import { controllerRevisions, gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
+import { recordRevision } from '../../support/fixtures/record-revision.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ActivityFixture, makeAttempt, startActivityFixture, withMethods } from './fixture.ts';
 import { createPod, createWorkload, makeTemplate, ownerOf, revisionsOf, setImage } from './workloads.ts';
