@@ -23,9 +23,7 @@ export const ERASE_AT_ONCE = { deletionPolicy: 'Delete' };
 export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
-export function useVmFixture(
-  options: Pick<OperatorOptions, 'kubernetes' | 'realNodes' | 'strict'> & { controllerFlags?: string[] } = {},
-): VmFixture {
+export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes' | 'strict'> = {}): VmFixture {
   const fixture = {} as VmFixture;
   aroundAll((runSuite) =>
     withVmOperator(

@@ -15,8 +15,6 @@ export interface ControllerOptions {
   cwd?: string;
   /** Returns 200 once the controller is ready, e.g. `http://127.0.0.1:1234/readyz`. */
   readyUrl: string;
-  /** Called for every output line. Use it to collect output across restarts. */
-  onLine?: (line: string) => void;
 }
 
 export interface ControllerExit {
@@ -123,7 +121,6 @@ export class ControllerProcess {
   #captureOutput(): void {
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface({ input: stream! }).on('line', (line) => {
-        this.#options.onLine?.(line);
         this.#lines.push(line);
         if (this.#lines.length > MAX_LINES) this.#lines.shift();
       });

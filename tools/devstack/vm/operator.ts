@@ -29,16 +29,14 @@ export const vmInstallFlags = ({ agent, runtime }: { agent: string; runtime: str
 
 /** Calls `use` once the node agents are ready, and always tears everything down. One node is the default. */
 export async function withVmOperator<T>(
-  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes' | 'strict'> & {
-    controllerFlags?: string[];
-  },
+  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes' | 'strict'>,
   use: (operator: Operator) => Promise<T>,
 ): Promise<T> {
   checkPrerequisites(VM_PREREQUISITES);
   const prepare = async (stack: Devstack): Promise<OperatorFlags> => {
     options.log('preparing the VM images and the guest; the first run takes a few minutes');
     await publishVmImages(stack, options);
-    return { install: vmInstallFlags(VM_IMAGES), controller: ['--vms', ...(options.controllerFlags ?? [])] };
+    return { install: vmInstallFlags(VM_IMAGES), controller: ['--vms'] };
   };
   const setup = { components: ['temporal'], useServiceAccount: true, prepare } as const;
   const { realNodes = 1 } = options;
