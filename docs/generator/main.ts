@@ -10,38 +10,27 @@ import { TASKS } from '../../workers/tasks.ts';
 import { renderCommands } from './commands.ts';
 import { type PageOptions, renderFields } from './fields.ts';
 import { renderSpeedChart } from './speed-chart.ts';
+import { STATUS_OPTIONS } from './status-fields.ts';
 import { withTasks } from './tasks.ts';
 
 const DOCS = join(import.meta.dirname, '..');
 
 const LIKE_GAME_DEPLOYMENT = { definition: gameDeploymentDefinition, link: '[GameDeployment](game-deployment.md)' };
 const HOOK = '[`hook` in GameDeployment](game-deployment.md#specupdatestrategycanary)';
-const STEP_ERROR = { 'status.stepError': '[ComputeNode](compute-node.md#status)' };
 
 const PAGE_OPTIONS: Record<string, PageOptions> = {
   GameDeployment: {
-    documentedIn: {
-      'spec.preInplaceUpdateStrategy': '`spec.preDeleteUpdateStrategy`',
-      'spec.postInplaceUpdateStrategy': '`spec.preDeleteUpdateStrategy`',
+    similarTo: {
+      'spec.preInplaceUpdateStrategy': 'spec.preDeleteUpdateStrategy',
+      'spec.postInplaceUpdateStrategy': 'spec.preDeleteUpdateStrategy',
+      'spec.updateStrategy.canary.backgroundHook': 'spec.updateStrategy.canary.steps.hook',
     },
   },
   GameStatefulSet: { base: LIKE_GAME_DEPLOYMENT },
   PlayerGuard: { base: LIKE_GAME_DEPLOYMENT, documentedIn: { 'spec.preDeleteHook': HOOK } },
   Release: { base: LIKE_GAME_DEPLOYMENT, documentedIn: { 'spec.stages.hook': HOOK } },
   HookRun: { base: { definition: hookTemplateDefinition, link: '[HookTemplate](hook-template.md)' } },
-  ComputeNodeBackup: { documentedIn: STEP_ERROR },
-  ComputeBackupRepository: { documentedIn: STEP_ERROR },
-  ComputeNode: {
-    documentedIn: {
-      'status.nextPlacement': '`status.placement`',
-      'status.proposedPlacement': '`status.placement`',
-      'status.migration.peer': '`status.placement`',
-      'status.migration.standby': '`status.placement`',
-      'status.recovery.previous': '`status.placement`',
-      'status.recovery.earlier.placement': '`status.placement`',
-      'status.recovery.earlier.restore': '`status.restore`',
-    },
-  },
+  ComputeNode: { similarTo: { 'spec.cdrom': 'spec.image', 'spec.livenessProbe': 'spec.readinessProbe' } },
 };
 
 const page = (source: string, body: string): string =>
@@ -51,7 +40,8 @@ const files: Record<string, string> = { 'cli.md': page('apps/cli/', renderComman
 for (const definition of KIND_DEFINITIONS) {
   const name = definition.kind.replace(/\B[A-Z]/g, '-$&').toLowerCase();
   const manifest = readFileSync(join(import.meta.dirname, 'manifests', `${name}.yaml`), 'utf8');
-  files[`${name}.md`] = page('crds/', renderFields(definition, manifest, PAGE_OPTIONS[definition.kind]));
+  const options = { ...PAGE_OPTIONS[definition.kind], ...STATUS_OPTIONS[definition.kind] };
+  files[`${name}.md`] = page('crds/', renderFields(definition, manifest, options));
 }
 writeOrVerify(join(DOCS, 'reference'), files);
 writeOrVerify(join(DOCS, 'images'), {

@@ -1,5 +1,5 @@
 /** Finds the complete manifests of the guides, and the objects that they refer to. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
@@ -8,6 +8,7 @@ import { CANARY_ANNOTATION } from '../../../crds/api.ts';
 import { DEPLOYMENT_LABEL } from '../../../crds/gateway.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { ROOT } from '../../support/commands.ts';
+import { USER_PAGES } from './user-pages.ts';
 
 interface Guide {
   path: string;
@@ -30,17 +31,16 @@ export const findManifests = (page: string): KubernetesObject[][] =>
 
 /** Leaves out the pages that have no manifest. */
 export const readGuides = (): Guide[] =>
-  readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => /^(guides\/.*|getting-started|installing.*)\.md$/.test(name))
-    .map((name) => `docs/${name}`)
-    .concat('README.md')
-    .map((path) => ({ path, manifests: findManifests(readFileSync(join(ROOT, path), 'utf8')) }))
-    .filter(({ manifests }) => manifests.length > 0);
+  USER_PAGES.map((path) => ({ path, manifests: findManifests(readFileSync(join(ROOT, path), 'utf8')) })).filter(
+    ({ manifests }) => manifests.length > 0,
+  );
+
+export const referencePageOf = (kind: string): string =>
+  `docs/reference/${kind.replace(/\B[A-Z]/g, '-$&').toLowerCase()}.md`;
 
 /** The manifest with which a kind's reference page begins. */
 export function readSampleManifest(kind: string): KubernetesObject {
-  const name = kind.replace(/\B[A-Z]/g, '-$&').toLowerCase();
-  const [introduction = ''] = readFileSync(join(ROOT, 'docs', 'reference', `${name}.md`), 'utf8').split('\n## ');
+  const [introduction = ''] = readFileSync(join(ROOT, referencePageOf(kind)), 'utf8').split('\n## ');
   return findManifests(introduction)[0]![0]!;
 }
 

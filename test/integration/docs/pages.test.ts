@@ -1,22 +1,23 @@
 /** Checks the manual against the code: fields, manifests, links and source paths. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { buildProgram } from '../../../apps/cli/command.ts';
 import { readCanarySettings } from '../../../crds/canary-annotation.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
-import { gameDeploymentDefinition } from '../../../crds/game-deployment.ts';
-import { gameStatefulSetDefinition } from '../../../crds/game-stateful-set.ts';
 import { type StructuralSchema, toStructural } from '../../../crds/structural.ts';
+import { referencePageOf } from './guide-manifests.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
 /** The reference does not list the subfields of these Kubernetes types. */
-const OPAQUE = ['selector', 'template', 'volumeClaimTemplates', 'conditions'];
+const OPAQUE = ['selector', 'clusterSelector', 'template', 'volumeClaimTemplates'];
 
 const fieldNames = (schema: StructuralSchema): string[] =>
-  Object.entries((schema.items ?? schema).properties ?? {}).flatMap(([name, child]) =>
+  Object.entries((schema.items ?? schema.additionalProperties ?? schema).properties ?? {}).flatMap(([name, child]) =>
     OPAQUE.includes(name) ? [name] : [name, ...fieldNames(child)],
   );
 
@@ -24,14 +25,31 @@ const fieldNames = (schema: StructuralSchema): string[] =>
 const namesIn = (page: string) =>
   new Set([...page.replaceAll(/```[\s\S]*?```/g, '').matchAll(/`([^`\n]+)`/g)].map(([, name = '']) => name));
 
-test.each([
-  { definition: gameDeploymentDefinition, pages: ['game-deployment'] },
-  { definition: gameStatefulSetDefinition, pages: ['game-stateful-set', 'game-deployment'] },
-])('the reference lists every spec and status field of $definition.kind', ({ definition, pages }) => {
-  const names = namesIn(pages.map((page) => read(`docs/reference/${page}.md`)).join('\n'));
-  const fields = [definition.spec, definition.status!].flatMap((schema) => fieldNames(toStructural(schema)));
-  expect(fields).toEqual(expect.arrayContaining(['templateName', 'observedGeneration']));
+test.each(KIND_DEFINITIONS)('the reference lists every spec field and top-level status field of $kind', (kind) => {
+  const page = read(referencePageOf(kind.kind));
+  // A page refers to that of a similar kind for the fields that both have.
+  const similar = [...page.matchAll(/\]\(([\w-]+\.md)/g)].map(([, name]) => read(`docs/reference/${name}`));
+  const names = namesIn([page, ...similar].join('\n'));
+  const statusFields = Object.keys((kind.status && toStructural(kind.status).properties) ?? {});
+  const fields = [...fieldNames(toStructural(kind.spec)), ...statusFields];
+  expect(fields.length).toBeGreaterThan(5);
   expect(fields.filter((field) => !names.has(field))).toEqual([]);
+});
+
+test('the reference lists every command with its flags', async () => {
+  const sections = read('docs/reference/cli.md').split('\n## ');
+  const sectionOf = (name: string) => sections.find((section) => section.startsWith(`${name}\n`)) ?? '';
+  const groups = sectionOf('Shared options').split('\nThe ').slice(1);
+  const findMissing = (command: Command, name: string): string[] => {
+    if (command.commands.length > 0)
+      return command.commands.flatMap((each) => findMissing(each, `${name} ${each.name()}`));
+    const section = sectionOf(name);
+    const text = [section, ...groups.filter((group) => section.includes(group.split(' ')[0]!))].join();
+    const flags: string[] = text.match(/--[\w-]+/g) ?? [];
+    const missing = command.options.filter(({ hidden, long }) => !hidden && !flags.includes(long!));
+    return section === '' ? [name] : missing.map(({ long }) => `${name} ${long}`);
+  };
+  expect(findMissing(await buildProgram(), 'holdfast')).toEqual([]);
 });
 
 /** The anchor that GitHub gives a heading. */
