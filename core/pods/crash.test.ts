@@ -70,3 +70,11 @@ test.each([
 ])('%s', (_, pod, isCrash) => {
   expect(findCrash(pod) !== undefined).toBe(isCrash);
 });
+
+test('the last request of a deletion does not turn a stopped container into a crash', () => {
+  const pod = aPod({ exitCode: 143 }, { metadata: { deletionTimestamp: at(22), deletionGracePeriodSeconds: 0 } });
+  expect(findCrash(pod), 'a container that has restarted since').toBeDefined();
+  const [status] = pod.status!.containerStatuses!;
+  Object.assign(status!, { state: status!.lastState, lastState: {} });
+  expect(findCrash(pod)).toBeUndefined();
+});

@@ -63,6 +63,8 @@ export function findCrash(pod: Pod, spec = ownSpecOf(pod)): Crash | undefined {
   const crashes = [...containerStatuses, ...initContainerStatuses].flatMap((status) => {
     const exit = findLastExit(pod, status);
     if (!exit?.exitCode || UNKNOWN_EXIT_REASONS.includes(exit.reason)) return [];
+    // The kubelet's last request moves `deletionTimestamp` past the exits that the deletion has caused.
+    if (pod.metadata.deletionGracePeriodSeconds === 0 && exit === status.state?.terminated) return [];
     const endedAtMs = parseTimestampMs(exit.finishedAt);
     const isOwn = runningContainers(spec).some(({ name }) => name === status.name);
     const message = `container ${status.name} of pod ${pod.metadata.name} crashed with exit code ${exit.exitCode} (${exit.reason ?? 'Error'})`;
