@@ -22,8 +22,7 @@ export async function readEvidence(
   return { crash, hook: toHookResult(run), missing: run && findMissingSuccess(run, sinceMs) };
 }
 
-/** @throws ApiError (retryable). */
-export async function readCrash(
+async function readCrash(
   ports: PodSource,
   { key: { kind, namespace }, uid, revision }: Pick<ReadEvidenceRequest, 'key' | 'uid' | 'revision'>,
   signal: AbortSignal,

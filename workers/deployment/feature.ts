@@ -16,7 +16,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
-import { reportCrashes, watchReplicaSets } from '../canary-crashes.ts';
+import { reportCrashes, watchCanaryPods } from '../canary-crashes.ts';
 import { warnAboutDeploymentConfig } from '../config-maps/warnings.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
 import { PolicyCheck } from '../policy-check.ts';
@@ -79,7 +79,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
       ...traffic.tasks,
       ...listReplicaTasks(context, ports, { native, policy, rescan }),
       onLeader('pod-check', () => startPodCheck(ports)),
-      onLeader('canary-crashes', () => reportCrashes(ports, () => temporal, watchReplicaSets(ports))),
+      onLeader('canary-crashes', () => reportCrashes(ports, () => temporal, watchCanaryPods(ports))),
       onLeader('traffic-guard', () => startTrafficGuard(ports)),
       onLeader('traffic-warnings', () => startTrafficWarnings(ports)),
       onLeader('config-warnings', () => warnAboutDeploymentConfig(ports)),

@@ -31,6 +31,22 @@ export function testCanaries(cluster: SharedOperator) {
   testCommands(cluster, start);
   testFailures(cluster, start);
   testKeptSteps(cluster, start);
+  testCrashedPod(cluster, start);
+}
+
+function testCrashedPod(cluster: SharedOperator, start: Start) {
+  test.concurrent('pauses for a crash whose pod never was unready, and is removed at once', async () => {
+    const app = await start('crashed', { steps: [{ canaryReplicas: 1 }, { pause: {} }] }, { replicas: 2 });
+    await app.hasCondition(...PAUSE);
+    const revision = (await app.sets()).at(-1)!.metadata.name;
+    const name = (await app.podNames()).find((each) => each.startsWith(revision))!;
+    const value = { terminated: { exitCode: 1, finishedAt: new Date(Date.now() + 1000).toISOString() } };
+    const patch = JSON.stringify([{ op: 'add', path: '/status/containerStatuses/0/lastState', value }]);
+    await cluster.kubectl('patch', 'pod', name, '--subresource=status', '--type=json', '-p', patch);
+    await cluster.kubectl('delete', 'pod', name, '--force');
+    const { message } = await app.hasCondition('Paused', 'PausedByStepBasedHook');
+    expect(message).toContain(`of pod ${name} crashed with exit code 1`);
+  });
 }
 
 function testKeptSteps(cluster: SharedOperator, start: Start) {
