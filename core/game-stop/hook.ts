@@ -138,8 +138,9 @@ function mayBypass(stop: Stop, { players }: ServerState, need: HookNeed): boolea
   const { pod, cause, run, nowMs } = stop;
   if (players === 'occupied' || players === 'silent' || (isReady(pod) && cause !== 'eviction')) return false;
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
+  // A game that still runs may be able to save, so it waits for a hook that cannot start.
+  if (hookRun === undefined) return need === 'once' && stop.isHookBlocked === true;
   const hasTimeLimit = need === 'briefly' || need === 'once';
-  if (hookRun === undefined) return hasTimeLimit && stop.isHookBlocked === true;
   return (
     hasFailedWithPod(stop, hookRun) ||
     (need !== 'passed' && getsNoAnswers(hookRun)) ||

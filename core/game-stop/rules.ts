@@ -7,7 +7,7 @@ import type { StopCause } from './types.ts';
  * - `passed`: the hook must pass.
  * - `ifAnswered`: the same, unless it gets no answer.
  * - `briefly`: it is also bypassed after 30 seconds. A game that runs may only be starting, and gets that time to answer.
- * - `once`: it is also bypassed as soon as it has failed.
+ * - `once`: it is also bypassed as soon as it has failed, or if it cannot start.
  * - `nothing`: it does not start.
  */
 export type HookNeed = 'passed' | 'ifAnswered' | 'briefly' | 'once' | 'nothing';

@@ -271,7 +271,7 @@ test.each(['timed', 'none'] as const)(
   },
 );
 
-test('a missing HookTemplate does not keep a version that fails its probe', async () => {
+test('a version that fails its probe waits for a missing HookTemplate, and then gets its hook', async () => {
   const cluster = await start({ probe: 'deep' });
   setPlayers(cluster, 0);
   cluster.setFault('versionMute', true);
@@ -280,7 +280,10 @@ test('a missing HookTemplate does not keep a version that fails its probe', asyn
   expect(listVersions(cluster)).toEqual([1]);
   cluster.setFault('hookMissing', true);
   cluster.apply({ version: 2 });
-  await run(cluster, 5);
+  await run(cluster, 60);
+  expect([listVersions(cluster), attentionOf(cluster)?.reason]).toEqual([[1], 'HookTemplateMissing']);
+  cluster.setFault('hookMissing', false);
+  await run(cluster, 60);
   expect(listVersions(cluster)).toEqual([2]);
 });
 

@@ -58,7 +58,7 @@ export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[nu
 
 /** What else a fault needs to reach an excuse that independent draws miss. A third of the seeds in which it comes first get this. */
 const COMPANIONS: Partial<Record<GuardFault, Partial<GuardDraw>>> = {
-  // For `hookMissing`: a game that never answers, and fails its probe.
+  // A game that never answers, and fails its probe, must still wait for its hook.
   hookMissing: { faults: ['hookMissing', 'versionMute'], probe: 'deep', preDelete: 'timed', queryWhen: 'Always' },
   hookFailure: { faults: ['hookFailure'], night: 'update', preDelete: 'timed' },
   // A Pending pod on which a player is counted.

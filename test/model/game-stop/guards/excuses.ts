@@ -6,7 +6,6 @@ const guards = (sentence: string) => ({ page: 'reference/player-guards.md', sent
 export const guardExcuses = new Excuses({
   // Players and hooks
   notLabeled: guards('A pod is protected once the leader has labeled it'),
-  hookMissing: guards('If the HookTemplate is missing, such a pod goes without its hook.'),
   hookMissingAtDeadline: {
     page: 'reference/players.md',
     sentence: 'The limit also ends the wait for a hook that lacks its HookTemplate or an argument.',

@@ -8,7 +8,7 @@ import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts'
 import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts';
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
-import { failsOwnProbe, findBrokenPromises, isOverdue } from '../promises.ts';
+import { findBrokenPromises, isOverdue } from '../promises.ts';
 import { isAnnotated, UNANSWERED } from '../webhooks.ts';
 import { isUp } from '../world.ts';
 import { hasWorldLabel } from './api-server.ts';
@@ -179,11 +179,6 @@ export class Promises {
     if (broken.length === 0 || excuses.apply({ annotated: isAnnotated(pod) })) return [];
     const isExcused = guardExcuses.apply({
       notLabeled: !isLabeled && !isReviewed && !facts.mustBeLabeled,
-      hookMissing:
-        faults.has('hookMissing') &&
-        by === 'owner' &&
-        failsOwnProbe(world, pod) &&
-        broken.every((each) => each.includes('hook')),
       hookMissingAtDeadline:
         faults.has('hookMissing') && isOverdue(world, pod) && broken.every((each) => each.includes('hook')),
     });
