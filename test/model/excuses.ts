@@ -1,23 +1,19 @@
-/** The exceptions to a model's promises. Each one is part of the product's promise, so the manual must state it. */
+/** The exceptions to a model's promises. Each one is part of the product's promise, so docs/promises.md must list it. */
 import { readFileSync } from 'node:fs';
 
-interface Excuse {
-  /** A file below docs/. */
-  page: string;
-  /** As that page has it, with each link reduced to its text. */
-  sentence: string;
+/** The first cell of each row that gives a reason, with each link reduced to its text. */
+function readExceptions(): string[] {
+  const page = readFileSync(new URL('../../docs/promises.md', import.meta.url), 'utf8');
+  const rows = page.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').matchAll(/^\|(.*)\| (?:Forced|Your choice|Trade-off): /gm);
+  return [...rows].map(([, exception = '']) => exception);
 }
 
-const readPage = (page: string): string =>
-  readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8')
-    .replace(/\[([^\]]+)\]\([^)]+\)/g, '$1')
-    .replace(/\s+/g, ' ');
-
 export class Excuses<Name extends string> {
-  readonly #table: Record<Name, Excuse>;
+  /** The words of each excuse's row on that page. */
+  readonly #table: Record<Name, string>;
   readonly #counts = new Map<string, number>();
 
-  constructor(table: Record<Name, Excuse>) {
+  constructor(table: Record<Name, string>) {
     this.#table = table;
   }
 
@@ -28,17 +24,17 @@ export class Excuses<Name extends string> {
     return name !== undefined;
   }
 
-  /** The names of the excuses whose page lacks their sentence. */
+  /** The names of the excuses that no row has. */
   listUndocumented(): string[] {
-    const rows = Object.entries<Excuse>(this.#table);
-    return rows.filter(([, { page, sentence }]) => !readPage(page).includes(sentence)).map(([name]) => name);
+    const exceptions = readExceptions();
+    const rows = Object.entries<string>(this.#table);
+    return rows.filter(([, words]) => !exceptions.some((each) => each.includes(words))).map(([name]) => name);
   }
 
   /** One line for each excuse, with how often it has applied. */
   describeCounts(): string {
-    const rows = Object.entries<Excuse>(this.#table);
-    return rows
-      .map(([name, { page }]) => `${String(this.#counts.get(name) ?? 0).padStart(7)}  ${name} (${page})`)
+    return Object.keys(this.#table)
+      .map((name) => `${String(this.#counts.get(name) ?? 0).padStart(7)}  ${name}`)
       .join('\n');
   }
 }

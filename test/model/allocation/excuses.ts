@@ -1,15 +1,9 @@
 /** Every exception to the promises of this model. */
 import { Excuses } from '../excuses.ts';
 
-const ENDS = {
-  page: 'reference/fleets.md',
-  sentence: 'An exit, a restart or a deletion ends all claims that the pod had by then.',
-};
-const page = 'reference/allocator.md';
-
 export const excuses = new Excuses({
-  endedByRestart: ENDS,
-  firstPodHasEnded: ENDS,
-  unansweredRelease: { page, sentence: 'A release that had no answer may still take effect.' },
-  requestWithoutData: { page, sentence: 'A request without `metadata` accepts the claim whatever its data is.' },
+  endedByRestart: "A server's exit, restart or deletion ends its claims.",
+  firstPodHasEnded: 'A retry then gets another server.',
+  unansweredRelease: 'A request or release that got no answer can still take effect.',
+  requestWithoutData: "A request with a known ID and no `metadata` gets that ID's claim",
 });

@@ -1,22 +1,14 @@
 /** Every exception to the promises about joins, counters and lists. */
 import { Excuses } from '../../excuses.ts';
 
-const [allocator, sdk] = ['reference/allocator.md', 'reference/agones-sdk.md'];
-
 export const excuses = new Excuses({
-  closedWatch: { page: sdk, sentence: 'A watch shows only the joins that reach the sidecar while it is open.' },
-  unseenRelease: { page: sdk, sentence: 'A claim that is released before the sidecar learns of it is not shown' },
-  killedSidecar: { page: sdk, sentence: 'Calls that it had not written yet are lost' },
-  lateWrite: { page: sdk, sentence: 'A write that was under way can still arrive after the restart.' },
-  shutdown: { page: sdk, sentence: 'A retired pod loses its claims' },
-  forgottenId: {
-    page: allocator,
-    sentence: "After that time, a server remembers only its claim's ID and those of its latest 256 joins.",
-  },
-  endedClaim: { page: allocator, sentence: 'Once its claim or join has ended, an ID counts as a new request.' },
-  unansweredRelease: { page: allocator, sentence: 'A release that had no answer may still take effect.' },
-  uncopiedLock: {
-    page: sdk,
-    sentence: 'If the claim is released before that copy is written, the pod keeps its earlier value.',
-  },
+  closedWatch: 'A game misses the joins that arrive while its watch is closed',
+  unseenRelease: 'a claim that is released before its sidecar sees it',
+  killedSidecar: 'A killed SDK sidecar loses the calls that it had not stored yet',
+  lateWrite: 'So can the last write of a killed SDK sidecar.',
+  shutdown: '`Shutdown`, missed health pings or deleting the GameServer end all claims of a server.',
+  forgottenId: 'After two minutes and 256 later joins, a retried join counts again.',
+  endedClaim: 'Once its claim or join has ended, an ID counts as new.',
+  unansweredRelease: 'A request or release that got no answer can still take effect.',
+  uncopiedLock: 'If the claim that sets the label is released at once, the label can keep its old value',
 });

@@ -1,24 +1,16 @@
 /** The exceptions to a guard's promises, besides those that it shares with game workloads. */
 import { Excuses } from '../../excuses.ts';
 
-const guards = (sentence: string) => ({ page: 'reference/player-guards.md', sentence });
-
 export const guardExcuses = new Excuses({
   // Players and hooks
-  notLabeled: guards('A pod is protected once the leader has labeled it'),
-  hookMissingAtDeadline: {
-    page: 'reference/players.md',
-    sentence: 'The limit also ends the wait for a hook that lacks its HookTemplate or an argument.',
-  },
+  notLabeled: 'A guard protects a new pod from deletion only once the controller has labeled it.',
+  hookMissingAtDeadline: 'That happens even if its hook fails, gets no answer or lacks its HookTemplate.',
   // Refusals
-  labelOutlastsGuard: guards('If you delete a guard during an outage, its pods are held until Holdfast is back.'),
-  selectorLingers: guards('A pod that a new selector leaves out keeps its guard for five seconds'),
-  namespaceInOutage: {
-    page: 'reference/admission.md',
-    sentence: 'An Eviction has no labels, so the webhook can only select namespaces.',
-  },
-  forgedDuringStop: guards('A forged review can start a hook early, but only for a pod that must go anyway'),
+  labelOutlastsGuard: 'If you delete a guard while Holdfast is down, its pods stay protected',
+  selectorLingers: "A pod that a guard's new selector leaves out stays protected for five seconds.",
+  namespaceInOutage: 'While the admission server is down, every eviction fails in a namespace',
+  forgedDuringStop: 'Anyone who reaches the admission server can start the hook of a pod that must stop anyway.',
   // Waits that need a person
-  personLetsCrashedPodGo: guards('Without a queried port, any container may be the game.'),
-  personLetsSilentPodGo: guards('A running server that gives no count is kept'),
+  personLetsCrashedPodGo: 'so can a pod in which one container has exited and another still runs',
+  personLetsSilentPodGo: 'A running server that gives no count stays until you force its restart.',
 });
