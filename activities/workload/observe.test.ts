@@ -265,4 +265,9 @@ describe('recovery after the workflow state is lost', () => {
     const failed = { paused: true, pausedBy: 'PausedByStepBasedHook', hookRun: 'run', hookAttempt: 2 };
     expect(await recover({ pauseConditions, canary })).toMatchObject(failed);
   });
+
+  it('recovers a pause command that is listed after a failure', async () => {
+    const pauseConditions = [{ reason: 'PausedByStepBasedHook' as const }, { reason: 'PausedByUser' as const }];
+    expect(await recover({ pauseConditions })).toMatchObject({ pausedBy: 'PausedByStepBasedHook', isHeld: true });
+  });
 });

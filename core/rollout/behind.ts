@@ -27,12 +27,21 @@ interface Position {
   isAborted: boolean;
   pausedBy: string | undefined;
   gate: string | undefined;
+  isHeld: boolean | undefined;
 }
 
-const formatPosition = (at: Position): string => [at.revision, at.stepIndex, at.isAborted, at.pausedBy, at.gate].join();
+const formatPosition = (at: Position): string =>
+  [at.revision, at.stepIndex, at.isAborted, at.pausedBy, at.gate].join() + (at.isHeld ? ',held' : '');
 
-const positionOf = (revision: string, { stepIndex, phase, pause, release }: RolloutView): string =>
-  formatPosition({ revision, stepIndex, isAborted: phase === 'Aborted', pausedBy: pause?.reason, gate: release?.gate });
+const positionOf = (revision: string, { stepIndex, phase, pause, release, isHeld }: RolloutView): string =>
+  formatPosition({
+    revision,
+    stepIndex,
+    isAborted: phase === 'Aborted',
+    pausedBy: pause?.reason,
+    gate: release?.gate,
+    isHeld,
+  });
 
 /** An allowance that was handed over at the start has the number 1, which is no time. */
 export const sequenceOf = ({ sequence, view }: { sequence: number; view: RolloutView }): number =>
@@ -59,11 +68,22 @@ export const decisionOf = (
   stableRevision: sent.view.phase === 'Completed' ? undefined : from,
 });
 
+/** The status lists a `pause` command after the failure that hides it. */
+export const isHeld = ({ pauseConditions }: GameWorkloadStatus = {}): boolean =>
+  pauseConditions?.[1]?.reason === 'PausedByUser';
+
 export function readStoredDecision(status: GameWorkloadStatus = {}): StoredDecision | undefined {
   const { sequences, updateRevision: revision, currentStepIndex: stepIndex = 0, pauseConditions, release } = status;
   if (sequences?.rollout === undefined) return undefined;
   const pausedBy = pauseConditions?.[0]?.reason;
-  const position = formatPosition({ revision, stepIndex, isAborted: isAborted(status), pausedBy, gate: release?.gate });
+  const position = formatPosition({
+    revision,
+    stepIndex,
+    isAborted: isAborted(status),
+    pausedBy,
+    gate: release?.gate,
+    isHeld: isHeld(status),
+  });
   const stableRevision = status.currentRevision === revision ? undefined : status.currentRevision;
   return { sequence: sequences.rollout, position, stableRevision };
 }

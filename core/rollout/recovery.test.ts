@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
+import { decisionOf, isRolloutBehind, memoryOf } from './behind.ts';
+import { resumePointOf } from './initial-state.ts';
 import type { Step } from './types.ts';
 
 const STEPS: Step[] = [
@@ -109,5 +111,43 @@ describe('a rollout that replaces a terminated workflow run', () => {
     const resumeAt = { stepIndex: 1, paused: true, aborted: false };
     const rollout = new RolloutScenario(STEPS, { resumeAt, resumeToken: 'lobby-new/1' });
     expect(rollout.revise({ resumeToken: 'lobby-new/1' }).position).toBe('1 pause paused');
+  });
+});
+
+describe.each<[string, (rollout: RolloutScenario) => RolloutScenario]>([
+  ["the step's hook has failed", (rollout) => rollout.finishHook('Failed')],
+  ['the background hook has failed', (rollout) => rollout.finishHook('Failed', 'value 3', 'background-1')],
+  ['a canary pod has crashed', (rollout) => rollout.crash()],
+])('a pause command during which %s', (_, fail) => {
+  const steps: Step[] = [{ partition: 3, hook: { templateName: 'check' } }, { partition: 1 }];
+  const safeguards = { backgroundHook: { templateName: 'errors', hash: 'a' } };
+  const begin = () => new RolloutScenario(steps, { safeguards }).reach(3);
+  const rebuild = ({ state }: RolloutScenario) =>
+    new RolloutScenario(steps, { safeguards, resumeAt: resumePointOf(state.view) });
+
+  function pauseAndFail(): RolloutScenario {
+    const rollout = begin();
+    rollout.send('pause');
+    return fail(rollout.advanceTime(1));
+  }
+
+  test.each(['retry', 'skip'] as const)('outlasts two rebuilds and %s', (verb) => {
+    const rollout = rebuild(rebuild(pauseAndFail()));
+    expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
+    rollout.send(verb);
+    expect([rollout.state.view.pause?.reason, rollout.allowance?.paused]).toEqual(['PausedByUser', true]);
+    rollout.send('resume');
+    expect(rollout.allowance?.paused).toBe(false);
+  });
+
+  test('does not return after resume', () => {
+    const rollout = pauseAndFail();
+    rollout.send('resume');
+    expect(rebuild(rollout).state.hold).toBeUndefined();
+  });
+
+  test('shows that a restored run with only the failure is behind', () => {
+    const stored = decisionOf({ from: 'lobby-old', to: 'lobby-new' }, pauseAndFail().state);
+    expect(isRolloutBehind(memoryOf(fail(begin().advanceTime(60)).state), stored)).toBe(true);
   });
 });

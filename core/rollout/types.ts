@@ -104,6 +104,7 @@ export interface ResumePoint {
   paused: boolean;
   aborted: boolean;
   pausedBy?: PauseReason;
+  isHeld?: RolloutView['isHeld'];
   /** The failed HookRun, if that caused the pause. */
   hookRun?: string;
   hookAttempt?: number;
@@ -125,6 +126,8 @@ export interface RolloutView {
   /** When this attempt started to update pods, if known. */
   movesSinceMs?: number;
   pause?: { reason: PauseReason; startedAtMs: number; endsAtMs?: number };
+  /** A `pause` command applies too, although `pause` names a failure. */
+  isHeld?: true;
   /** The HookRun of the current step. `hookAttempt` is absent for the first attempt. */
   hookRun?: string;
   hookAttempt?: number;

@@ -34,6 +34,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...nonDefaultNamespace(state.temporalNamespace),
     ...(state.movesSinceMs === undefined ? {} : { movesSinceMs: state.movesSinceMs }),
     ...(pause ? { pause } : {}),
+    ...(hidesPauseCommand(state, pause) ? { isHeld: true } : {}),
     ...(state.hook?.hookRun ? { hookRun: state.hook.hookRun } : {}),
     ...(state.hook && state.hook.attempt > 1 ? { hookAttempt: state.hook.attempt } : {}),
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
@@ -51,6 +52,10 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(text.cause === undefined ? {} : { cause: text.cause }),
   };
 }
+
+/** A rebuild knows only the view. Version 11 did not have this field, and a replay must not see it change. */
+const hidesPauseCommand = (state: RolloutState, pause: RolloutView['pause']): boolean =>
+  pause?.reason === 'PausedByStepBasedHook' && state.hold !== undefined && !state.hold.isLoss && !isVersion11(state);
 
 const backgroundViewOf = ({ attempt, status, hookRun }: BackgroundRun): BackgroundRunView => ({
   attempt,

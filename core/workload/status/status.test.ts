@@ -4,6 +4,7 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { makeInput, makeView, NOW_MS } from '../../../test/support/fixtures/status.ts';
+import { decisionOf, readStoredDecision } from '../../rollout/behind.ts';
 import { hashSteps } from '../../rollout/steps-hash.ts';
 import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../../well-known-keys.ts';
 import type { StatusInput } from './assessment.ts';
@@ -54,6 +55,15 @@ describe('computeStatus', () => {
 });
 
 describe('rollout status', () => {
+  it('lists a pause command after the failure that hides it', () => {
+    const view = makeView({ pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW_MS }, isHeld: true });
+    const status = computeStatus(makeInput({ ...due, spec: canary }, { view, sequences: { rollout: 5 } }));
+    expect(status.pauseConditions?.map(({ reason }) => reason)).toEqual(['PausedByStepBasedHook', 'PausedByUser']);
+    expect(readStoredDecision(status)).toEqual(
+      decisionOf({ from: 'lobby-old', to: 'lobby-new' }, { sequence: 5, view }),
+    );
+  });
+
   it('shows the step, pause and HookRun that the rollout reports', () => {
     const pause = { reason: 'PausedByStepBasedHook' as const, startedAtMs: NOW_MS };
     const view = makeView({ stepIndex: 4, hookRun: 'canary-x', pause, consumedResume: ['lobby-new/1'] });

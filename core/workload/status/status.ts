@@ -142,8 +142,10 @@ function rolloutFields(input: StatusInput): RolloutFields {
     const backgroundHookRun = view.backgroundHook?.hookRun;
     return {
       ...(stepCount === 0 ? {} : { currentStepIndex: stepIndex, currentStepHash: stepsHash }),
-      pauseConditions:
-        pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }],
+      pauseConditions: [
+        ...(pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }]),
+        ...(view.isHeld ? [{ reason: 'PausedByUser' as const }] : []),
+      ],
       release: view.release && { ...toReleaseStatus(view.release), ...(waitsForPlayers && { waitsForPlayers }) },
       canary: {
         ...canary,
