@@ -8,6 +8,8 @@ import type { RolloutView } from './types.ts';
 /** What a rollout workflow knows. */
 export interface RolloutMemory {
   sequences: number[];
+  /** The number of the current position, even if it has not been sent yet. Only the query has it. */
+  latest?: number;
   position: string;
   /** A user's abort, and the revision that it returns to. */
   abort?: { atMs: number; revision: string };

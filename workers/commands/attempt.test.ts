@@ -28,7 +28,7 @@ test.each([
     {
       client: { get: async () => command, patch } as never,
       nowMs: () => CREATED_MS,
-      runs: () => ({ ...runs, rebuildIfBehind: async () => undefined }),
+      runs: () => ({ ...runs, rebuildIfBehind: async () => undefined, awaitStored: async () => undefined }),
     },
     command.metadata,
   );

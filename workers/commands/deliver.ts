@@ -10,6 +10,7 @@ import {
 import { isPausedForm, PAUSED_FORM_ADVICE } from '../../core/deployment/old-formats.ts';
 import { failedLoaderName } from '../../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { ROLLOUT_COMMANDS } from '../../core/rollout/types.ts';
 import type { Command } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -21,7 +22,10 @@ import { Sender, type StoredCommand } from './sender.ts';
 
 const keyOf = ({ metadata: { namespace = '' }, spec }: Command): ObjectKey => ({ ...spec.target, namespace });
 
-/** @throws the errors of `Sender.send`. */
+/** A status has a decision within this time. Only the first attempt waits, because an abort may be next in line. */
+const STATUS_WAIT_MS = 2_000;
+
+/** @throws the errors of `Sender.send` and `Runs.awaitStored`. */
 export async function deliver(client: KubernetesClient, runs: Runs, command: StoredCommand): Promise<Applied> {
   const sender = new Sender(runs, command);
   const { spec, status } = command.current;
@@ -29,17 +33,26 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
   const route = COMMAND_ROUTES[spec.target.kind];
   const input = route.toInput(command.current);
   const rollout = route.rolloutId?.(key);
-  if (rollout !== undefined) await runs.rebuildIfBehind(key as RolloutKey);
-  if (rollout !== undefined && spec.revision !== undefined && status?.deliveries === undefined)
+  const isFirst = status?.deliveries === undefined;
+  const mayReachWorkload = spec.target.kind !== 'Deployment' && (spec.pod !== undefined || needsFailedHook(spec.verb));
+  if (rollout !== undefined) await runs.rebuildIfBehind(key as RolloutKey, 'rollout');
+  if (rollout !== undefined && mayReachWorkload) await runs.rebuildIfBehind(key as RolloutKey, 'workload');
+  if (rollout !== undefined && spec.revision !== undefined && isFirst)
     await sender.requireRevision(rollout, spec.revision);
   // After an earlier attempt, the run may be the retried hook, or the wait that has followed the skipped one.
-  if (needsFailedHook(spec.verb) && spec.pod !== undefined && status?.deliveries === undefined)
+  if (needsFailedHook(spec.verb) && spec.pod !== undefined && isFirst)
     await rejectIfIdle(client, spec.verb, key, spec.pod, runs.namespace);
   // A rollout that started after an earlier attempt must not get a command that the workload may have applied.
   const excluded = sender.storedRun(route.workflowId(key)) === undefined ? undefined : rollout;
   const channel: Channel = {
-    send: async (workflowId) => (workflowId === excluded ? undefined : await sender.send(workflowId, input)),
-    deleteFailedLoader: async () => (command.isExpired() ? 0 : await deleteFailedLoader(client, key)),
+    async send<Result>(workflowId: string) {
+      const result = workflowId === excluded ? undefined : await sender.send<Result>(workflowId, input);
+      // Any run may be due for a rebuild, unnoticed so far. A Release repeats its own verbs until the status has them.
+      if (result !== undefined && workflowId === rollout && ROLLOUT_COMMANDS.some((verb) => verb === spec.verb))
+        await runs.awaitStored(key as RolloutKey, sender.storedRun(rollout)!, isFirst ? STATUS_WAIT_MS : 0);
+      return result;
+    },
+    deleteFailedLoader: async () => (command.isExpired() || !isFirst ? 0 : await deleteFailedLoader(client, key)),
   };
   const applied = await route.deliver(channel, key, spec.verb, input);
   if (applied === undefined) throw new UserFacingError(route.describeMissing(key, runs.namespace));

@@ -7,6 +7,7 @@ import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import type { FeatureContext } from '../feature.ts';
 import { setUpCommands } from './feature.ts';
+import { NotStoredError } from './runs.ts';
 
 useTestClock('manual');
 
@@ -61,6 +62,20 @@ test("a failing Command holds back the later ones, and only a new Command ends t
   put('second', 3);
   await vi.advanceTimersByTimeAsync(2_000);
   expect(attempts).toEqual([0, 1_000, 3_000, 3_500, 5_500].map((ms) => ['first', ms]));
+});
+
+test('a Command that only waits for the status holds back no later one', async () => {
+  vi.setSystemTime(CREATED_MS);
+  let store = new ObjectStore<Command>();
+  const watch = (_: unknown, options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const get = vi.fn((_type: unknown, _ref: { name: string }) => Promise.reject(new NotStoredError()));
+  const ports = { client: { get }, log: { warn: vi.fn() }, nowMs: () => Date.now() };
+  const feature = setUpCommands({ ports, caches: { watch } } as unknown as FeatureContext);
+  for (const [second, name] of ['pause', 'abort'].entries())
+    store.apply('ADDED', { ...aCommand(), metadata: { name, uid: name, creationTimestamp: at(second) } });
+  for (const task of feature.tasks ?? []) if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
+  await vi.advanceTimersByTimeAsync(1);
+  expect(get.mock.calls.map(([, { name }]) => name)).toEqual(['pause', 'abort']);
 });
 
 test.each([

@@ -12,7 +12,7 @@ import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
 import { type Key, startLoop } from '../reconcile-loop.ts';
 import { onLeader } from '../tasks.ts';
 import { type AttemptPorts, attemptCommand } from './attempt.ts';
-import { createRuns, type Runs } from './runs.ts';
+import { createRuns, NotStoredError, type Runs } from './runs.ts';
 
 const TARGET_INDEX = 'target';
 const SWEEP_INTERVAL_MS = 10_000;
@@ -83,7 +83,8 @@ async function deliverPending(ports: Ports, all: readonly Command[], signal: Abo
     await attemptCommand(ports, { namespace, name }).catch((error: unknown) => {
       problems.push(`${name}: ${formatErrorLine(error)}`);
       // An expired one can no longer be sent, so it must not keep back an abort while its result is unknown.
-      isBlocked ||= ports.nowMs() < expiresAtMs(command);
+      // Nor must one that the rollout has already taken.
+      isBlocked ||= ports.nowMs() < expiresAtMs(command) && !(error instanceof NotStoredError);
     });
   }
   if (problems.length > 0) throw new Error(problems.join('; '));

@@ -14,6 +14,7 @@ function retry(open: Partial<OpenRun>, { earlier, isExpired = false }: { earlier
     namespace: 'default',
     findOpen: async () => ({ ...FIRST, memo: MEMO, ...open }),
     rebuildIfBehind: async () => undefined,
+    awaitStored: async () => undefined,
     findResult: async () => earlier,
     async update({ runId }, updateId) {
       calls.push(`send ${updateId} to ${runId}`);

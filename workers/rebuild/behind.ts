@@ -98,6 +98,15 @@ async function compareRollout(ports: RebuildPorts, key: RolloutKey, rollout: Ope
   return memory?.position === stored.position ? 'level' : 'ahead';
 }
 
+/** Whether the object has caught up with this run. A rebuild drops whatever it lacks. */
+export async function isRolloutStored(ports: RebuildPorts, key: RolloutKey, run: Run): Promise<boolean> {
+  const memory = await queryMemory<RolloutMemory>(ports, run);
+  const object = await readObject(ports, key);
+  const stored = object && findStoredDecision(key, object);
+  // While the template is invalid, the status names that revision, so only the numbers can agree.
+  return stored !== undefined && (stored.position === memory?.position || stored.sequence === memory?.latest);
+}
+
 async function checkWorkload(ports: RebuildPorts, key: RolloutKey): Promise<void> {
   const run = await findOpenRun(ports, workloadId(key));
   if (run === undefined) return;

@@ -10,7 +10,7 @@ import {
   setDefaultUpdateHandler,
   setHandler,
 } from '@temporalio/workflow';
-import { memoryOf } from '../../core/rollout/behind.ts';
+import { memoryOf, sequenceOf } from '../../core/rollout/behind.ts';
 import { applyCommand, recordIgnoredMessage } from '../../core/rollout/commands.ts';
 import {
   applyBlocked,
@@ -87,7 +87,7 @@ export function registerHandlers(context: RolloutContext): void {
     registerUpdate(context, command, MEMBER_DESCRIPTIONS[command]);
   registerInternalSignals(context);
   setHandler(rolloutState, () => reportOf(context.state), { description: 'View, steps and step log of the rollout' });
-  answerMemoryQuery(() => memoryOf(context.state));
+  answerMemoryQuery(() => ({ ...memoryOf(context.state), latest: sequenceOf(context.state) }));
   setDefaultSignalHandler((name) =>
     ignoreMessage(context, `unknown signal ${name}: this workflow takes ${KNOWN_COMMANDS}`),
   );
