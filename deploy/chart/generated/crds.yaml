@@ -1635,7 +1635,7 @@ spec:
                         description: True if that pod waits for its players, and not for a hook.
                         type: boolean
                       forceCommand:
-                        description: The command line that ends a wait for players, and cuts them off.
+                        description: The next command to end a wait for players, which cuts them off.
                         type: string
                         maxLength: 4096
                       abortedReplicas:
@@ -3585,7 +3585,7 @@ spec:
                         description: True if that pod waits for its players, and not for a hook.
                         type: boolean
                       forceCommand:
-                        description: The command line that ends a wait for players, and cuts them off.
+                        description: The next command to end a wait for players, which cuts them off.
                         type: string
                         maxLength: 4096
                       abortedReplicas:

@@ -8,6 +8,7 @@ import { buildProgram } from '../../../apps/cli/command.ts';
 import { readCanarySettings } from '../../../crds/canary-annotation.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { type StructuralSchema, toStructural } from '../../../crds/structural.ts';
+import { anchorsOf } from './anchors.ts';
 import { referencePageOf } from './guide-manifests.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
@@ -51,15 +52,6 @@ test('the reference lists every command with its flags', async () => {
   };
   expect(findMissing(await buildProgram(), 'holdfast')).toEqual([]);
 });
-
-/** The anchor that GitHub gives a heading. */
-const anchorOf = (heading: string) =>
-  heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N} _-]/gu, '')
-    .replaceAll(' ', '-');
-
-const anchorsOf = (page: string) => [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading));
 
 const pagesBelow = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
