@@ -13,9 +13,11 @@ import { aPod, NOW } from '../../../support/fixtures/pods.ts';
 import { merge } from '../../../support/strategic-merge.ts';
 import { ModelApi } from '../../api-server.ts';
 import { sendPatch } from '../../fleet/leader.ts';
+import { JoinChecker } from './invariants.ts';
 import { LOCK, labelOf, runsWorld, valuesOf } from './pods.ts';
-import { readRequest } from './requests.ts';
+import { type Request, readRequest } from './requests.ts';
 import { SETTINGS } from './server.ts';
+import { timeOf } from './watch.ts';
 
 const aFreePod = (name: string): Pod =>
   merge(aPod('r1', name).node('n1').build(), {
@@ -26,9 +28,9 @@ const aFreePod = (name: string): Pod =>
   }) as Pod;
 
 /** While `outage.isOn`, the sidecar's patches time out, and wait in `outage.late`. */
-async function startSidecar() {
+async function startSidecar(free = aFreePod('a')) {
   const api = new ModelApi();
-  api.put('a', aFreePod('a'));
+  api.put('a', free);
   const pod = () => api.pods.get('a')!;
   const outage = { isOn: false, late: [] as object[] };
   const patch = async (body: object) => {
@@ -81,6 +83,45 @@ test('a late patch does not restore a label that the game has set back', async (
   sidecar.tick(pod());
   await play();
   expect(labelOf(pod(), LOCK)).toBe('true');
+});
+
+test.each([
+  ['first', 'b', 'c'],
+  ['b', 'first', 'c'],
+  ['b', 'c', 'first'],
+])("a claim's ID that returns after its release keeps its turn in a patch of %s, %s and %s", async (...names) => {
+  const values = { counters: { seats: { count: 0, capacity: 9 } }, lists: { players: { values: [], capacity: 9 } } };
+  const annotations = { 'holdfast.dev/values': JSON.stringify(values) };
+  const { api, pod, sidecar, play, change } = await startSidecar(
+    merge(aFreePod('a'), { metadata: { annotations } }) as Pod,
+  );
+  const checker = new JoinChecker(api);
+  checker.addLedger(pod());
+  const watch = checker.addWatch('a');
+  const shown = new Map<string | undefined, string | undefined>();
+  watch.open(sidecar.get());
+  void (async () => {
+    for await (const server of sidecar.watch(new AbortController().signal)) {
+      watch.checkChange(server);
+      if (timeOf(server)) shown.set(timeOf(server), server.objectMeta!.annotations.request);
+    }
+  })();
+  const send = async (joins: string[], unclaims: string[] = []) => {
+    const requests = joins.map((name): Request => ({ name, hasId: true, seats: 1 }));
+    for (const request of requests) checker.beginRequest(request.name, request);
+    const ends = unclaims.map((id) => checker.beginRelease(id));
+    checker.checkClaimantPatch(pod(), change(requests.map(readRequest), unclaims));
+    for (const end of ends) end(true);
+    sidecar.tick(pod());
+    await play();
+  };
+  await send(['first']);
+  await send(['stays']);
+  await send([], ['first']);
+  await send(names);
+  watch.checkQuiet();
+  expect([...shown.values()]).toEqual(['first', 'stays', ...names]);
+  expect(checker.violations).toEqual([]);
 });
 
 test("a replica's own patch in flight does not hide the world that another has started on that pod", async () => {

@@ -8,7 +8,7 @@ import { isRunning, roomOf, stateOf } from '../invariants.ts';
 import type { Checker } from '../network.ts';
 import { excuses } from './excuses.ts';
 import { Ledger } from './ledger.ts';
-import { epochOf, idsOf, isShared, labelOf, runsWorld, subtract, valuesOf, WORLDS } from './pods.ts';
+import { epochOf, idsOf, isShared, labelOf, listAddedIds, runsWorld, subtract, valuesOf, WORLDS } from './pods.ts';
 import type { Request } from './requests.ts';
 import { Watch } from './watch.ts';
 
@@ -106,7 +106,7 @@ export class JoinChecker implements Checker {
 
   checkClaimantPatch(before: Pod, after: Pod): void {
     const { name } = before.metadata;
-    const added = subtract(idsOf(after), idsOf(before));
+    const added = listAddedIds(before, after);
     if (added.length > 0) this.#checkAdmission(before, after, added.length);
     const requests = added.map((id) => this.#requests.get(id)!);
     let seats = valuesOf(before).counters.seats.count;

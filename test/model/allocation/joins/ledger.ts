@@ -4,7 +4,7 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import { stateOf } from '../invariants.ts';
 import type { Checker } from '../network.ts';
 import { excuses } from './excuses.ts';
-import { idsOf, isShared, LOCK, labelOf, subtract, type Values, valuesOf } from './pods.ts';
+import { idsOf, isShared, LOCK, labelOf, listAddedIds, subtract, type Values, valuesOf } from './pods.ts';
 import type { Request } from './requests.ts';
 
 /** What one process of the sidecar has acknowledged. */
@@ -145,7 +145,7 @@ export class Ledger {
       this.#unlocks = Math.max(0, this.#unlocks - 1);
     this.#lock = { name, version: Number(after.metadata.resourceVersion) };
     this.#expectsUnlock = undefined;
-    this.#uncopied = { id: subtract(idsOf(after), idsOf(before))[index]!, hasEnded: false };
+    this.#uncopied = { id: listAddedIds(before, after)[index]!, hasEnded: false };
   }
 
   #observe(pod: Pod): void {

@@ -24,8 +24,25 @@ export function idsOf(pod: Pod): string[] {
   return joins ? joins.split(' ').filter((id) => id !== '...') : [...claimsOf(pod).keys()];
 }
 
-export const epochOf = ({ metadata }: Pod): string | undefined =>
-  JSON.parse(metadata.annotations?.['holdfast.dev/allocation-log'] ?? '{}').epoch?.id;
+const logOf = ({ metadata }: Pod): { epoch?: { id: string }; entries?: [id: string][] } =>
+  JSON.parse(metadata.annotations?.['holdfast.dev/allocation-log'] ?? '{}');
+
+export const epochOf = (pod: Pod) => logOf(pod).epoch?.id;
+
+/**
+ * The IDs that one patch has added, in the order of their allocations. A pod lists the ID of its claim first, even if that
+ * was released and has joined again. Only the log has the turn of such a join.
+ */
+export function listAddedIds(before: Pod, after: Pod): string[] {
+  const added = subtract(idsOf(after), idsOf(before));
+  const [first = '', ...others] = added;
+  if (stateOf(before) !== 'claimed' || others.length === 0 || first !== labelOf(before, 'holdfast.dev/claim'))
+    return added;
+  const turn = logOf(after)
+    .entries!.slice(-added.length)
+    .findIndex(([id]) => id === first);
+  return others.toSpliced(turn, 0, first);
+}
 
 export const runsWorld = (pod: Pod, world: string) =>
   !pod.metadata.deletionTimestamp && [...claimsOf(pod).values()].some((data) => data?.includes(`"world":"${world}"`));
