@@ -35,6 +35,8 @@ export interface Match extends Pick<StoredClaim, 'id' | 'atMs'> {
   metadata: Metadata;
   counts?: Record<string, number>;
   isJoin?: boolean;
+  /** It comes from the pod's log. An ID that joins again after its release does too, and looks like the claim. */
+  isLogged?: true;
 }
 
 interface OwnClaim {
@@ -91,6 +93,7 @@ export class Game {
       ...join,
       id: labelOf(pod),
       isJoin: join.id !== labelOf(pod),
+      isLogged: true as const,
     }));
     const claims = this.listMatches().map((claim) => {
       const entry = findLogEntry(pod, claim.id);

@@ -124,6 +124,33 @@ test.each([
   expect(checker.violations).toEqual([]);
 });
 
+test("a watch that is far behind keeps the join of a claim's ID that has returned", async () => {
+  const { pod, sidecar, play, change } = await startSidecar();
+  const send = async (joins: string[], unclaims: string[] = []) => {
+    change(
+      joins.map((name) => readRequest({ name, hasId: true })),
+      unclaims,
+    );
+    sidecar.tick(pod());
+    await play();
+  };
+  await send(['first']);
+  await send(['stays']);
+  await send([], ['first']);
+  const reading = new AbortController();
+  const watch = sidecar.watch(reading.signal)[Symbol.asyncIterator]();
+  const before = timeOf((await watch.next()).value);
+  await send(['first']);
+  for (let count = 1; count <= 300; count += 1) {
+    sidecar.set('labels', 'round', String(count));
+    sidecar.get();
+  }
+  const { value: next } = await watch.next();
+  reading.abort();
+  expect(timeOf(next)).not.toBe(before);
+  expect(next.objectMeta.labels).not.toHaveProperty(['agones.dev/sdk-round']);
+});
+
 test("a replica's own patch in flight does not hide the world that another has started on that pod", async () => {
   const client = new FakeCluster();
   for (const name of ['a', 'b']) client.put('pods', aFreePod(name));
