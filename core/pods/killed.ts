@@ -34,8 +34,8 @@ const listServerContainers = (pod: Pod): string[] =>
     name === LOADER_CONTAINER || isSdkContainer(pod, name) ? [] : name,
   );
 
-export const isStillStopping = (pod: Pod): boolean =>
-  (pod.metadata.deletionGracePeriodSeconds ?? 0) >= MIN_OBSERVED_GRACE_SECONDS &&
+export const isStillStopping = (pod: Pod, graceSeconds = pod.metadata.deletionGracePeriodSeconds ?? 0): boolean =>
+  graceSeconds >= MIN_OBSERVED_GRACE_SECONDS &&
   listServerContainers(pod).some((name) => containerStatusOf(pod, name)?.state?.running !== undefined);
 
 /** The kill by the pod's deletion, or else by its last update. */

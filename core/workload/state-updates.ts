@@ -263,9 +263,13 @@ interface ObservedPods {
 /**
  * Resets the create backoff once all replicas are available. During a surge-only update they always are, so it is kept
  * while its cause persists. The failures of a plan with moves count only once `recordWave` has seen them applied.
+ * Its `saves` count at once, because a delete can take effect without an answer.
  */
 export function resetBackoffs(state: WriteState, { counts, moves, startFailures }: ObservedPods): void {
+  const saves = startFailures?.saves;
   if (moves.length === 0) state.startFailures = startFailures;
+  else if (saves ?? state.startFailures?.saves)
+    state.startFailures = { streaks: [], nodes: [], ports: [], ...state.startFailures, saves };
   if (counts.unavailable > 0) return;
   if (state.backOff.count > 0 && !state.unresolved.some(isStillRejected)) state.backOff = { count: 0, untilMs: 0 };
 }

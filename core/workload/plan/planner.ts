@@ -35,6 +35,7 @@ import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
 import { markIfRoutine } from './sample.ts';
+import { addPlannedStops } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { countTotal } from './totals.ts';
@@ -90,8 +91,9 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
 ): Plan {
   const { input, blockers: specErrors } = checkHostPorts(observed);
   const snapshot = kind.buildSnapshot(input);
-  const { saves, hold } = snapshot;
+  const { hold } = snapshot;
   const decision = decide(kind, snapshot);
+  const saves = addPlannedStops(snapshot, decision.moves);
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);

@@ -3,6 +3,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { IN_PLACE_STATE_ANNOTATION } from '../../well-known-keys.ts';
+import { newWorkloadState } from '../state.ts';
+import { resetBackoffs, withMovesInFlight } from '../state-updates.ts';
 
 type Changes = Parameters<typeof plan>[0];
 
@@ -106,6 +108,43 @@ describe('while a deleted server stops', () => {
   ])('a pod that is found gone after %i ms', (afterMs, blockers) => {
     const { startFailures } = planOn({ ready: true });
     expect(planWith(stopping, { pods: others, startFailures, nowMs: NOW + afterMs }).blockers).toMatchObject(blockers);
+  });
+});
+
+describe('if the controller goes down right after it has planned a delete', () => {
+  const spec = { replicas: 2, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } } as const;
+  const old = ['lobby-a', 'lobby-b'].map((name) => aWorld('r1', name).build());
+  const first = plan({ spec, pods: old });
+  const left = old.filter(({ metadata }) => metadata.name !== first.moves[0]!.pod);
+  const replaced = [...left, aWorld('r2', 'lobby-c').build()];
+  const recover = () => {
+    const state = newWorkloadState();
+    resetBackoffs(state, first);
+    return withMovesInFlight(state, first.moves);
+  };
+  const planAfter = (afterMs: number, pods: Pod[], { startFailures } = recover()) =>
+    plan({ spec, pods, startFailures, nowMs: NOW + afterMs });
+  const GOES_ON = { moves: [{ act: 'delete' }], blockers: [] };
+
+  it('a pod that is found gone after its grace period halts the rollout', () => {
+    expect(planAfter(601_000, replaced)).toMatchObject({
+      moves: [],
+      blockers: [{ reason: 'KilledAfterGracePeriod', pod: first.moves[0]!.pod }],
+    });
+  });
+
+  it('a pod that is found gone in time does not', () => {
+    expect(planAfter(599_000, replaced)).toMatchObject(GOES_ON);
+  });
+
+  it('nor does a delete that was never sent', () => {
+    expect(planAfter(601_000, old)).toMatchObject(GOES_ON);
+  });
+
+  it('a stop in time is forgotten even if the replacement is refused', () => {
+    const state = recover();
+    resetBackoffs(state, planAfter(10_000, left));
+    expect(planAfter(601_000, replaced, state)).toMatchObject(GOES_ON);
   });
 });
 

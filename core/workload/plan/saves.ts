@@ -3,14 +3,15 @@
  * was killed. A deleted pod takes the evidence with it, so the plan remembers each stop until it has seen how that ended.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { savesToVolume } from '../../pods/grace-period.ts';
+import { terminationGraceSecondsOf } from '../../pods/containers.ts';
+import { findLongerGrace, savesToVolume } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { findKill, isStillStopping } from '../../pods/killed.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { Saves } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import type { RolloutHold } from './rollout-hold.ts';
-import type { PlanInput } from './types.ts';
+import type { Move, PlanInput } from './types.ts';
 
 /** Bounds the workflow's state. */
 const MAX_STOPPING = 20;
@@ -26,7 +27,10 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
     ...views.filter((view) => view.isActive && view.revision === revision),
   ].filter(({ pod, isActive }) => savesToVolume(pod) && (!isActive || imagePatchOf(pod)?.revision === revision));
   const [seen] = stopped.flatMap(({ pod }) => findKill(pod) ?? []);
-  const unseen = known?.stopping.find(({ uid, atMs }) => atMs <= nowMs && !deleted.some((view) => view.uid === uid));
+  // A planned delete may never have been sent.
+  const isGone = (uid: string): boolean =>
+    !views.some((view) => view.uid === uid && (!view.isTerminating || deleted.includes(view)));
+  const unseen = known?.stopping.find(({ uid, atMs }) => atMs <= nowMs && isGone(uid));
   const kill = known?.kill ?? (seen ? { pod: seen.pod, atMs: seen.atMs } : unseen && { ...unseen, isUnseen: true });
   if (kill !== undefined) {
     const isSkipped =
@@ -38,6 +42,25 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
     .filter(({ pod, isNodeReady }) => isNodeReady && isStillStopping(pod))
     .slice(0, MAX_STOPPING)
     .map(({ name, uid, pod }) => ({ pod: name, uid, atMs: parseTimestampMs(pod.metadata.deletionTimestamp) }));
+  return stopping.length > 0 ? { revision, stopping } : undefined;
+}
+
+/** Adds the stops that `moves` begin. If the controller goes down right after them, it never sees these pods terminate. */
+export function addPlannedStops(
+  { input, views, saves }: { input: PlanInput<GameWorkload>; views: readonly PodView[]; saves: Saves | undefined },
+  moves: readonly Move[],
+): Saves | undefined {
+  const { updateRevision: revision, stableRevision, workload, nowMs } = input;
+  const deletes = new Set(moves.flatMap((move) => (move.act === 'delete' ? move.uid : [])));
+  if (deletes.size === 0 || revision === stableRevision || saves?.kill !== undefined) return saves;
+  const planned = views
+    .filter((view) => deletes.has(view.uid) && view.isActive && view.isNodeReady && view.revision !== revision)
+    .filter(({ pod }) => savesToVolume(pod))
+    .flatMap(({ name, uid, pod }) => {
+      const seconds = findLongerGrace(workload, pod) ?? terminationGraceSecondsOf(pod.spec);
+      return isStillStopping(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000 } : [];
+    });
+  const stopping = [...(saves?.stopping ?? []), ...planned].slice(0, MAX_STOPPING);
   return stopping.length > 0 ? { revision, stopping } : undefined;
 }
 
