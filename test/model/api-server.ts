@@ -66,6 +66,8 @@ export class ModelApi {
   /** When each unreachable node last recovered. */
   readonly #recoveredAtMs = new Map<string, number>();
   hasRefusedPods = false;
+  /** The names whose last create was refused. */
+  readonly refusedNames = new Set<string>();
   /** False simulates an exhausted quota: every pod create is rejected. */
   admitsPods = true;
   /** The pod quota. Terminating pods count toward it. */
@@ -95,7 +97,11 @@ export class ModelApi {
     if (this.pods.has(pod.metadata.name)) return 'exists';
     const isRefused = !this.admitsPods || this.pods.size >= this.maxPods;
     this.hasRefusedPods ||= isRefused;
-    if (isRefused) return 'rejected';
+    if (isRefused) {
+      this.refusedNames.add(pod.metadata.name);
+      return 'rejected';
+    }
+    this.refusedNames.delete(pod.metadata.name);
     const uid = `${pod.metadata.name}/${this.#version}`;
     const creationTimestamp = toTimestamp(this.nowMs);
     this.put(pod.metadata.name, { ...pod, metadata: { ...pod.metadata, uid, creationTimestamp, generation: 1 } });

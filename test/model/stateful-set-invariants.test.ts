@@ -79,3 +79,24 @@ it.each([
 ])('checkDelete %s', (_title, count, wanted) => {
   expect(count).toBe(wanted);
 });
+
+it.each([
+  ['a canary takes the place of a refused pod', true, true, 0],
+  ['a missing pod that was not refused comes first', false, true, 1],
+  ['a refused pod comes first if the partition is a number', true, false, 1],
+])('under OrderedReady, %s', (_title, isRefused, splitsWhilePaused, count) => {
+  const api = new ModelApi();
+  api.nowMs = NOW;
+  const checker = new StatefulSetChecker(api, () => []);
+  checker.recordSpec({
+    ...{ replicas: 4, partition: 3, maxUnavailable: 4, maxSurge: 0, splitsWhilePaused },
+    ...{ sinceMs: NOW, target: 'r2', stable: 'r1', listed: [], isOnDelete: false, isPaused: false },
+    ordering: { isOrdered: true, reserved: [] },
+  });
+  const pod = aStatefulPod(2, 'r1').build();
+  api.put(pod.metadata.name, pod);
+  api.admitsPods = false;
+  if (isRefused) api.create(aStatefulPod(3, 'r1').build());
+  checker.checkDisruptiveWrite(pod, 'close-gate', NOW);
+  expect(checker.violations).toHaveLength(count);
+});

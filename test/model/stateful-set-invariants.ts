@@ -57,6 +57,10 @@ export class StatefulSetChecker extends InvariantChecker {
     return listCanary(spec, zones, (held) => this.#findHeldRevision(held) ?? spec.stable).includes(ordinal);
   };
 
+  /** A canary that is given by its size passes from a refused ordinal to the highest one that has a pod. */
+  #isGivenUp = ({ splitsWhilePaused, partition }: SpecAt, ordinal: number): boolean =>
+    splitsWhilePaused === true && partition > 0 && this.api.refusedNames.has(ordinalPodName(WORKLOAD_NAME, ordinal));
+
   #findHeldRevision(ordinal: number): string | undefined {
     const pod = this.api.pods.get(ordinalPodName(WORKLOAD_NAME, ordinal));
     return pod === undefined ? this.#heldRevisions.get(ordinal) : revisionOf(pod);
@@ -209,7 +213,9 @@ export class StatefulSetChecker extends InvariantChecker {
     const isOrderEnforced = recent.every(({ ordering }) => ordering?.isOrdered && !ordering.isIncomplete);
     // A pod that awaits its post-update hook goes first.
     if (!isUpdate || !this.isAvailable(pod) || !isOrderEnforced || awaitsPostUpdateHook(pod)) return;
-    const beyond = this.#otherReplicas(recent, ordinal, this.#isPastPartition);
+    const isToUpdate = (spec: SpecAt, other: number) =>
+      this.#isPastPartition(spec, other) && !this.#isGivenUp(spec, other);
+    const beyond = this.#otherReplicas(recent, ordinal, isToUpdate);
     const blocking = beyond.filter((other) => this.#isBlocking(recent, other));
     const higher = beyond.filter(
       (other) =>

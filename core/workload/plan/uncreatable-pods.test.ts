@@ -85,7 +85,7 @@ describe.each(['Parallel', 'OrderedReady'] as const)('a %s GameStatefulSet', (po
   };
 
   it.each([
-    ['ooo-', 'close-gate 2 +3@r1', false],
+    ['ooo-', podManagementPolicy === 'Parallel' ? 'close-gate 2 +3@r1' : 'close-gate 2', false],
     ['-ooo', 'close-gate 3 +0@r1', false],
     ['oou-', '+3@r1', true],
     ['oouo', '', true],
@@ -96,6 +96,16 @@ describe.each(['Parallel', 'OrderedReady'] as const)('a %s GameStatefulSet', (po
 
   it('gets no second canary if the quota has room during the pause', () => {
     expect(formatOrdinalMoves(planOf('oou-', { ...ONE, paused: true }))).toBe('+3@r1');
+  });
+
+  it('retries the create if the update of its canary is refused too', () => {
+    const all = statefulPods('ooo-');
+    const { name: pod, uid, resourceVersion } = all[2]!.metadata;
+    const { issued, unresolved } = refused('lobby-3');
+    const update = { act: 'close-gate', pod, uid, resourceVersion, outcome: 'refused' } as const;
+    const input = { spec, status: { createdInFull: true }, allowance: ONE, pods: all, issued };
+    const result = statefulSetPlan({ ...input, unresolved: [...unresolved, update] });
+    expect(formatOrdinalMoves(result)).toContain('+3@r1');
   });
 
   it('keeps the rejection in mind while its canary is unready', () => {

@@ -31,7 +31,7 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
     const extras = planStuckPods(snapshot);
     return snapshot.missingCanary ? { ...extras, blockers: [snapshot.missingCanary, ...extras.blockers] } : extras;
   },
-  finish: waitForRecordedHolds,
+  finish: (snapshot, plan) => waitForCanary(snapshot, waitForRecordedHolds(snapshot, plan)),
   canOmitPods,
   groupPods,
 };
@@ -58,6 +58,21 @@ function waitForRecordedHolds({ unrecordedHolds, input }: StatefulSetSnapshot, p
     ...plan,
     moves: plan.moves.filter(({ act, pod }) => (act !== 'delete' && act !== 'create') || !pods.has(pod)),
   };
+}
+
+/**
+ * Under OrderedReady, a refused create is not retried in the wave that takes a lower ordinal down as the canary. An update
+ * that is refused too must not hold the create for good.
+ */
+function waitForCanary({ isOrdered, uncreatable, slots, input }: StatefulSetSnapshot, plan: Plan): Plan {
+  if (!isOrdered || uncreatable === 0) return plan;
+  const refused = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? pod : [])));
+  const updates = plan.moves.filter(
+    ({ act, pod }) => (act === 'close-gate' || act === 'patch-images') && !refused.has(pod),
+  );
+  const positionOf = ({ pod }: Move): number => slots.findIndex(({ name }) => name === pod);
+  const mustWait = (move: Move) => move.act === 'create' && updates.some((each) => positionOf(each) < positionOf(move));
+  return { ...plan, moves: plan.moves.filter((move) => !mustWait(move)) };
 }
 
 /** Updated and missing pods below the partition are offset against all old pods beyond it. */
