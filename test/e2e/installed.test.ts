@@ -237,6 +237,9 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     const copy = new GuestVm(cluster.stack, 'copy');
     await copy.waitForBoot();
     await expectInstant(copy);
+    // A node has no room for both this VM and the target of the migration below.
+    await copy.patchSpec(ERASE_AT_ONCE);
+    await copy.delete();
   });
 
   test.concurrent('a gateway gives a canary its weight, until a developer aborts it', async ({ onTestFinished }) => {
@@ -301,8 +304,9 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
   test("a cordon moves a deleted VM's disk", async () => {
     const [node = ''] = await listNodesWithDisk('counter');
     // The move needs room on both nodes.
-    for (const vm of [await sharedVm(), new GuestVm(cluster.stack, 'copy')]) await vm.patchSpec(ERASE_AT_ONCE);
-    await cluster.kubectl('delete', 'computenodes', 'shared', 'copy');
+    const shared = await sharedVm();
+    await shared.patchSpec(ERASE_AT_ONCE);
+    await shared.delete();
     await cluster.kubectl('cordon', node);
     await expect.poll(() => listNodesWithDisk('counter')).toEqual([expect.not.stringMatching(node)]);
     await cluster.kubectl('uncordon', node);
