@@ -40,7 +40,7 @@ test('the source gets its disk back, and the target is removed, only if the targ
       for (const peer of peers)
         for (const migration of [since('Yielded'), since('Aborting'), { ...since('Aborting'), isForced: true }]) {
           const result = plan({ source, target, peer, migration });
-          const isAccepted = source === 'accepted' || target === 'accepted';
+          const isAccepted = target === 'accepted' || (source === 'accepted' && target !== 'refused');
           const isRefused = !isAccepted && (source === 'rolledBack' || target === 'refused');
           const what = JSON.stringify({ source, target, peer, migration });
           expect(result.step === 'adoptVmTarget', what).toBe(isAccepted);
@@ -55,6 +55,13 @@ test('a source that has heard of the commit takes its disk back from a target wi
   expect(withTarget('copying', 'first').step).toBe('adoptVmTarget');
   expect(withTarget('copying', 'second')).toMatchObject({ phase: 'Aborting', step: 'relayVmMigration' });
   expect(withTarget('refused', 'second')).toMatchObject({
+    reason: 'TargetDiskLost',
+    toSource: { transfer: { order: 'TakeBack' } },
+  });
+});
+
+test('a target that refuses after the source has heard of the commit has lost the disk, although it gives no reason', () => {
+  expect(plan({ source: 'accepted', target: 'refused' })).toMatchObject({
     reason: 'TargetDiskLost',
     toSource: { transfer: { order: 'TakeBack' } },
   });

@@ -42,10 +42,15 @@ export interface Reports {
 export const expectedKey = (migration: Pick<Migration, 'targetKey'>, source?: TransferReport): string | undefined =>
   source?.targetKey ?? migration.targetKey;
 
-/** A target that returns with empty storage does not know that it has lost anything, and can refuse for any reason. */
+/**
+ * A target may not know that it has lost anything, and can refuse for any reason. One that returns with empty storage has
+ * another key. One that refuses after it has told the source of its commit no longer has the disk either.
+ */
 export const hasLostDisk = (migration: Pick<Migration, 'targetKey'>, { source, target }: Reports): boolean =>
   target?.state !== 'accepted' &&
-  (target?.reason === TARGET_DISK_LOST.reason || isOtherKey(expectedKey(migration, source), target?.targetKey));
+  (target?.reason === TARGET_DISK_LOST.reason ||
+    (source?.state === 'accepted' && target?.state === 'refused') ||
+    isOtherKey(expectedKey(migration, source), target?.targetKey));
 
 /** If the target has lost the disk since it told the source, the source has the only copy. */
 export const isCommitted = (migration: Pick<Migration, 'targetKey'>, reports: Reports): boolean =>

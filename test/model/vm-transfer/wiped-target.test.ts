@@ -127,6 +127,32 @@ describe('a target that loses all its storage', () => {
   });
 });
 
+describe('a target that loses its disk after the commit, and its pod before it has reported that', () => {
+  /** The agent is killed after it has recorded its refusal, so the next pod finds no reason. */
+  function loseDiskAndReason(move: Move) {
+    move.loseTargetParts(['pod', 'disk', 'marker']);
+    move.stepAgent('Target', () => move.target.record === 'refused');
+    move.target.losePod();
+    move.stepAgent('Target');
+    expect(move.target.report?.state).toBe('refused');
+  }
+
+  test.each(['Stopped', 'Restart', 'Live'] as const)('is not adopted in a %s move', (mode) => {
+    const { runAloneUntil, expectRollBack, move, source } = script({ mode, isTargetReachable: true });
+    runAloneUntil(() => source.report?.state === 'accepted');
+    loseDiskAndReason(move);
+    expectRollBack();
+  });
+
+  test('makes a guest with a data disk boot again, although the source has not heard of the commit', () => {
+    const { commitUnheard, expectRollBack, move, source } = script(LIVE);
+    commitUnheard();
+    loseDiskAndReason(move);
+    expectRollBack();
+    expect(source.qemu?.id).toBe(2);
+  });
+});
+
 describe.each<TargetPart[][]>([
   [['disk']],
   [['disk', 'pod']],
