@@ -255,6 +255,14 @@ export const ACTIONS: Record<string, [number, Action]> = {
       return vm && describeVm(vm);
     },
   ],
+  'create a VM that stays': [
+    0,
+    (cluster) => {
+      const vm = createVm(cluster, { root: {}, deletionPolicy: 'Retain', migration: { onCordon: 'Stay' } });
+      // A script may delete it, so it must have no delete protection.
+      return vm && describeVm(cluster.api.update(types.computeNodes, vm.metadata, { metadata: { labels: null } }));
+    },
+  ],
   write: [
     4,
     onOne(

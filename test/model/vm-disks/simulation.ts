@@ -13,6 +13,7 @@ import { World } from './world.ts';
 const ACTION_COUNT = 60;
 const TICK_MS = 2_000;
 const FINAL_TICKS = 15;
+const SCRIPT_TIMEOUT_TICKS = 60;
 /** Each seed favors the actions of one theme, because an even mix seldom builds a long chain of related ones. */
 const THEMES = [
   [
@@ -51,10 +52,10 @@ const listWeighted = (theme: string[]) =>
     Array<string>(weight * (theme.includes(name) ? 40 : 10)).fill(name),
   );
 
-/** Needs a manual test clock. */
+/** A list as `subject` is a script: the names of the actions to take, in order. Needs a manual test clock. */
 export async function simulate(
   seed: number,
-  subject: 'disks' | 'fences' | 'backups' = 'disks',
+  subject: 'disks' | 'fences' | 'backups' | string[] = 'disks',
   copies?: World['copies'],
 ) {
   vi.setSystemTime(Date.UTC(2026, 0, 1));
@@ -63,6 +64,7 @@ export async function simulate(
   try {
     if (subject === 'disks') await run(world, ['east', 'west'], listWeighted(THEMES[seed % THEMES.length]!));
     else if (subject === 'backups') await runDrainedBackups(world);
+    else if (Array.isArray(subject)) await runScript(world, subject);
     else {
       world.claimChance = 0.9;
       await run(world, ['east'], repeatByWeight(FENCE_WEIGHTS));
@@ -90,24 +92,48 @@ async function runDrainedBackups(world: World) {
   );
 }
 
+/** Each action waits until it applies. */
+async function runScript(world: World, script: string[]) {
+  const cluster = new Cluster(world, 'east');
+  for (const name of script) {
+    for (let ticks = 0; !(await tryAction(cluster, name)); ticks++) {
+      if (ticks === SCRIPT_TIMEOUT_TICKS) return world.violate(`the action "${name}" never applies`);
+      await tick(world, [cluster]);
+    }
+    await tick(world, [cluster]);
+  }
+  await finish(world, [cluster]);
+}
+
+/** Resolves to false if the action does not apply. */
+async function tryAction(cluster: Cluster, name: string) {
+  const subject = await ACTIONS[name]![1](cluster);
+  if (!subject) return false;
+  cluster.world.log(`${cluster.name}: ${name}: ${subject}`);
+  cluster.world.seen.push(name);
+  return true;
+}
+
 async function act(world: World, clusters: Cluster[], weighted: string[]) {
   const { random, violations } = world;
   for (let count = 0; count < ACTION_COUNT && violations.length === 0;) {
     const [name, cluster] = [random.pick(weighted)!, clusters.at(random.chance(0.65) ? 0 : -1)!];
-    const subject = await ACTIONS[name]![1](cluster);
-    if (!subject) continue;
+    if (!(await tryAction(cluster, name))) continue;
     count++;
-    world.log(`${cluster.name}: ${name}: ${subject}`);
-    world.seen.push(name);
     // Most actions meet work in progress.
     await runTicks(world, clusters, 1 + random.below(random.chance(0.3) ? 14 : 3));
   }
 }
 
 async function run(world: World, names: string[], weighted: string[]) {
-  const { violations } = world;
   const clusters = names.map((name) => new Cluster(world, name));
   await act(world, clusters, weighted);
+  await finish(world, clusters);
+}
+
+/** Ends the faults, gives every event time to appear, and runs the final checks. */
+async function finish(world: World, clusters: Cluster[]) {
+  const { violations } = world;
   if (violations.length > 0) return;
   world.log('there is room, and the controllers stay up');
   for (const cluster of clusters) {

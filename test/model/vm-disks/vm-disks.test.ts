@@ -19,14 +19,36 @@ const FENCE_ACTIONS = [
   'change the recovery policy',
 ];
 
+const REMOVAL = ['drain', 'remove a drained node'];
+const LOST_WITH_NODE = ['a drain reported an only copy', 'its drained node was removed'];
+
+/**
+ * Too few random runs reach these situations, so a script does. Its actions begin with a running VM that has `onCordon: Stay`.
+ * A drain takes every other disk along, and does not end while that VM runs.
+ */
+const SCRIPTS = [
+  { name: "a stopped VM's disk stays on a drained node", actions: ['stop', ...REMOVAL], situations: LOST_WITH_NODE },
+  {
+    name: 'a kept disk stays on a drained node',
+    actions: ['delete a VM', 'let a disk stay', ...REMOVAL],
+    situations: LOST_WITH_NODE,
+  },
+  {
+    name: 'a node dies during a restore in place',
+    actions: ['back up', 'restore in place', 'kill a node', 'fence a dead node'],
+    situations: ['a node was fenced during a restore'],
+  },
+];
+
+/** Seeds 1 to 16, which every gate plays, reach all of these. */
 const DISK_SITUATIONS = [
   ...Object.keys(ACTIONS).filter((name) => ACTIONS[name]![0] > 0 && !FENCE_ACTIONS.includes(name)),
   ...Object.keys(LOSSES),
   ...DRAIN_SITUATIONS,
-  ...['a disk moved', 'a drain reported an only copy', 'a disk was restored', 'a disk was restored elsewhere'],
-  ...['a backup expired', 'a backup expired after a takeover', 'a node was fenced during a restore'],
+  ...['a disk moved', 'a disk was restored', 'a disk was restored elsewhere'],
+  ...['a backup expired', 'a backup expired after a takeover'],
   ...['a restore in place succeeded', 'a restore in place met damage', 'a guest got its replaced disk back'],
-];
+].filter((situation) => !SCRIPTS.some(({ situations }) => situations.includes(situation)));
 
 const SHOWN_LINES = 60;
 
@@ -52,6 +74,12 @@ async function check(subject: Parameters<typeof simulate>[1], situations: string
 
 test("the last copy of a disk goes only by a person's choice or with a dead node, and with an event", () =>
   check('disks', DISK_SITUATIONS, 16));
+
+test.for(SCRIPTS)('the promises hold if $name', async ({ actions, situations }) => {
+  const { violations, trace, seen } = await simulate(1, ['create a VM that stays', 'write', ...actions]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen, trace.join('\n')).toEqual(expect.arrayContaining(situations));
+});
 
 test('a VM leaves a fenced node by itself exactly if it keeps its disks, and never runs twice', () =>
   check('fences', [...FENCE_ACTIONS, ...FENCE_SITUATIONS], 6));
