@@ -106,6 +106,18 @@ it.each([
     expect(planFor(second, full({}, other))).toBeUndefined();
 });
 
+it('a pod of the update revision never makes room, although the status does not count it yet', () => {
+  const named = (name: string, revision: string) =>
+    shared(revision).with(({ metadata }) => Object.assign(metadata, { name }));
+  const [updated, old] = [named('a', 'r2'), named('b', 'r1')];
+  const overfull = {
+    ...fleet({ fleet: { free: 0, claimed: 1 } }, { fleet: { maxPods: 1, claimsPerPod: 4 } }),
+    siblings: () => [updated.build(), old.build()],
+  };
+  expect(planFor(updated, overfull)).toBeUndefined();
+  expect(planFor(old, overfull)?.labels).toEqual({ [OPEN_LABEL]: null, [OUTDATED_LABEL]: 'true' });
+});
+
 it('a restart ends the claims from before the exit, and not one that has landed since', () => {
   const pod = shared().with(({ status }) => {
     const lastState = { terminated: { exitCode: 1, finishedAt: iso(NOW - 2_000) } };

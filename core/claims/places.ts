@@ -29,15 +29,14 @@ export function needsRoom(workload: GameDeployment): boolean {
 
 /** Whether this is the one pod that is left to empty then. The name decides, because it does not change with the claims. */
 export function makesRoom(pod: Pod, workload: GameDeployment, siblings: () => readonly Pod[]): boolean {
-  if (!needsRoom(workload) || !isClaimedForMatch(pod)) return false;
+  // The status lags, so a pod of the update revision may be claimed already.
+  const isOld = (each: Pod): boolean => isActive(each) && revisionOf(each) !== workload.status?.updateRevision;
+  const isCandidate = (each: Pod): boolean => isClaimedForMatch(each) && isOld(each);
+  if (!needsRoom(workload) || !isCandidate(pod)) return false;
   const pods = siblings();
-  if (pods.some((other) => other.metadata.name < pod.metadata.name && isClaimedForMatch(other) && isActive(other)))
-    return false;
-  // The status lags. Once the first pod has made room, a second game must not be told to stop taking players.
-  const old = pods.filter(
-    (each) => isClaimed(each) && isActive(each) && revisionOf(each) !== workload.status?.updateRevision,
-  );
-  return old.length >= (workload.spec.fleet?.maxPods ?? 0);
+  if (pods.some((other) => other.metadata.name < pod.metadata.name && isCandidate(other))) return false;
+  // Once the first pod has made room, a second game must not be told to stop taking players.
+  return pods.filter((each) => isClaimed(each) && isOld(each)).length >= (workload.spec.fleet?.maxPods ?? 0);
 }
 
 /** The stable revision is not outdated until its successor takes over, or the fleet would run out of places. */
