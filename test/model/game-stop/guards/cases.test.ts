@@ -451,6 +451,27 @@ test.each(['update', 'restart'])("a router's %s goes on waiting when it loses a 
   expect([router.pod.metadata.uid, ...labels]).toEqual([uid, 'own', DEPENDENCY]);
 });
 
+test('the deletion of a tainted pod that loses its guard spares a successor with the same name', async () => {
+  const cluster = await start({ owner: 'OrderedReady', removal: 'taint' });
+  const { holdfast, world } = cluster;
+  cluster.removeAll();
+  await run(cluster, 10);
+  const check = holdfast.onRequest;
+  // The pod is replaced before the request arrives, as if the leader's cache had lagged.
+  holdfast.onRequest = (request) => {
+    if (request.verb === 'delete' && request.plural === 'pods') {
+      const { metadata, spec } = cluster.pods[0]!;
+      world.api.objects.delete(metadata.name);
+      const successor = { ...metadata, uid: 'successor', labels: { app: 'lobby', 'controller-revision-hash': '0' } };
+      world.api.update({ kind: 'Pod', metadata: successor, spec, status: { phase: 'Pending' } });
+    }
+    check(request);
+  };
+  cluster.setGuard('first', undefined);
+  await run(cluster, 10);
+  expect(cluster.pods.map(({ metadata }) => metadata.uid)).toEqual(['successor']);
+});
+
 test('a guard with only a hook runs it for a game whose sidecar cannot start', async () => {
   const cluster = create({ players: 'none', sidecar: 'first' });
   cluster.setFault('sidecarPull', true);

@@ -205,7 +205,10 @@ export class Promises {
     const isOwn =
       ['hookruns', 'leases'].includes(plural) ||
       ['patch pods', 'replaceStatus playerguards'].includes(`${verb} ${plural}`);
-    const pod = this.#cluster.pods.find(({ metadata }) => metadata.name === request.name);
+    // A StatefulSet uses a name again, and a deletion with the UID of an earlier pod cannot affect the new one.
+    const pod = this.#cluster.pods.find(
+      ({ metadata }) => metadata.name === request.name && metadata.uid === (request.uid ?? metadata.uid),
+    );
     const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
     const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
     const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.isRequested(pod));
