@@ -36,7 +36,7 @@ import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
 import { markIfRoutine } from './sample.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
-import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
@@ -220,7 +220,9 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // Partly updated pods are finished even if they will be deleted later. Left out of service, they would hold the
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
-  const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
+  const update = planUpdates(holdForNextPatches(snapshot, nextContainers), (diffOf) =>
+    kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf),
+  );
   const creates = mustCreatesWait(snapshot)
     ? EMPTY_DECISION
     : waitForVolumes(snapshot.input, kind.planCreates(snapshot, scaleIn.moves));

@@ -88,6 +88,7 @@ function examine(
   view: PodView,
   { workload, nowMs }: PlanInput<GameWorkload>,
   isRefilling: boolean,
+  getsNextPatch: boolean,
 ): Suspect | undefined {
   const { pod, stage } = view;
   const all = pod.status?.containerStatuses ?? [];
@@ -105,7 +106,7 @@ function examine(
   const isBetweenMatches = finished.some(({ name }) => classifyContainers(pod, workload).likely.includes(name));
   // Until its restart, the answers are those of the old process. A wait for players can last, and holds nobody.
   const awaitsFiles = stage.stage === 'next' && stage.delivery?.awaitsSync && !view.mayHavePlayers && !view.mark;
-  const isRestarting = stage.stage === 'restarting' || awaitsFiles;
+  const isRestarting = stage.stage === 'restarting' || awaitsFiles || getsNextPatch;
   const isStarting = (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || isRestarting;
   const isNew = isRefilling && imagePatchOf(pod) === undefined;
   if (!isStarting || (isNew && examinePod(pod).dueAtMs > nowMs)) return undefined;
@@ -134,12 +135,13 @@ function areStartingOnTime(suspects: Suspect[], updated: PodView[], batchSize: n
   return suspects.every(({ view }) => nowMs <= changedAtMs(view.pod) + limitMs);
 }
 
-/** A return to the stable revision is never held. */
+/** A return to the stable revision is never held. `patched` has the names of the partly updated pods that this plan patches. */
 export function assessRolloutHold(
   input: PlanInput<GameWorkload>,
   views: readonly PodView[],
   target: string,
-  { maxUnavailable, maxSurge }: WorkloadLimits,
+  { maxUnavailable, maxSurge }: Pick<WorkloadLimits, 'maxUnavailable' | 'maxSurge'>,
+  patched: ReadonlySet<string> = new Set(),
 ): RolloutHold {
   const { workload, stableRevision, nowMs } = input;
   const active =
@@ -148,7 +150,7 @@ export function assessRolloutHold(
   const isRefilling = active.some(({ pod }) => isClaimedForMatch(pod));
   // A pod without a working node says nothing about its revision. It may even need the room of an old pod.
   const updated = active.filter(({ revision, isNodeReady }) => revision === target && isNodeReady);
-  const suspects = updated.flatMap((view) => examine(view, input, isRefilling) ?? []);
+  const suspects = updated.flatMap((view) => examine(view, input, isRefilling, patched.has(view.name)) ?? []);
   // The hook before a deletion may stop the game, which must not abort the rollout.
   const failing = suspects.find(({ failure, view }) => failure !== undefined && view.mark?.kind !== 'scale-in');
   const hasOld = active.some(({ revision }) => revision !== target);

@@ -17,7 +17,7 @@ import { buildPodViews, type PodView } from './pod-view.ts';
 import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
 import { assessRolloutHold, type RolloutHold } from './rollout-hold.ts';
 import { holdForSaves, watchSaves } from './saves.ts';
-import type { Plan, PlanInput } from './types.ts';
+import type { Move, Plan, PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
@@ -133,6 +133,18 @@ export function buildPlanSnapshot(
     hookRunsByPodUid: Map.groupBy(input.hookRuns, ({ metadata }) => metadata.labels?.[POD_UID_LABEL]),
     budget: new Budget(active, limits.replicas - limits.maxUnavailable, { old }),
   };
+}
+
+/**
+ * Between two patches of its update, a server looks as if it had answered. It holds the rollout in the plan that sends the next
+ * one. Holding sooner could last, because the server may wait for players, or for the slot of a pod that is held.
+ */
+export function holdForNextPatches(snapshot: PlanSnapshot, moves: readonly Move[]): PlanSnapshot {
+  const { input, views, target, hold } = snapshot;
+  const patched = new Set(moves.filter(({ act }) => act === 'patch-images').map(({ pod }) => pod));
+  if (patched.size === 0 || hold.isHolding) return snapshot;
+  const { isHolding } = assessRolloutHold(input, views, target, getResolvedLimits(snapshot), patched);
+  return { ...snapshot, hold: { ...hold, isHolding } };
 }
 
 type ViewWith<Key extends keyof PodView> = PodView & Required<Pick<PodView, Key>>;

@@ -47,6 +47,34 @@ describe('a bad version', () => {
     },
   );
 
+  it.each(['grace', 'disabled'] as const)(
+    'reaches no further server in the wave that restarts a game for its new files (gate: %s)',
+    async (gate) => {
+      const script = await start({ config: 'restart', gate }, 3, {});
+      script.world.faults.add('versionMute');
+      Object.assign(script.holdfast, { target: 'r5', partition: 2 });
+      await script.run(() => script.revisions.includes('r5'));
+      script.holdfast.partition = 0;
+      await script.run();
+      expect(script.revisions).toEqual(['r1', 'r1', 'r5']);
+    },
+  );
+
+  it('reaches no further server in the wave that ends the wait of a partly updated one', async () => {
+    const script = await start({ config: 'restart', gate: 'grace', maxWait: true }, 3, {});
+    const { world, holdfast } = script;
+    const canary = () => script.pods.find((pod) => revisionOf(pod) === 'r5');
+    world.faults.add('versionMute');
+    Object.assign(holdfast, { target: 'r5', partition: 2 });
+    await script.run(() => canary() !== undefined);
+    script.setPlayers(1, canary());
+    const hasWaited = () => world.api.list<HookRun>('HookRun').some(({ status }) => status?.phase === 'Successful');
+    // The wait ends and the game is restarted within one step.
+    Object.defineProperty(holdfast, 'partition', { get: () => (hasWaited() || script.cutOff > 0 ? 0 : 2) });
+    await script.run();
+    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r1', 'r5'], 1]);
+  });
+
   it('in a ConfigMap is undone by an abort, which takes several patches', async () => {
     const script = await start({ config: 'restart', probe: 'deep' }, 1);
     script.world.faults.add('versionMute');
