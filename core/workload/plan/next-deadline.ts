@@ -8,7 +8,7 @@ import { getDrainCheckMs } from './drain.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import { getGracePeriodEndMs } from './in-place-progress.ts';
 import { getDrainDeadlinesMs } from './leave-services.ts';
-import type { PodView } from './pod-view.ts';
+import { getSilentInServiceAtMs, type PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import { getSampleEndMs } from './sample.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -18,6 +18,8 @@ import { getHookDeadlinesMs } from './stops.ts';
 function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   const { minReadySeconds } = snapshot.limits;
   if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
+  if (view.unanswered === 'silent' && !view.isSilentInService)
+    return [getSilentInServiceAtMs(view.pod, minReadySeconds)];
   if (view.isReady && !view.isAvailable)
     return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];

@@ -57,6 +57,8 @@ export interface PodView {
    * one is taken to serve as it did. A `starting` one may also be starting indeed, so it makes no room for other moves.
    */
   unanswered?: 'silent' | 'starting';
+  /** It is `silent`, and has been Ready for minReadySeconds. */
+  isSilentInService: boolean;
   /** See leave-services.ts. */
   hasLeftServices: boolean;
   /** Epoch milliseconds, parsed once because sorting compares it repeatedly. */
@@ -135,6 +137,7 @@ function buildPodView(
     isNodeReady,
     mayHavePlayers: mayHavePlayers(pod),
     unanswered,
+    isSilentInService: unanswered === 'silent' && getSilentInServiceAtMs(pod, minReadySeconds) <= input.nowMs,
     hasLeftServices: servingSince === undefined && hasLeftServices(pod),
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
@@ -154,8 +157,15 @@ function findUnanswered(pod: Pod, stage: InPlaceStage): PodView['unanswered'] {
   return isReady && isActive(pod) ? state : undefined;
 }
 
+/** A silent server can get a new sidecar or new files, and must then last as long as any other. */
+export function getSilentInServiceAtMs(pod: Pod, minReadySeconds: number): number {
+  if (minReadySeconds === 0) return 0;
+  const sinceMs = Math.max(readySinceMs(pod, podReadyOf(pod)) ?? 0, reloadedAtMs(pod));
+  return minReadyAtMs(pod, sinceMs, minReadySeconds);
+}
+
 /** For the budget and the order of moves. The status does not count a silent server as available. */
-export const isInService = ({ isAvailable, unanswered }: PodView): boolean => isAvailable || unanswered === 'silent';
+export const isInService = ({ isAvailable, isSilentInService }: PodView): boolean => isAvailable || isSilentInService;
 
 /** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
 export const isRestartPending = ({ stage }: PodView): boolean =>
