@@ -9,6 +9,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Draw } from './draw.ts';
 import { MAX_WAIT_SECONDS } from './manifests.ts';
 import { Script } from './script.ts';
+import { retire } from './sdk.ts';
 
 const ONE_AT_A_TIME = { updateStrategy: { maxUnavailable: 1 } };
 
@@ -211,6 +212,21 @@ describe('a silent server', () => {
     expect(script.revisions).toEqual(['r3', 'r3', 'r3']);
   });
 
+  it('holds its slot for minReadySeconds after that update', async () => {
+    const script = await start({ players: 'named' }, 2, { ...ONE_AT_A_TIME, minReadySeconds: 30 });
+    const { world } = script;
+    world.faults.add('silence');
+    await script.run();
+    script.holdfast.target = 'r3';
+    await script.run(() => script.revisions.includes('r3'));
+    const firstMs = world.api.nowMs;
+    await script.run(() => world.api.nowMs >= firstMs + 20_000);
+    expect(script.revisions).toEqual(['r1', 'r3']);
+    expect(script.holdfast.plan?.lookAgainAtMs).toBeLessThanOrEqual(firstMs + 40_000);
+    await script.run();
+    expect(script.revisions).toEqual(['r3', 'r3']);
+  });
+
   it('that has never answered gets its hook within the budget', async () => {
     const script = new Script({ preDelete: 'kick' }, 3);
     script.edit(ONE_AT_A_TIME);
@@ -283,6 +299,21 @@ it('each revision is asked at its own path, also after an abort', async () => {
   script.holdfast.isAborted = true;
   await script.run();
   expect([script.revisions, script.holdfast.plan?.reached, script.cutOff]).toEqual([['r1', 'r1'], true, 0]);
+});
+
+it("a fleet's retired server gets the hook of a replacement if its update is taken back", async () => {
+  const features = { kind: 'fleet', strategy: 'RollingUpdate', sdk: 'shutdown', maxWait: true } as const;
+  const script = await (await start({ ...features, preDelete: 'timed', causes: 'notUpdate' }, 1)).occupyAll();
+  const { pod, world, holdfast } = script;
+  const read = () => script.pods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
+  holdfast.target = 'r2';
+  await script.run(() => getMoveMark(read()!)?.cause === 'Update');
+  retire(world, read()!);
+  world.serverOf(pod).awaitsSigterm = false;
+  script.setPlayers(0, pod);
+  holdfast.target = 'r1';
+  await script.run();
+  expect([read(), world.serverOf(pod).hooks.get('workload/predelete')]).toEqual([undefined, 'done']);
 });
 
 describe('maxWaitSeconds', () => {

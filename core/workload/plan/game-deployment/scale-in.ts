@@ -128,7 +128,9 @@ const isSurplus = (snapshot: DeploymentSnapshot, view: PodView): boolean =>
 
 export function findDeletionCause(snapshot: DeploymentSnapshot, view: PodView): HookCause {
   // An outdated server is spent once its players have left, which must not change the cause halfway.
-  const isUpdate = snapshot.outdated?.includes(view) || view.mark?.cause === 'Update';
+  // After a revert no update is left, and that cause could spare the pod both of its hooks.
+  const isUpdate =
+    snapshot.outdated?.includes(view) || (view.mark?.cause === 'Update' && view.revision !== snapshot.target);
   if (snapshot.toRemove.has(view)) return isUpdate ? 'Update' : 'Replacement';
   if (snapshot.misnumbered.has(view)) return 'Replacement';
   return isSurplus(snapshot, view) ? 'ScaleIn' : 'Update';
