@@ -121,6 +121,9 @@ export class World {
     this.sdkRandom = new Random(seed + 1_000_000);
     this.syncRandom = new Random(seed + 2_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
+    // Real UIDs have one length, so none is a part of another. The cache of EndpointSlices relies on that.
+    const { newUid } = this.api.server;
+    this.api.server.newUid = () => newUid().padEnd(12, 'x');
     this.api.server.mutatePod = (pod) => inject(pod, draw.injected);
     this.hasReader = draw.readers !== 'none' && draw.readers !== 'late';
   }
