@@ -37,7 +37,7 @@ import type { PodView } from './pod-view.ts';
 import { markIfRoutine } from './sample.ts';
 import { addPlannedStops } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
-import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
@@ -222,7 +222,9 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // Partly updated pods are finished even if they will be deleted later. Left out of service, they would hold the
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
-  const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
+  const update = planUpdates(holdForNextPatches(snapshot, nextContainers), (diffOf) =>
+    kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf),
+  );
   const creates = mustCreatesWait(snapshot)
     ? EMPTY_DECISION
     : waitForVolumes(snapshot.input, kind.planCreates(snapshot, scaleIn.moves));
