@@ -1,5 +1,6 @@
 /** Canaries with traffic weights that a release started keep their routes through an upgrade, and then complete. */
 import { expect, test } from 'vitest';
+import { readAttention } from '../../../core/outcome/attention.ts';
 import { installGatewayApi } from '../../../tools/devstack/gateway/crds.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { isReplayed, releasesSince } from '../../replay/releases.ts';
@@ -102,6 +103,10 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
     // The interrupted rollout was in the middle of a step.
     if (!isReplayed(release)) await interrupted.command('resume');
     await repair(interrupted);
+    // The report of failing pods lasts until the next check of the pods, and `resume` would ask about it.
+    await expect
+      .poll(async () => readAttention((await interrupted.deployment.read()).status?.conditions))
+      .toBe(undefined);
     for (const app of [paused, interrupted]) {
       await app.command('resume');
       await app.shows(DONE);
