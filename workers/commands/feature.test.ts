@@ -76,6 +76,9 @@ test('a Command that only waits for the status holds back no later one', async (
   for (const task of feature.tasks ?? []) if (task.runsOn === 'leader') onTestFinished(task.start({ overlapMs: 0 }));
   await vi.advanceTimersByTimeAsync(1);
   expect(get.mock.calls.map(([, { name }]) => name)).toEqual(['pause', 'abort']);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(get).toHaveBeenCalledTimes(4);
+  expect(ports.log.warn).not.toHaveBeenCalled();
 });
 
 test.each([

@@ -16,6 +16,7 @@ import { createRuns, NotStoredError, type Runs } from './runs.ts';
 
 const TARGET_INDEX = 'target';
 const SWEEP_INTERVAL_MS = 10_000;
+const STATUS_RECHECK_MS = 1_000;
 
 type Ports = AttemptPorts & Pick<FeaturePorts, 'log'> & { store: StoreReader<Command> };
 
@@ -62,7 +63,7 @@ const startDelivery = (ports: Ports): (() => void) =>
     ],
     async reconcile(target, signal) {
       const read = (): readonly Command[] => ports.store.in(target.namespace).byIndex(TARGET_INDEX, indexKeyOf(target));
-      await deliverPending(ports, read(), signal);
+      if (await deliverPending(ports, read(), signal)) return { afterMs: STATUS_RECHECK_MS };
       const gone = await findGoneRevisions(ports, target, read(), signal);
       await deleteSurplus(ports, findSurplus(read(), ports.nowMs(), gone), signal);
       // A Release leaves most of its members without a Command that is to be deleted some day.
@@ -72,22 +73,27 @@ const startDelivery = (ports: Ports): (() => void) =>
     },
   });
 
-/** @throws if a Command is still pending. */
-async function deliverPending(ports: Ports, all: readonly Command[], signal: AbortSignal): Promise<void> {
+/** Returns whether a Command awaits its target's status, which is no failure. @throws if one is pending for another reason. */
+async function deliverPending(ports: Ports, all: readonly Command[], signal: AbortSignal): Promise<boolean> {
   const problems: string[] = [];
+  let awaitsStatus = false;
   let isBlocked = false;
   for (const command of oldestFirst(all.filter((each) => !isFinished(each)))) {
     // A Command waits for the earlier ones, but not beyond its expiry.
     if (signal.aborted || (isBlocked && ports.nowMs() < expiresAtMs(command))) continue;
     const { namespace, name } = command.metadata;
     await attemptCommand(ports, { namespace, name }).catch((error: unknown) => {
+      const isTaken = error instanceof NotStoredError;
+      awaitsStatus ||= isTaken;
+      // It keeps back no later one.
+      if (isTaken) return;
       problems.push(`${name}: ${formatErrorLine(error)}`);
       // An expired one can no longer be sent, so it must not keep back an abort while its result is unknown.
-      // Nor must one that the rollout has already taken.
-      isBlocked ||= ports.nowMs() < expiresAtMs(command) && !(error instanceof NotStoredError);
+      isBlocked ||= ports.nowMs() < expiresAtMs(command);
     });
   }
   if (problems.length > 0) throw new Error(problems.join('; '));
+  return awaitsStatus;
 }
 
 /** Asks the API server, because a lagging cache must not erase a record. Only a target with many Commands needs that. */
