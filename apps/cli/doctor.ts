@@ -76,7 +76,7 @@ function formatFindings(findings: CheckResult[], problems: number): string {
   // Output that is not for a terminal is not wrapped, so that commands can be copied and searched for.
   const wrap = (text: string): string => wrapText(text, terminalWidth(Number.POSITIVE_INFINITY), indent);
   const lines = findings.flatMap((finding) => [
-    finding.status.padEnd(STATUS_WIDTH) + finding.check.padEnd(CHECK_WIDTH) + wrap(finding.message).trimStart(),
+    finding.status.padEnd(STATUS_WIDTH) + `${finding.check} `.padEnd(CHECK_WIDTH) + wrap(finding.message).trimStart(),
     ...('fix' in finding ? [wrap(`Fix: ${finding.fix}`)] : []),
   ]);
   const count = (wanted: string): number => findings.filter(({ status }) => status === wanted).length;

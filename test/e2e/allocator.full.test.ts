@@ -139,7 +139,9 @@ describeWith(PREREQUISITES, 'the allocator', () => {
   test('holdfast doctor is content, and names a namespace that has lost its RoleBinding', async () => {
     await expect
       .poll(() => cluster.holdfast('doctor'))
-      .toMatch(/ok +allocator +The allocator serves default\nok +allocator +The Kubernetes API .*\n(?!\w+ +allocator)/);
+      .toMatch(
+        /ok +allocator +The allocator serves default\n(ok +allocator +The Kubernetes API .*\n){2}(?!\w+ +allocator)/,
+      );
     await cluster.kubectl('delete', 'rolebinding/holdfast-allocator');
     expect(await cluster.tryHoldfast('doctor')).toMatchObject({
       code: 1,
