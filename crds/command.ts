@@ -11,6 +11,17 @@ const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration', 'recover', 'resto
 /** A Release sends these to the rollouts of its members. */
 export const MEMBER_VERBS = ['admit', 'confirm', 'abandon'] as const;
 
+export const COMMAND_VERBS = [
+  'pause',
+  'resume',
+  'skip',
+  'retry',
+  'abort',
+  'promote',
+  ...MEMBER_VERBS,
+  ...VM_VERBS,
+] as const;
+
 const specShape = z.object({
   target: z
     .object({
@@ -21,7 +32,7 @@ const specShape = z.object({
     })
     .describe('The workload, VM or Release, in the same namespace.'),
   verb: z
-    .enum(['pause', 'resume', 'skip', 'retry', 'abort', 'promote', ...MEMBER_VERBS, ...VM_VERBS])
+    .enum(COMMAND_VERBS)
     .describe(
       'The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.',
     ),

@@ -6,6 +6,7 @@ import { formatTemporalError } from '../temporal/format-error.ts';
 import { readNewestFirst } from './history.ts';
 import { findTask, type LostTaskPorts, LostTasks } from './lost-tasks.ts';
 import { type RebuildPorts, type Run, replaceRun } from './replace-run.ts';
+import { replaceSlowRun } from './slow-runs.ts';
 
 /** One slow replay may be due to a freeze, or to too many at once. A second within this time would not be the last. */
 const SLOW_REPLAYS_MS = 60_000;
@@ -25,8 +26,7 @@ export function watchForStaleRuns(
   const tasks = new LostTasks({ find, replace: (run) => replaceRun(ports, run, cause), onError }, cacheSize);
   const slowRuns = new Set<string>();
   const onSlowReplay = (run: Run): void => {
-    if (slowRuns.has(run.runId))
-      replaceRun(ports, run, 'takes too long to replay with the CPU that the controller gets').catch(onError);
+    if (slowRuns.has(run.runId)) replaceSlowRun(ports, run).catch(onError);
     slowRuns.add(run.runId);
     setTimeout(() => slowRuns.delete(run.runId), SLOW_REPLAYS_MS).unref();
   };
