@@ -176,8 +176,35 @@ export class ChaosWorkload {
   /** Waits for the result of the latest rollout. Tests with many kills need a longer timeout. */
   async result(): Promise<RolloutResult> {
     const handle = this.#fixture.client.workflow.getHandle(this.rolloutId);
-    const result = await eventually(`the rollout of ${this.namespace} has ended`, () => getResultIfClosed(handle));
-    return result as RolloutResult;
+    try {
+      const result = await eventually(`the rollout of ${this.namespace} has ended`, () => getResultIfClosed(handle));
+      return result as RolloutResult;
+    } catch (error) {
+      throw new Error(`${(error as Error).message}\n${await this.#describe()}`, { cause: error });
+    }
+  }
+
+  /** Shows what a rollout waits for. A part that cannot be read shows its error instead. */
+  async #describe(): Promise<string> {
+    const parts = await Promise.allSettled([
+      this.read().then(({ status }) => `status: ${JSON.stringify(status)}`),
+      this.pods().then((pods) => `pods: ${pods.map(describePod).join('; ')}`),
+      this.#describeWorkflow(this.rolloutId),
+      this.#describeWorkflow(this.workloadId),
+    ]);
+    return parts.map((part) => (part.status === 'fulfilled' ? part.value : String(part.reason))).join('\n');
+  }
+
+  async #describeWorkflow(id: string): Promise<string> {
+    const { status, startTime, historyLength, raw } = await this.#fixture.client.workflow.getHandle(id).describe();
+    const activities = raw.pendingActivities?.map(({ activityType, state, attempt, lastFailure }) => ({
+      name: activityType?.name,
+      state,
+      attempt,
+      lastFailure: lastFailure?.message,
+    }));
+    const run = { status: status.name, startTime, historyLength, task: raw.pendingWorkflowTask, activities };
+    return `${id}: ${JSON.stringify(run)}`;
   }
 
   async #call(
