@@ -3,7 +3,14 @@
 import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
-import { isAwaitingAdmission, isMemberReturn, isPaused, isPausedOutsideStep, type RolloutState } from './state.ts';
+import {
+  isAwaitingAdmission,
+  isMemberReturn,
+  isPaused,
+  isPausedOutsideStep,
+  isVersion11,
+  type RolloutState,
+} from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Allowance, Step } from './types.ts';
@@ -118,9 +125,13 @@ export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.isTimed === right.isTimed &&
   canonicalJson(left.traffic) === canonicalJson(right.traffic);
 
-/** Schedules another `allow` signal, unless one is already waiting to be sent. */
+/**
+ * Schedules another `allow` signal, unless one is already waiting to be sent. That one gets a new number, because a
+ * workflow task that has timed out may have sent the old number with the old content.
+ */
 export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {
   if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
+  else if (!isVersion11(state)) state.sequence = Math.max(state.sequence, nowMs);
 }
 
 /**

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario, SCENARIO_START_MS } from '../../test/support/fixtures/rollout.ts';
-import { applySent, applyTick, applyUndelivered } from './events.ts';
+import { applyCommand } from './commands.ts';
+import { applyReached, applySent, applyTick, applyUndelivered } from './events.ts';
 import { nextAction } from './next-action.ts';
 import type { RolloutState } from './state.ts';
+import type { Step } from './types.ts';
 
 /** A rollout whose allowance could not be delivered. */
 const undelivered = (): RolloutState => {
@@ -60,5 +62,39 @@ describe('a sequence number sent by a workflow task that was never committed (do
   test('is ignored if it belongs to another rollout', () => {
     const rollout = started();
     expect(rollout.reach(1, unknownSequence(rollout.state), 2).sent).toHaveLength(1);
+  });
+});
+
+describe('an allowance that one workflow task scheduled, and the next sent before it timed out', () => {
+  const RETRY_MS = SCENARIO_START_MS + 10_000;
+  const reach = (state: RolloutState, nowMs: number) =>
+    applyReached(state, { number: state.number, sequence: state.sequence, partition: 1 }, nowMs);
+  const resume = (state: RolloutState) => {
+    const applied = applyCommand(state, 'resume', {}, RETRY_MS);
+    if ('rejection' in applied) throw new Error(applied.rejection);
+    return applied.state;
+  };
+  /** The state from which the task is retried. The workload already has its sequence number, and ignores it from now on. */
+  const scheduled = (next: Step, start = {}) =>
+    reach(new RolloutScenario([{ partition: 1 }, next, { partition: 0 }], start).state, SCENARIO_START_MS);
+
+  const cases: { what: string; next: Step; receive: (state: RolloutState) => RolloutState }[] = [
+    { what: 'a command that changes it', next: { pause: {} }, receive: resume },
+    { what: 'the answer to it', next: { hook: { templateName: 'test' } }, receive: (state) => reach(state, RETRY_MS) },
+  ];
+
+  test.each(cases)('gets a higher number if the retry has $what', ({ next, receive }) => {
+    const state = scheduled(next);
+    expect(nextAction(state, SCENARIO_START_MS)).toMatchObject({ act: 'allow', sequence: SCENARIO_START_MS + 1 });
+    expect(nextAction(receive(state), RETRY_MS)).toMatchObject({
+      act: 'allow',
+      sequence: RETRY_MS,
+      allowance: { paused: false },
+    });
+  });
+
+  test.each(cases)('keeps its number in a history of version 11, after $what', ({ next, receive }) => {
+    const state = scheduled(next, { rulesVersion: 11 });
+    expect(receive(state).sequence).toBe(state.sequence);
   });
 });

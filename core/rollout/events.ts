@@ -14,7 +14,7 @@ import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './ho
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
 import { addNote, noteLastPods, noteNewPods, notePodChanges } from './notes.ts';
 import { forgetRecoveredFailures, resetClock } from './progress-deadline.ts';
-import { copyState, type RolloutState } from './state.ts';
+import { copyState, isVersion11, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
 import type { RolloutResult } from './types.ts';
 
@@ -49,8 +49,10 @@ function resendIfSequenceUnknown(
   message: { number: number; sequence: number },
   nowMs: number,
 ): boolean {
-  const { number, sequence } = draft;
-  if (message.number !== number || message.sequence <= sequence) return false;
+  const { number, sequence, sentSequence } = draft;
+  // The workload would ignore the allowance that is waiting to be sent, and never answer it again.
+  const isUnsent = message.sequence === sequence && sequence > sentSequence && !isVersion11(draft);
+  if (message.number !== number || (message.sequence <= sequence && !isUnsent)) return false;
   draft.sequence = Math.max(message.sequence + 1, nowMs);
   draft.allowanceSequence = draft.sequence;
   delete draft.reached;
