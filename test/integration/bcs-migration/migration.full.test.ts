@@ -1,8 +1,9 @@
 /**
  * Starts Holdfast in a cluster that the BCS operators managed. It must continue each workload from its current state,
- * and the takeover itself must not write to pods. Writes are checked in the API server's audit log.
+ * and the takeover itself must write nothing to pods but labels. Writes are checked in the API server's audit log.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { PROTECTED_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { checkAuditLog, isHoldfast } from '../../support/audit/checker.ts';
@@ -95,11 +96,19 @@ const pickManagedFields = ({ metadata, spec, status }: Pod) => ({
   gate: status?.conditions?.find(({ type }) => type === 'InPlaceUpdateReady'),
 });
 
-async function expectUntouched(name: keyof typeof namespaces): Promise<void> {
+const withLabels = (pod: Pod, labels: object): Pod => ({
+  ...pod,
+  metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, ...labels } },
+});
+
+/** With `labelsOf`, each pod gets one patch, which adds those labels. */
+async function expectUntouched(name: keyof typeof namespaces, labelsOf?: (pod: Pod) => object): Promise<void> {
   const ns = namespaces[name];
-  expect(await listHoldfastWrites(ns, 'pods')).toEqual([]);
+  const expected = initial[name].pods.map((pod) => pickManagedFields(labelsOf ? withLabels(pod, labelsOf(pod)) : pod));
+  await expect.poll(async () => (await ns.pods()).map(pickManagedFields)).toEqual(expected);
+  const patches = labelsOf ? initial[name].pods.map(({ metadata }) => `patch ${metadata.name}`) : [];
+  await expect.poll(async () => (await listHoldfastWrites(ns, 'pods')).sort()).toEqual(patches);
   expect(await listHoldfastWrites(ns, 'controllerrevisions')).toEqual([]);
-  expect((await ns.pods()).map(pickManagedFields)).toEqual(initial[name].pods.map(pickManagedFields));
   expect(await listRevisions(ns)).toEqual(initial[name].controllerRevisions);
 }
 
@@ -190,7 +199,10 @@ test('holds a partly updated GameStatefulSet at its partition and continues when
   const { status } = await ns.workload('shard');
   const { 'game:1': currentRevision, 'game:2': updateRevision } = initial.shard.revisions;
   expect(status).toMatchObject({ currentRevision, updateRevision, currentReplicas: 3, updatedReplicas: 2 });
-  await expectUntouched('shard');
+  await expectUntouched('shard', ({ metadata: { name } }) => ({
+    'statefulset.kubernetes.io/pod-name': name,
+    'apps.kubernetes.io/pod-index': name.at(-1),
+  }));
   await ns.patch('shard', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
   const pods = await ns.untilPods({ 'game:2': 5 });
   expect(uidsOf(pods)).toEqual(uidsOf(initial.shard.pods));
@@ -245,7 +257,9 @@ test('reports a failed canary hook with the retry command, and reruns it on retr
 test('deletes the pod that the BCS operator chose for scale-in, after rerunning its hook', async () => {
   const { queue: ns } = namespaces;
   await ns.untilReason('queue', 'Ready', 'GateWaiting');
-  expect(new Set(await listHoldfastWrites(ns, 'pods'))).toEqual(new Set(['patch queue-g7vqd']));
+  // Its hook makes each pod protected.
+  const patches = new Set(initial.queue.pods.map(({ metadata }) => `patch ${metadata.name}`));
+  await expect.poll(async () => new Set(await listHoldfastWrites(ns, 'pods'))).toEqual(patches);
   const [run] = await ns.eventually('one HookRun is left', async () => {
     const runs = await ns.hookRuns();
     return runs.length === 1 && runs;
@@ -254,7 +268,9 @@ test('deletes the pod that the BCS operator chose for scale-in, after rerunning 
   passHook('queue');
   const pods = await ns.untilPods({ 'game:2': 2 });
   const staying = initial.queue.pods.filter(({ metadata }) => metadata.name !== 'queue-g7vqd');
-  expect(pods.map(pickManagedFields)).toEqual(staying.map(pickManagedFields));
+  expect(pods.map(pickManagedFields)).toEqual(
+    staying.map((pod) => pickManagedFields(withLabels(pod, { [PROTECTED_LABEL]: 'true' }))),
+  );
   await ns.untilReady('queue');
 });
 
