@@ -106,7 +106,7 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
     // The report of failing pods lasts until the next check of the pods, and `resume` would ask about it.
     await expect
       .poll(async () => readAttention((await interrupted.deployment.read()).status?.conditions))
-      .toBe(undefined);
+      .toMatchObject({ reason: PAUSED.paused });
     for (const app of [paused, interrupted]) {
       await app.command('resume');
       await app.shows(DONE);
