@@ -154,8 +154,7 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
   return orOk(findings, 'No Deployment is opted in');
 }
 
-const WIDEN =
-  'Let its rollout end. Without the controller, see docs/guides/deployments.md#opt-out-without-holdfast.';
+const WIDEN = 'Let its rollout end. Without the controller, see docs/guides/deployments.md#opt-out-without-holdfast.';
 
 function checkService(service: Service): Finding[] {
   const target = argsOf(service);

@@ -42,14 +42,16 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameStatefulSet.spec.serviceTemplate.spec.ports[].protocol': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.ports[].targetPort': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.ports[].appProtocol': 'described in docs/reference/game-deployment.md',
-  'GameStatefulSet.spec.serviceTemplate.spec.allocateLoadBalancerNodePorts': 'described in docs/reference/game-deployment.md',
+  'GameStatefulSet.spec.serviceTemplate.spec.allocateLoadBalancerNodePorts':
+    'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.externalTrafficPolicy': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.internalTrafficPolicy': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.ipFamilies': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.ipFamilyPolicy': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.loadBalancerClass': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.spec.loadBalancerIP': 'described in docs/reference/game-deployment.md',
-  'GameStatefulSet.spec.serviceTemplate.spec.loadBalancerSourceRanges': 'described in docs/reference/game-deployment.md',
+  'GameStatefulSet.spec.serviceTemplate.spec.loadBalancerSourceRanges':
+    'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.portRange': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.whenScaled': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.players': 'examples/ddnet shows the same field of a GameDeployment',
