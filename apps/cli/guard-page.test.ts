@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
 import { NO_STALE_STATUSES } from '../../core/outcome/stale-statuses.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../core/pods/stop-commands.ts';
 import { LEADER_VERSION_ANNOTATION, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { GuardedServer, PlayerGuard } from '../../crds/player-guard.ts';
 import { type Freshness, judgeLeases } from '../client/overview/freshness.ts';

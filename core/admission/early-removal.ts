@@ -13,8 +13,9 @@ import { hasGivenUp } from '../players/wait.ts';
 import { DRAIN_CAP_REASON } from '../pods/drain-cap.ts';
 import { cannotStart, classifyContainers } from '../pods/game-containers.ts';
 import { conditionOf, isReady } from '../pods/predicates.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { ALLOW_REMOVAL_ANNOTATION, isRemovalAllowed } from './protection.ts';
+import { isRemovalAllowed } from './protection.ts';
 import { isRemovalRun, isStandIn } from './removal-run.ts';
 
 const RECENT_MS = 60_000;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
 import { isCoveredByEvictionWebhook } from './eviction-webhook.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from './protection.ts';
 
 test.each([
   [{ namespace: 'games', name: 'holdfast-a' }, true],

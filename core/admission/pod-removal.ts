@@ -16,13 +16,12 @@ import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
 import { findDrainStart, hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
-import { forceCommand, requestCommand } from '../pods/stop-commands.ts';
+import { forceCommand, overrideCommand, requestCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { POD_UID_LABEL } from '../well-known-keys.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from './protection.ts';
 import {
   buildRemovalRun,
   findRemovalHook,
@@ -177,9 +176,6 @@ function describeFailure(input: RemovalInput, run: HookRun): string {
   const seconds = Math.ceil(remainingMs(input, run) / 1000);
   return `${failure} To run it again, delete it or wait ${seconds} s, then repeat the request.`;
 }
-
-export const overrideCommand = ({ metadata: { name, namespace } }: Pick<Pod, 'metadata'>): string =>
-  `kubectl annotate pod ${name} -n ${namespace} ${ALLOW_REMOVAL_ANNOTATION}=true`;
 
 /** An annotation is enough for a request that is repeated, and a drain's administrator may lack the CLI. */
 export const describeForce = (pod: Pod, requester: Requester | undefined): string =>

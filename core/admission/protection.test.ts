@@ -5,9 +5,10 @@ import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aCountingRun, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { ownerReference } from '../pods/new-pod.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
 import { describeEarlyRemoval } from './early-removal.ts';
-import { ALLOW_REMOVAL_ANNOTATION, getProtection, toEviction } from './protection.ts';
+import { getProtection, toEviction } from './protection.ts';
 
 const hook = { templateName: 'drain' };
 const workload = aWorkload({ preDeleteUpdateStrategy: { hook } });

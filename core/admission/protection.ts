@@ -12,12 +12,10 @@ import { isPlayerGuard } from '../kinds.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
 import { conditionOf, hasStarted, isActive, isNodeReady } from '../pods/predicates.ts';
 import { holdsUpDrains } from '../pods/protected.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { KARPENTER_TAINT } from '../well-known-keys.ts';
 import { isDeletedWithPods, isRestartRequested } from './requests.ts';
-
-/** `"true"` on a pod lets it be evicted or deleted in spite of its claim, its hook and its players. */
-export const ALLOW_REMOVAL_ANNOTATION = 'holdfast.dev/allow-removal';
 
 /** What must happen before a pod is removed. If no field is set, it may be removed at once. */
 interface Protection {

@@ -4,13 +4,13 @@
  */
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { overrideCommand } from '../admission/pod-removal.ts';
 import { isRemovalRun } from '../admission/removal-run.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { getMarkedHookRunNames } from '../pods/marks.ts';
 import { instanceIdOf } from '../pods/predicates.ts';
+import { overrideCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { INSTANCE_LABEL, POD_UID_LABEL } from '../well-known-keys.ts';

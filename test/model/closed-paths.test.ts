@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlayerQuery } from '../../activities/players/types.ts';
 import { DOCTOR_PROBE, EVICTION_WEBHOOK_TIMEOUT_MS, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../core/pods/stop-commands.ts';
 import { PROTECTION_ROLE } from '../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';

@@ -1,4 +1,4 @@
-import { ALLOW_REMOVAL_ANNOTATION } from '../../core/admission/protection.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../core/pods/stop-commands.ts';
 import type { Commands } from './commands.ts';
 
 /** Deletes all game workloads of a namespace, without waiting for the matches, hooks and players that a test has left. */

@@ -8,7 +8,6 @@ import {
   describeRefusal,
   describeRequest,
   hasAbandonedRun,
-  overrideCommand,
   type RemovalInput,
 } from '../../core/admission/pod-removal.ts';
 import { getProtection } from '../../core/admission/protection.ts';
@@ -26,7 +25,7 @@ import { recordHookedGame } from '../../core/pods/hooked-game.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { forceCommand } from '../../core/pods/stop-commands.ts';
+import { forceCommand, overrideCommand } from '../../core/pods/stop-commands.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';

@@ -1,8 +1,9 @@
 /** Sums up a PlayerGuard in one row, and lists its servers. Both come from its status alone. */
-import { overrideCommand } from '../../../core/admission/pod-removal.ts';
+
 import { NO_SERVER, nameWaiter, PROTECTED } from '../../../core/guards/status.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
+import { overrideCommand } from '../../../core/pods/stop-commands.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { formatLabelSelector } from '../../../core/util/label-selector.ts';
 import { printable } from '../../../core/util/printable.ts';

@@ -2,7 +2,7 @@
  * The description of a workload. `holdfast get -o json` prints these types, so the names must not change. The dashboard's
  * browser code imports them too. Times are ISO 8601.
  */
-import type { WaitCause } from '../../../core/players/ways-out.ts';
+import type { WaitCause } from '../../../core/workload/ways-out.ts';
 
 export type RevisionRole = 'stable' | 'update' | 'invalid' | 'held' | 'old';
 

@@ -1,6 +1,6 @@
 /** Says which servers a stop waits for, and how that ends. */
 
-import { listWaysOut } from '../../../core/players/ways-out.ts';
+import { listWaysOut } from '../../../core/workload/ways-out.ts';
 import { describePlayers } from '../overview/types.ts';
 import type { PlayerWait } from './description-types.ts';
 import type { Server, WorkloadView } from './view.ts';

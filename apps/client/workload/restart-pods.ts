@@ -1,9 +1,10 @@
 /** `holdfast restart --pod`. The leader's task pod-removals acts on the request. */
-import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/admission/protection.ts';
+
 import { UserFacingError } from '../../../core/errors.ts';
 import { isGuarded } from '../../../core/guards/select.ts';
 import { deploymentNameOf } from '../../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/pods/stop-commands.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { API_GROUP, RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';

@@ -7,7 +7,6 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
-import { listWaysOut } from '../../players/ways-out.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
 import type { ReadyReason } from '../../reasons.ts';
@@ -23,6 +22,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
+import { listWaysOut } from '../ways-out.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/admission/protection.ts';
+import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/pods/stop-commands.ts';
 import { podSelectorOf } from '../../../crds/api.ts';
 import type { Commands } from '../../../test/support/commands.ts';
 import { deletePods } from '../../../test/support/delete-pods.ts';

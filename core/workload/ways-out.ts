@@ -1,7 +1,6 @@
 /** The commands that end a wait for players, and cut them off. The status, the CLI and the dashboard name the same ones. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { overrideCommand } from '../admission/pod-removal.ts';
-import { forceCommand } from '../pods/stop-commands.ts';
+import { forceCommand, overrideCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand } from '../rollout/command-text.ts';
 
 /** What is to stop the server. */
