@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { CLAIM_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { sendOnce } from '../../tools/devstack/arena/client.ts';
+import { Player } from '../../tools/devstack/arena/client.ts';
 import { gameImage } from '../../tools/devstack/arena/image.ts';
 import { buildBinaries } from '../../tools/devstack/build.ts';
 import { childEnvironment } from '../../tools/devstack/child-environment.ts';
@@ -84,7 +84,10 @@ describeWith(PREREQUISITES, 'the allocator', () => {
   test('grpcurl gets a running server, gets the same one again, and releases it', async () => {
     const server = await allocate('first');
     expect(server.metadata.labels[CLAIM_LABEL]).toBe('first');
-    expect(await sendOnce(cluster.stack, server.address, 'version', server.ports[0].port)).toBe('1');
+    // The match would end with the connection.
+    const player = await Player.connect(cluster.stack, server.address, server.ports[0].port);
+    onTestFinished(() => player.close());
+    expect(await player.send('version')).toBe('1');
     expect(await grpcurl(ALLOCATE, REQUEST, { id: 'first' })).toMatchObject({ gameServerName: server.gameServerName });
     expect(await listClaims()).toEqual([`first ${server.gameServerName}`]);
     await grpcurl(RELEASE_CLAIM, { namespace: 'default', id: 'first' });
