@@ -97,6 +97,7 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
     },
   },
   'bad-config': NOTHING,
+  'bad-metrics': NOTHING,
   'frozen-version': {
     help: {
       'stop a frozen server': 'without a probe, a game that hangs looks like one whose players cannot be counted',
