@@ -268,6 +268,9 @@ describe('recovery after the workflow state is lost', () => {
 
   it('recovers a pause command that is listed after a failure', async () => {
     const pauseConditions = [{ reason: 'PausedByStepBasedHook' as const }, { reason: 'PausedByUser' as const }];
-    expect(await recover({ pauseConditions })).toMatchObject({ pausedBy: 'PausedByStepBasedHook', isHeld: true });
+    expect(await recover({ pauseConditions })).toMatchObject({
+      pausedBy: 'PausedByStepBasedHook',
+      hasPauseCommand: true,
+    });
   });
 });

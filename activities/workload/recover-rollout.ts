@@ -2,7 +2,7 @@
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { isAborted } from '../../core/reasons.ts';
-import { isHeld } from '../../core/rollout/behind.ts';
+import { hasPauseCommand } from '../../core/rollout/behind.ts';
 import type { ResumePoint } from '../../core/rollout/types.ts';
 import { ATTEMPT_LABEL } from '../../core/well-known-keys.ts';
 import type { PlanInput } from '../../core/workload/plan/types.ts';
@@ -22,7 +22,7 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
     paused: pausedBy !== undefined,
     ...(pausedBy === undefined || pausedBy === 'PausedByPrewarm' ? {} : { pausedBy }),
     ...(pausedBy === 'PausedByStepBasedHook' ? findFailedHook(workload, input) : {}),
-    ...(pausedBy === 'PausedByStepBasedHook' && isHeld(status) ? { isHeld: true } : {}),
+    ...(pausedBy === 'PausedByStepBasedHook' && hasPauseCommand(status) ? { hasPauseCommand: true } : {}),
     ...(isSameRollout ? findBackgroundRun(input, pausedBy) : {}),
     ...(isSameRollout ? findReleaseGate(status) : {}),
     ...(isSameRollout && status.canary?.stepEvents ? { stepEvents: status.canary.stepEvents } : {}),

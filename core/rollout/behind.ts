@@ -29,20 +29,20 @@ interface Position {
   isAborted: boolean;
   pausedBy: string | undefined;
   gate: string | undefined;
-  isHeld: boolean | undefined;
+  hasPauseCommand: boolean | undefined;
 }
 
 const formatPosition = (at: Position): string =>
-  [at.revision, at.stepIndex, at.isAborted, at.pausedBy, at.gate].join() + (at.isHeld ? ',held' : '');
+  [at.revision, at.stepIndex, at.isAborted, at.pausedBy, at.gate].join() + (at.hasPauseCommand ? ',held' : '');
 
-const positionOf = (revision: string, { stepIndex, phase, pause, release, isHeld }: RolloutView): string =>
+const positionOf = (revision: string, { stepIndex, phase, pause, release, hasPauseCommand }: RolloutView): string =>
   formatPosition({
     revision,
     stepIndex,
     isAborted: phase === 'Aborted',
     pausedBy: pause?.reason,
     gate: release?.gate,
-    isHeld,
+    hasPauseCommand,
   });
 
 /** An allowance that was handed over at the start has the number 1, which is no time. */
@@ -71,7 +71,7 @@ export const decisionOf = (
 });
 
 /** The status lists a `pause` command after the failure that hides it. */
-export const isHeld = ({ pauseConditions }: GameWorkloadStatus = {}): boolean =>
+export const hasPauseCommand = ({ pauseConditions }: GameWorkloadStatus = {}): boolean =>
   pauseConditions?.[1]?.reason === 'PausedByUser';
 
 export function readStoredDecision(status: GameWorkloadStatus = {}): StoredDecision | undefined {
@@ -84,7 +84,7 @@ export function readStoredDecision(status: GameWorkloadStatus = {}): StoredDecis
     isAborted: isAborted(status),
     pausedBy,
     gate: release?.gate,
-    isHeld: isHeld(status),
+    hasPauseCommand: hasPauseCommand(status),
   });
   const stableRevision = status.currentRevision === revision ? undefined : status.currentRevision;
   return { sequence: sequences.rollout, position, stableRevision };

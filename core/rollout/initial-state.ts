@@ -131,7 +131,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
     paused: true,
     aborted: phase === 'Aborted',
     pausedBy,
-    ...(view?.isHeld && { isHeld: true }),
+    ...(view?.hasPauseCommand && { hasPauseCommand: true }),
     ...hook,
     ...(backgroundHook && { backgroundHook }),
     ...(skipReason && { skipReason }),
@@ -147,7 +147,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
 function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): void {
   const step = currentStep(state);
   if (at.stepEvents) state.stepEvents = at.stepEvents;
-  if (at.isHeld) hold(state, { ...at, pausedBy: 'PausedByUser' }, nowMs);
+  if (at.hasPauseCommand) hold(state, { ...at, pausedBy: 'PausedByUser' }, nowMs);
   if (at.backgroundHook) restoreBackgroundHook(state, at.backgroundHook, nowMs);
   // The step is repeated once the user has dealt with that failure.
   if (isPausedByBackgroundHook(at)) return;
@@ -166,7 +166,7 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
   } else if (at.paused && step?.pause && (at.pausedBy === 'PausedByCanaryPauseStep' || isOnlyPause(step))) {
     enterPart(state, state.stepIndex, 'pause', nowMs);
     beginPause(state, step.pause.durationSeconds, nowMs);
-  } else if (at.paused && !at.isHeld) {
+  } else if (at.paused && !at.hasPauseCommand) {
     hold(state, at, nowMs);
   }
 }

@@ -104,7 +104,7 @@ export interface ResumePoint {
   paused: boolean;
   aborted: boolean;
   pausedBy?: PauseReason;
-  isHeld?: RolloutView['isHeld'];
+  hasPauseCommand?: RolloutView['hasPauseCommand'];
   /** The failed HookRun, if that caused the pause. */
   hookRun?: string;
   hookAttempt?: number;
@@ -127,7 +127,7 @@ export interface RolloutView {
   movesSinceMs?: number;
   pause?: { reason: PauseReason; startedAtMs: number; endsAtMs?: number };
   /** A `pause` command applies too, although `pause` names a failure. */
-  isHeld?: true;
+  hasPauseCommand?: true;
   /** The HookRun of the current step. `hookAttempt` is absent for the first attempt. */
   hookRun?: string;
   hookAttempt?: number;

@@ -34,7 +34,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...nonDefaultNamespace(state.temporalNamespace),
     ...(state.movesSinceMs === undefined ? {} : { movesSinceMs: state.movesSinceMs }),
     ...(pause ? { pause } : {}),
-    ...(hidesPauseCommand(state, pause) ? { isHeld: true } : {}),
+    ...(hidesPauseCommand(state, pause) ? { hasPauseCommand: true } : {}),
     ...(state.hook?.hookRun ? { hookRun: state.hook.hookRun } : {}),
     ...(state.hook && state.hook.attempt > 1 ? { hookAttempt: state.hook.attempt } : {}),
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),

@@ -56,7 +56,7 @@ describe('computeStatus', () => {
 
 describe('rollout status', () => {
   it('lists a pause command after the failure that hides it', () => {
-    const view = makeView({ pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW_MS }, isHeld: true });
+    const view = makeView({ pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW_MS }, hasPauseCommand: true });
     const status = computeStatus(makeInput({ ...due, spec: canary }, { view, sequences: { rollout: 5 } }));
     expect(status.pauseConditions?.map(({ reason }) => reason)).toEqual(['PausedByStepBasedHook', 'PausedByUser']);
     expect(readStoredDecision(status)).toEqual(

@@ -144,7 +144,7 @@ function rolloutFields(input: StatusInput): RolloutFields {
       ...(stepCount === 0 ? {} : { currentStepIndex: stepIndex, currentStepHash: stepsHash }),
       pauseConditions: [
         ...(pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }]),
-        ...(view.isHeld ? [{ reason: 'PausedByUser' as const }] : []),
+        ...(view.hasPauseCommand ? [{ reason: 'PausedByUser' as const }] : []),
       ],
       release: view.release && { ...toReleaseStatus(view.release), ...(waitsForPlayers && { waitsForPlayers }) },
       canary: {
