@@ -261,7 +261,6 @@ export function beginAttempt({ request, previous, record, privateKey, publicKey,
   // A target listens only once it has a record, and a source yields only to one that listens.
   const hasYielded = request.peer?.id === id && request.peer.state === 'yielded';
   const hasLostRecord = record === 'none' && (hasYielded || known?.state === 'copying');
-  // An earlier pod may have refused after the loss, and ended before it could report why.
   if (hasLostRecord || known?.state === 'accepted') return { ...target, stage: 'refusing', failure: TARGET_DISK_LOST };
   return known || record !== 'none' ? { ...target, stage: 'refusing', failure } : { ...target, stage: 'new' };
 }

@@ -54,7 +54,7 @@ function script(setup: Setup) {
     },
     expectRollBack() {
       runUntil(() => source.report?.state === 'rolledBack' && (setup.mode === 'Stopped' || source.isGuestRunning));
-      runUntil(() => target.record === 'refused');
+      runUntil(() => target.report?.state === 'refused' && target.disk !== 'incoming');
       expect(source.disk).toBe('present');
     },
   };
@@ -128,10 +128,16 @@ describe('a target that loses all its storage', () => {
 });
 
 describe('a target that loses its disk after the commit, and its pod before it has reported that', () => {
-  /** The agent is killed after it has recorded its refusal, so the next pod finds no reason. */
+  /** The agent is killed after its action, and before it has stored the result. */
+  function stepWithoutReport(move: Move) {
+    let chances = 0;
+    move.stepAgent('Target', () => ++chances === 2);
+  }
+
+  /** The next pod finds no reason for the refusal in the last report. */
   function loseDiskAndReason(move: Move) {
     move.loseTargetParts(['pod', 'disk', 'marker']);
-    move.stepAgent('Target', () => move.target.record === 'refused');
+    stepWithoutReport(move);
     move.target.losePod();
     move.stepAgent('Target');
     expect(move.target.report?.state).toBe('refused');
@@ -147,6 +153,18 @@ describe('a target that loses its disk after the commit, and its pod before it h
   test('makes a guest with a data disk boot again, although the source has not heard of the commit', () => {
     const { commitUnheard, expectRollBack, move, source } = script(LIVE);
     commitUnheard();
+    loseDiskAndReason(move);
+    expectRollBack();
+    expect(source.qemu?.id).toBe(2);
+  });
+
+  test('makes a guest with a data disk boot again, although the target has not stored its own commit', () => {
+    const { yieldDisk, expectRollBack, move, source, target } = script(LIVE);
+    yieldDisk();
+    move.relayTo('Target');
+    for (const _action of ['accept', 'activate']) stepWithoutReport(move);
+    expect([target.qemu, target.report?.state]).toEqual(['running', 'copying']);
+    move.write();
     loseDiskAndReason(move);
     expectRollBack();
     expect(source.qemu?.id).toBe(2);
@@ -184,7 +202,7 @@ describe.each<TargetPart[][]>([
     const { commitUnheard, runUntil, expectRollBack, move, source, target } = script(LIVE);
     commitUnheard();
     move.loseTargetParts(parts);
-    runUntil(() => target.record === 'refused', ['target', 'write']);
+    runUntil(() => target.report?.state === 'refused', ['target', 'write']);
     target.isReachable = true;
     move.stepAgent('Source');
     move.stepAgent('Source');

@@ -49,7 +49,7 @@ type TargetDecision = Decision<TargetAttempt, TargetAction>;
 /** The source's guest is paused meanwhile. */
 const ARRIVAL_TIMEOUT_MS = 10_000;
 
-export const refusing = (attempt: TargetAttempt, failure?: Cause): TargetAttempt => ({
+const refusing = (attempt: TargetAttempt, failure?: Cause): TargetAttempt => ({
   ...attempt,
   stage: 'refusing',
   failure,
@@ -72,13 +72,27 @@ export function targetState({ stage }: TargetAttempt, record: TargetRecord): Tra
   return stage === 'listening' ? 'copying' : 'preparing';
 }
 
+/** The files are gone from under the pod, whose guest may be running. */
+const isWithoutFiles = ({ stage }: TargetAttempt, record: TargetRecord): boolean =>
+  record === 'none' && stage !== 'new';
+
+/** The attempt after an action has failed. */
+export function failTarget(attempt: TargetAttempt, record: TargetRecord, failure: Cause): TargetAttempt {
+  // It is too late to refuse, so the activation is tried until it succeeds.
+  if (record === 'accepted') return { ...attempt, failure };
+  // Any other reason would hide a loss of the files, and let the source resume.
+  const isEnding = attempt.stage === 'refusing' || record === 'refused' || isWithoutFiles(attempt, record);
+  return isEnding ? attempt : refusing(attempt, failure);
+}
+
 export function decideTarget(attempt: TargetAttempt, observation: TargetObservation): TargetDecision {
   const { record, request } = observation;
   if (record === 'accepted') return { attempt, action: attempt.isReleased ? undefined : 'activate' };
-  if (record === 'refused') return { attempt, action: attempt.isReleased ? undefined : 'discard' };
+  // The next pod would take a recorded refusal for proof that the guest never ran here. The missing files tell it the truth.
+  const hasLostFiles = record === 'none' && attempt.failure?.reason === TARGET_DISK_LOST.reason;
+  if (record === 'refused' || hasLostFiles) return { attempt, action: attempt.isReleased ? undefined : 'discard' };
   if (attempt.stage === 'refusing') return { attempt, action: 'refuse' };
-  // The files are gone from under the pod, whose guest may be running.
-  if (record === 'none' && attempt.stage !== 'new') return { attempt, action: 'abandon' };
+  if (isWithoutFiles(attempt, record)) return { attempt, action: 'abandon' };
   const isCalledOff = !request || request.order !== undefined || request.peer?.state === 'rolledBack';
   const failure = isCalledOff ? undefined : findFailure(attempt, observation);
   if (isCalledOff || failure) return { attempt: refusing(attempt, failure), action: 'refuse' };

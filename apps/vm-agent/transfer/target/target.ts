@@ -5,7 +5,7 @@ import type { DiskRecord } from '../disk-record.ts';
 import { HELPER_ID, killProcess } from '../helper.ts';
 import type { Context, Decision, TransferResult } from '../types.ts';
 import { observeCd } from './cd.ts';
-import { abandoned, decideTarget, refusing, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
+import { abandoned, decideTarget, failTarget, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
 import { prepare } from './prepare.ts';
 import { hasGuestArrived, listen, resumeGuest } from './qemu.ts';
 import { findShortage, measureSpace } from './space.ts';
@@ -78,10 +78,7 @@ export class Target {
 
   /** The caller has read the record again, because a failed action may have renamed the disk. */
   fail(attempt: TargetAttempt, failure: Cause): TargetAttempt {
-    const record = this.#record.targetState(attempt.id);
-    // It is too late to refuse, so the activation is tried until it succeeds.
-    if (record === 'accepted') return { ...attempt, failure };
-    return attempt.stage === 'refusing' || record === 'refused' ? attempt : refusing(attempt, failure);
+    return failTarget(attempt, this.#record.targetState(attempt.id), failure);
   }
 
   describe(attempt: TargetAttempt): TransferResult {
