@@ -35,8 +35,6 @@ export interface Match extends Pick<StoredClaim, 'id' | 'atMs'> {
   metadata: Metadata;
   counts?: Record<string, number>;
   isJoin?: boolean;
-  /** It comes from the pod's log. An ID that joins again after its release does too, and looks like the claim. */
-  isLogged?: true;
 }
 
 interface OwnClaim {
@@ -89,12 +87,7 @@ export class Game {
   /** Returns each match and join once, oldest first. */
   takeNewMatches(): Match[] {
     const pod = this.#pod;
-    const joins = listUnshownJoins(pod).map((join) => ({
-      ...join,
-      id: labelOf(pod),
-      isJoin: join.id !== labelOf(pod),
-      isLogged: true as const,
-    }));
+    const joins = listUnshownJoins(pod).map((join) => ({ ...join, id: labelOf(pod), isJoin: !join.isClaim }));
     const claims = this.listMatches().map((claim) => {
       const entry = findLogEntry(pod, claim.id);
       return {

@@ -37,7 +37,7 @@ interface Watcher {
 
 const toSeconds = (time: string | undefined): bigint => BigInt(Math.floor(Date.parse(time ?? '') / 1000) || 0);
 
-const hasJoins = ({ matches }: Change): boolean => matches?.some(({ isLogged }) => isLogged) === true;
+const hasJoins = ({ matches }: Change): boolean => matches?.some(({ isJoin }) => isJoin) === true;
 
 /** Builds each change only when it is read, because one version of the pod can bring a thousand joins. */
 function* listServers({ server, matches }: Change): Generator<GameServer> {

@@ -25,6 +25,8 @@ interface LogEntry {
   counts: Record<string, number>;
   /** Present until the sidecar has shown it to the game. */
   metadata?: Metadata;
+  /** With `metadata`: it began the claim. Its ID cannot tell, because that can be released, and join again. */
+  isClaim?: boolean;
 }
 
 interface Log {
@@ -44,11 +46,12 @@ function parseLog(text: string | undefined): Log {
     epoch: typeof id === 'string' ? { id, sinceMs: toAmount(sinceMs) } : undefined,
     entries: itemsOf(entries)
       .map(itemsOf)
-      .map(([id, atMs, counts, metadata]) => ({
+      .map(([id, atMs, counts, metadata, isClaim]) => ({
         id: String(id),
         atMs: new Date(toAmount(atMs)).getTime() || 0,
         counts: mapEntries(fieldsOf(counts), toAmount),
         metadata: isFields(metadata) ? toMetadata(metadata) : undefined,
+        isClaim: isClaim === true,
       })),
   };
 }
@@ -61,11 +64,12 @@ function readLog(pod: Pod): Log {
   return isJoined(pod) || isShared(pod) ? log : { entries: log.entries.filter(({ id }) => id === labelOf(pod)) };
 }
 
-const toRow = ({ id, atMs, counts, metadata }: LogEntry): unknown[] => [
+const toRow = ({ id, atMs, counts, metadata, isClaim }: LogEntry): unknown[] => [
   id,
   atMs,
   counts,
   ...(metadata ? [metadata] : []),
+  ...(metadata && isClaim ? [true] : []),
 ];
 
 const formatLog = ({ epoch, entries }: Log): Record<string, string> => ({
@@ -103,19 +107,19 @@ interface LogChange {
 export function buildLogPatch(pod: Pod, change: LogChange, nowMs: number): Record<string, string> {
   const { epoch, entries } = readLog(pod);
   const isShown = change.isJoined && readsJoins(pod);
-  const withMetadata = (entry: LogChange['added'][number]): LogEntry =>
-    isShown ? { ...entry, metadata: readMetadata(pod, entry) } : entry;
+  const withMetadata = (entry: LogChange['added'][number], isClaim: boolean): LogEntry =>
+    isShown ? { ...entry, metadata: readMetadata(pod, entry), isClaim } : entry;
   // The first join merges its data into that of a claim which the game may not have seen yet.
   const isFirstJoin = isShown && isClaimed(pod) && !isJoined(pod) && !isClaimedByGame(pod);
   const first = { counts: {}, ...entries.at(-1), id: labelOf(pod), atMs: claimedAtMs(pod), data: claimDataOf(pod) };
-  const kept = (isFirstJoin ? [withMetadata(first)] : entries)
+  const kept = (isFirstJoin ? [withMetadata(first, true)] : entries)
     .map((entry) => (change.unclaims.includes(entry.id) ? { ...entry, id: '' } : entry))
     .filter((entry) => isNeeded(entry, nowMs));
   const goesOn = epoch !== undefined && change.unclaims.length === 0 && nowMs < epoch.sinceMs + KEEP_MS;
   const next = goesOn ? epoch : { id: pod.metadata.resourceVersion ?? '', sinceMs: nowMs };
   return formatLog({
     epoch: change.isJoined ? next : undefined,
-    entries: [...kept, ...change.added.map(withMetadata)],
+    entries: [...kept, ...change.added.map((entry, index) => withMetadata(entry, index === 0 && !isClaimed(pod)))],
   });
 }
 
