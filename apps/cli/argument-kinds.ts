@@ -1,7 +1,7 @@
 /** The kinds of object that a command takes, for completion and for suggestions. */
 import type { Command } from 'commander';
 import { isAuditedKind } from '../client/audit/scope.ts';
-import { isWorkloadKind, type ObjectKind } from '../client/kinds.ts';
+import { isBackupKind, isWorkloadKind, type ObjectKind } from '../client/kinds.ts';
 import { isWorkloadOrRelease } from './targets.ts';
 
 export type KindFilter = (kind: ObjectKind) => boolean;
@@ -11,6 +11,7 @@ const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
   'kind[/name]': () => true,
   'audited-kind[/name]': isAuditedKind,
   'kind/name': isWorkloadOrRelease,
+  'followed-kind/name': (kind) => isWorkloadOrRelease(kind) || isBackupKind(kind),
   'workload/name': isWorkloadKind,
   'gd/name': (kind) => kind === 'GameDeployment',
   'deploy/name': (kind) => kind === 'Deployment',

@@ -69,7 +69,7 @@ async function doctor(flags: DoctorFlags): Promise<void> {
 }
 
 const STATUS_WIDTH = 9;
-const CHECK_WIDTH = 15;
+const CHECK_WIDTH = 16;
 
 function formatFindings(findings: CheckResult[], problems: number): string {
   const indent = ' '.repeat(STATUS_WIDTH + CHECK_WIDTH);

@@ -17,10 +17,10 @@ import {
   addClusterOptions,
   addNamespaceOption,
   addTemporalOptions,
-  addWorkloadOrReleaseArguments,
   type TemporalFlags,
   temporalNamespaceOf,
   toTargetArgs,
+  WORKLOAD_HELP,
 } from './options.ts';
 import { formatMemberBar, renderActions } from './release/page.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
@@ -57,7 +57,13 @@ Examples:
   holdfast status repository/offsite && holdfast get backups`;
 
 export function addStatusCommand(program: Command): void {
-  const command = addWorkloadOrReleaseArguments(program.command('status'))
+  const command = program
+    .command('status')
+    .argument(
+      '<followed-kind/name>',
+      `${WORKLOAD_HELP}, or release/<name>, backup/<name>, repository/<name> or schedule/<name>`,
+    )
+    .argument('[name]', 'name of the object, if the first argument is only a kind')
     .description(
       'Follows the rollout of the current template, or the release of the current version, until it completes, pauses or fails. Follows backup/<name>, repository/<name> or schedule/<name> until it is Ready or fails.',
     )
