@@ -22,7 +22,11 @@ const waitSchema = z.object({
 const podWaitSchema = waitSchema.extend({
   pod: z.string().max(253).optional().describe('The pod that is waited for. Of several, the first.'),
   waitsForPlayers: z.boolean().optional().describe('True if that pod waits for its players, and not for a hook.'),
-  forceCommand: text.optional().describe('The next command to end a wait for players, which cuts them off.'),
+  forceCommands: z
+    .array(text)
+    .max(4)
+    .optional()
+    .describe('The commands that end a wait for players and cut them off, in order.'),
   abortedReplicas: count.optional().describe('With `RolloutAborted`: how many pods still run the aborted revision.'),
 });
 

@@ -82,7 +82,7 @@ export const STATUS_OPTIONS: Readonly<Record<string, StatusOptions>> = {
     described: {
       'status.release': ['gate'],
       'status.pauseConditions': ['reason'],
-      'status.waiting': ['forceCommand'],
+      'status.waiting': ['forceCommands'],
       'status.canary': ['revision'],
       'status.fleet': ['reserved'],
     },

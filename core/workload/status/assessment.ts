@@ -141,7 +141,7 @@ function describePodBlocker(blocker: Blocker, workload: GameWorkload): Omit<Find
   const advice = commands.map((command) => `\`${command}\``).join(', and then ');
   return {
     message: `${message} To stop it anyway, run ${advice}.`,
-    wait: { ...wait, summary: message, pod, waitsForPlayers, forceCommand: commands[0] },
+    wait: { ...wait, summary: message, pod, waitsForPlayers, forceCommands: commands },
   };
 }
 

@@ -24,7 +24,7 @@ function aWaitingInput(mark: Mark, view: RolloutView = makeView(), before: Block
 }
 
 describe('a wait for players', () => {
-  const wait = { reason: 'GateWaiting', pod: 'lobby-0', waitsForPlayers: true, forceCommand: FORCE };
+  const wait = { reason: 'GateWaiting', pod: 'lobby-0', waitsForPlayers: true, forceCommands: [FORCE] };
 
   it('is named as that, with the way to end it and without its HookRun', () => {
     const status = computeStatus(aWaitingInput(WAITING));
@@ -42,7 +42,7 @@ describe('a wait for players', () => {
     const [abort, skip] = ['abort', 'skip'].map(
       (verb) => `holdfast ${verb} gamedeployment/lobby -n games --pod lobby-0`,
     );
-    expect(status.waiting).toMatchObject([{ forceCommand: abort }]);
+    expect(status.waiting).toMatchObject([{ forceCommands: [abort, skip] }]);
     expect(status.conditions?.[0]?.message).toContain(`\`${abort}\`, and then \`${skip}\``);
     expect(JSON.stringify(status)).not.toContain('--force');
   });

@@ -1634,10 +1634,13 @@ spec:
                       waitsForPlayers:
                         description: True if that pod waits for its players, and not for a hook.
                         type: boolean
-                      forceCommand:
-                        description: The next command to end a wait for players, which cuts them off.
-                        type: string
-                        maxLength: 4096
+                      forceCommands:
+                        description: The commands that end a wait for players and cut them off, in order.
+                        maxItems: 4
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 4096
                       abortedReplicas:
                         description: "With `RolloutAborted`: how many pods still run the aborted revision."
                         type: integer
@@ -3584,10 +3587,13 @@ spec:
                       waitsForPlayers:
                         description: True if that pod waits for its players, and not for a hook.
                         type: boolean
-                      forceCommand:
-                        description: The next command to end a wait for players, which cuts them off.
-                        type: string
-                        maxLength: 4096
+                      forceCommands:
+                        description: The commands that end a wait for players and cut them off, in order.
+                        maxItems: 4
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 4096
                       abortedReplicas:
                         description: "With `RolloutAborted`: how many pods still run the aborted revision."
                         type: integer

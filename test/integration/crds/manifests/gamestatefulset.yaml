@@ -103,7 +103,7 @@ status:
       warning: The pause could not be written
       pod: pod-0
       waitsForPlayers: true
-      forceCommand: holdfast restart --pod pod-0 -n default --force
+      forceCommands: [holdfast restart --pod pod-0 -n default --force]
       abortedReplicas: 1
   commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   config:
