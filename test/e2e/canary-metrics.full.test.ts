@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import type { HookRun } from '../../crds/hook-run.ts';
 import { findPorts } from '../../tools/devstack/ports.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { respondsOk } from '../../tools/devstack/servers.ts';
@@ -11,6 +10,7 @@ import { eventually } from '../support/eventually.ts';
 import {
   buildMeteredGame,
   buildScrapeConfig,
+  findLastHookRun,
   GUIDE_MONITOR,
   GUIDE_TEMPLATE,
   meteredImage,
@@ -61,13 +61,9 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     const target = `gamedeployment/${name}`;
     await cluster.waitFor(target, 'Ready');
     const uids = (await podsOf(cluster, name)).map(({ metadata }) => metadata.uid);
-    const lastRun = async (): Promise<HookRun | undefined> => {
-      const { items } = await cluster.get('hookruns', '--sort-by=.metadata.creationTimestamp');
-      return items.findLast(({ metadata }: HookRun) => metadata.ownerReferences?.[0]?.name === name);
-    };
     const observe = async () => ({
       conditions: await cluster.kubectl('get', target, '-o=jsonpath={.status.conditions}'),
-      run: (await lastRun())?.status,
+      run: (await findLastHookRun(cluster, name))?.status,
       pods: (await podsOf(cluster, name)).map(({ metadata, status }) => {
         const [game] = status?.containerStatuses ?? [];
         return `${metadata.uid} ${game?.ready && game.image?.split(':').at(-1)}`;
@@ -102,7 +98,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
         await cluster.setImage(target, meteredImage(image));
         await runs(image);
         await cluster.waitFor(target, 'Ready');
-        const [result] = (await lastRun())?.status?.metricResults ?? [];
+        const [result] = (await findLastHookRun(cluster, name))?.status?.metricResults ?? [];
         expect(result).toMatchObject({ failed: 0, inconclusive: 0, error: 0 });
         expect(result?.successful).toBeGreaterThan(0);
       },

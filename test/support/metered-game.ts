@@ -1,6 +1,7 @@
 /** A game that counts its requests, and the canary guide's way for Prometheus to judge it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
 import { run } from '../../tools/devstack/run.ts';
@@ -55,6 +56,14 @@ export function buildMeteredGame(name: string, tag: string, hook: { templateName
       template: { metadata: { labels: { app: name } }, spec: { containers } },
     },
   };
+}
+
+export async function findLastHookRun(
+  cluster: { get(...args: string[]): Promise<{ items: HookRun[] }> },
+  workload: string,
+): Promise<HookRun | undefined> {
+  const { items } = await cluster.get('hookruns', '--sort-by=.metadata.creationTimestamp');
+  return items.findLast(({ metadata }) => metadata.ownerReferences?.[0]?.name === workload);
 }
 
 /** What the Prometheus Operator derives from the guide's PodMonitor, as far as the labels go. */

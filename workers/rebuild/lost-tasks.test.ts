@@ -1,5 +1,5 @@
-import { msToTs } from '@temporalio/common';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { listNewestFirst } from '../../test/support/history-events.ts';
 import { findTask, LostTasks } from './lost-tasks.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -45,20 +45,12 @@ test('replaces every run that has lost a task, even if the first check fails and
   expect(seen.replaced.sort()).toEqual([35, 36, 37, 38]);
 });
 
-const ATTRIBUTES: Record<string, object> = {
-  completed: { workflowTaskCompletedEventAttributes: {} },
-  timedOut: { workflowTaskTimedOutEventAttributes: {} },
-};
-
 test.each([
-  ['is in the history', 'completed@1 signal@10 started@10 completed@11 signal@50', 'stored'],
-  ['is beyond its end', 'completed@1', 'lost'],
-  ['has been replaced by a later one', 'completed@1 signal@10 started@50', 'lost'],
-  ['was a retry that failed too', 'timedOut@9 signal@50 started@50', 'unknown'],
+  ['is in the history', 'completed@1000 signal@10000 started@10000 completed@11000 signal@50000', 'stored'],
+  ['is beyond its end', 'completed@1000', 'lost'],
+  ['has been replaced by a later one', 'completed@1000 signal@10000 started@50000', 'lost'],
+  ['was a retry that failed too', 'timedOut@9000 signal@50000 started@50000', 'unknown'],
 ])('judges a task that %s', async (_, history, expected) => {
-  const events = history.split(' ').map((text, index) => {
-    const [name = '', seconds] = text.split('@');
-    return { eventId: index + 1, eventTime: msToTs(1000 * Number(seconds)), ...ATTRIBUTES[name] };
-  });
-  expect(await findTask(events.toReversed() as never, { eventId: 3, atMs: 10_000 })).toBe(expected);
+  const events = listNewestFirst(history);
+  expect(await findTask(events, { eventId: 3, atMs: 10_000 })).toBe(expected);
 });

@@ -1,21 +1,11 @@
-import { msToTs } from '@temporalio/common';
 import { expect, test } from 'vitest';
 import { isRepeatedCommand } from '../../activities/repeated-command.ts';
+import { listNewestFirst } from '../../test/support/history-events.ts';
 import { findSignalTask } from './signal-task.ts';
 
-const ATTRIBUTES: Record<string, object> = {
-  started: { workflowTaskStartedEventAttributes: {} },
-  completed: { workflowTaskCompletedEventAttributes: {} },
-};
-
-/** `history` lists `<event or signal>@<time>`, oldest first. */
 function isRepeated(history: string, atMs: number, lastMs: number) {
-  const events = history.split(' ').map((text) => {
-    const [name = '', time] = text.split('@');
-    const attributes = ATTRIBUTES[name] ?? { workflowExecutionSignaledEventAttributes: { signalName: name } };
-    return { eventTime: msToTs(Number(time)), ...attributes };
-  });
-  const ports = { findSignalTask: (name: string, at: number) => findSignalTask(events.toReversed(), name, at) };
+  const events = listNewestFirst(history);
+  const ports = { findSignalTask: (name: string, at: number) => findSignalTask(events, name, at) };
   return isRepeatedCommand(ports, { name: 'restart', atMs }, new Date(lastMs).toISOString());
 }
 

@@ -1,17 +1,9 @@
 import { expect, test, vi } from 'vitest';
+import { listNewestFirst } from '../../test/support/history-events.ts';
 import { replaceSlowRun } from './slow-runs.ts';
 
-const ATTRIBUTES: Record<string, object> = {
-  completed: { workflowTaskCompletedEventAttributes: {} },
-  failed: { workflowTaskFailedEventAttributes: {} },
-};
-
-/** `history` lists tasks' ends and signals, oldest first. */
 async function isTerminated(workflowId: string, history: string) {
-  const events = history
-    .split(' ')
-    .map((name) => ATTRIBUTES[name] ?? { workflowExecutionSignaledEventAttributes: { signalName: name } })
-    .toReversed();
+  const events = listNewestFirst(history);
   // Like a run that has closed meanwhile, so that nothing else is called.
   const terminate = vi.fn(async () => null);
   const temporal = {

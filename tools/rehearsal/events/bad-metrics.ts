@@ -1,8 +1,7 @@
 /** A version starts and stays ready, but fails requests. Only Prometheus can tell. */
 import { readAttention } from '../../../core/outcome/attention.ts';
-import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { buildMeteredGame, GUIDE_TEMPLATE, meteredImage } from '../../../test/support/metered-game.ts';
+import { buildMeteredGame, findLastHookRun, GUIDE_TEMPLATE, meteredImage } from '../../../test/support/metered-game.ts';
 import { sampleDuring, waitFor } from '../../devstack/wait.ts';
 import { withPrometheus } from '../prometheus.ts';
 import type { World } from '../world.ts';
@@ -49,9 +48,7 @@ const waitUntilAllRun = (world: World, tag: string): Promise<unknown> =>
 
 /** How many measurements of the latest rollout had each result. */
 async function readMeasurements({ developer }: World): Promise<{ successful?: number; failed?: number }> {
-  const { items }: { items: HookRun[] } = await developer.get('hookruns', '--sort-by=.metadata.creationTimestamp');
-  const run = items.findLast(({ metadata }) => metadata.ownerReferences?.[0]?.name === NAME);
-  return run?.status?.metricResults?.[0] ?? {};
+  return (await findLastHookRun(developer, NAME))?.status?.metricResults?.[0] ?? {};
 }
 
 /** @throws Error unless failed measurements abort it at one pod, with no command. */
