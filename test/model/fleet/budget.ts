@@ -4,7 +4,12 @@ import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { findPodsOutsideBuffer } from '../../../core/workload/plan/game-deployment/outside-buffer.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { ModelApi } from '../api-server.ts';
+
+/** Every change of a pod, oldest first. A deletion has no pod. */
+export interface PodHistory {
+  version: number;
+  history: readonly { version: number; name: string; pod?: Pod }[];
+}
 
 interface PlanRecord {
   /** The newest version that the plan has seen. */
@@ -22,8 +27,8 @@ function getMinFree(input: PlanInput): number {
   const { replicas: asked = 1, fleet, updateStrategy = {} } = input.workload.spec;
   const active = input.pods.filter(isActive);
   const claimed = active.filter(isClaimed).length;
-  const { spent, dead, leaving, lost, reservations } = findPodsOutsideBuffer(input)!;
-  const room = Math.max(0, fleet!.maxPods - claimed - spent.size - dead.size - leaving.size - lost.size);
+  const { spent, dead, leaving, lost, silent, reservations } = findPodsOutsideBuffer(input)!;
+  const room = Math.max(0, fleet!.maxPods - claimed - spent.size - dead.size - leaving.size - lost.size - silent.size);
   const replicas = Math.min(asked - reservations.holders.size, room);
   // Without room for a surge pod, an update could not start otherwise.
   const maxUnavailable = Math.max(Number(updateStrategy.maxUnavailable), room > replicas ? 0 : 1);
@@ -58,7 +63,7 @@ function findLeaving({
 }
 
 export class FreePodBudget {
-  readonly #api: ModelApi;
+  readonly #api: PodHistory;
   readonly #plans: PlanRecord[] = [];
   readonly #planOf = new WeakMap<Move, number>();
   /** The versions that moves within the budget have written. */
@@ -67,7 +72,7 @@ export class FreePodBudget {
   /** The same for the moves that take pods off nodes that are being emptied. */
   readonly #evacuated = new Set<number>();
 
-  constructor(api: ModelApi) {
+  constructor(api: PodHistory) {
     this.#api = api;
   }
 

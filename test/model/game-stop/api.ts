@@ -4,15 +4,17 @@ import * as types from '../../../kubernetes/resource-types.ts';
 import { FakeApiServer, keyOf } from '../../support/fixtures/fake-api-server.ts';
 import { NOW } from '../../support/fixtures/pods.ts';
 import { merge } from '../../support/strategic-merge.ts';
+import type { PodHistory } from '../fleet/budget.ts';
 
 const TYPES = new Map(Object.values(types).flatMap((each) => ('kind' in each ? [[each.kind, each] as const] : [])));
 const typeOf = (kind?: string) => TYPES.get(kind as string) as types.ResourceType;
 
-export class MemoryApi {
+export class MemoryApi implements PodHistory {
   nowMs = NOW;
   /** Reports each write of Holdfast before it is stored. `after` is undefined for a deletion. */
   onPodWrite = (_before: Pod, _after?: Pod): void => {};
   readonly server = new FakeApiServer();
+  readonly history: PodHistory['history'][number][] = [];
   readonly #byName = new Map<string, KubernetesObject>();
 
   readonly objects = {
@@ -36,9 +38,15 @@ export class MemoryApi {
       const { name, deletionTimestamp } = object.metadata;
       if (event === 'DELETED') this.#byName.delete(name);
       else this.#byName.set(name, object);
+      const pod = event === 'DELETED' ? undefined : (object as Pod);
+      if (object.kind === 'Pod') this.history.push({ version: this.version, name, pod });
       if (event !== 'DELETED' && deletionTimestamp !== undefined && !object.metadata.finalizers?.length)
         this.objects.delete(name);
     });
+  }
+
+  get version(): number {
+    return this.server.version;
   }
 
   list<T extends KubernetesObject>(kind: string): T[] {

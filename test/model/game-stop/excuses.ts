@@ -41,7 +41,7 @@ export const excuses = new Excuses({
   behindFirstBatch: 'a rollout waits for a starting server only if it takes twice the usual time.',
   changeNotInCache: 'Holdfast may update a pod just after another has failed',
   fullFleetKeepsGames: 'In a fleet at `maxPods`, an update that restarts no game',
-  // The budget and the readiness gate
+  // The budget and the readiness gate. `FreePodBudget` checks what a fleet must keep instead, and has no excuse.
   budgetOfFleet: "A busy fleet's update can leave fewer free servers than `replicas - maxUnavailable`",
   gateDisabled: 'Services still send traffic to a restarting pod if you disable the readiness gate',
   slicesUnknown: 'or 3 to 4 seconds after it turned unready if Holdfast cannot watch them.',

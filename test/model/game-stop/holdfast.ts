@@ -59,7 +59,7 @@ export class Holdfast {
   plan?: Plan;
   /** What is being carried out. */
   acting?: Move | 'eviction';
-  onWave = (): void => {};
+  onWave = (_input: PlanInput, _plan: Plan): void => {};
   onOffer = (_before: Pod, _after: Pod): void => {};
   /** Runs between the admission of an eviction and the deletion. */
   onAdmitted = (_name: string): void => {};
@@ -264,7 +264,7 @@ export class Holdfast {
     });
     this.#world.staleInPlan = this.#listStale(observed.pods);
     this.plan = planByKind(input);
-    this.onWave();
+    this.onWave(input, this.plan);
     this.connection.setInWave(true);
     await this.#send(this.plan, input);
     this.connection.setInWave(false);

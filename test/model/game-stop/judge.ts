@@ -1,10 +1,12 @@
 /** Checks each write of a run against the promises. */
 import { isDeepStrictEqual } from 'node:util';
+import { isFree } from '../../../core/claims/claim.ts';
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { FreePodBudget } from '../fleet/budget.ts';
 import type { Holdfast } from './holdfast.ts';
 import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
 import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
@@ -25,6 +27,7 @@ export class Judge {
   stops = 0;
   readonly #world: World;
   readonly #holdfast: Holdfast;
+  readonly #freePods: FreePodBudget;
   /** As of the start of the current wave. */
   #unproven: UnprovenServer[] = [];
   /** By the ID of the claim. */
@@ -33,10 +36,12 @@ export class Judge {
   constructor(world: World, holdfast: Holdfast) {
     this.#world = world;
     this.#holdfast = holdfast;
+    this.#freePods = new FreePodBudget(world.api);
     world.api.onPodWrite = (before, after) => this.#judgeWrite(before, after);
     holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
     holdfast.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
-    holdfast.onWave = () => {
+    holdfast.onWave = (input, { moves }) => {
+      if (input.workload.spec.fleet) this.#freePods.recordPlan(input, moves);
       this.#unproven = listUnprovenServers(world, holdfast.wanted);
     };
   }
@@ -70,6 +75,7 @@ export class Judge {
     const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
     if (unexcused.length > 0) this.report(`a further server was updated in spite of ${unexcused.join()}`, pod);
     if (breaksBudget(this.#world, workload, pod, after)) this.report('the budget was exceeded', pod);
+    if (isFree(pod) && !(after && isFree(after))) this.report(this.#freePods.findShortfall(acting), pod);
     const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
     this.report(write && findTrustInReady(this.#world, workload, write), pod);
   }
