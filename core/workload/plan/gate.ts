@@ -50,11 +50,15 @@ export function buildRestartMove(snapshot: PlanSnapshot, view: PodView, permit: 
   return { act: 'close-gate', ...item, thenPatch };
 }
 
-/** A Service can appear in the middle of an update, for instance from the same apply. */
+/**
+ * A Service can appear in the middle of an update, for instance from the same apply. A gate without a condition counts as open,
+ * because it can get its first one at any moment.
+ */
 export function planLateClose(snapshot: PlanSnapshot, view: PodView): Move | undefined {
   const { pod, stage, revision, isNodeReady } = view;
   const { workload, nowMs } = snapshot.input;
-  if (getReadinessGateState(pod) !== 'open' || !awaitsRestartWithOpenGate(pod, nowMs)) return undefined;
+  const gate = getReadinessGateState(pod);
+  if (gate === 'none' || gate === 'closed' || !awaitsRestartWithOpenGate(pod, nowMs)) return undefined;
   // The kubelet knows of this restart, and keeps the pod unready by itself.
   if (stage.stage === 'restarting' && conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
   const reason = explainClosedGate(snapshot, view, revision);

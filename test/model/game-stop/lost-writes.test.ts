@@ -5,8 +5,9 @@ import { labelIfOccupied } from '../../../activities/players/count.ts';
 import { buildChangePatch } from '../../../core/claims/matches.ts';
 import { SILENT_AFTER_MS } from '../../../core/players/label.ts';
 import { hasFoundEmpty, wasOutlastedByPlayers } from '../../../core/players/wait.ts';
+import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { isWrite } from '../../support/fixtures/fake-client.ts';
 import { LOST } from './connection.ts';
@@ -54,6 +55,24 @@ it("an answer after an update that the cache lacks does not change the old revis
   await script.run();
   await recordQuery({ client: holdfast.connection.client }, cached, holdfast.workload);
   expect([script.revisions, world.api.objects.get('r1')]).toEqual([['r2'], recorded]);
+});
+
+it('a gate that was never opened is closed before a restart, although a lost write and a revert come in between', async () => {
+  const script = new Script({ config: 'restart' });
+  await script.run();
+  const { pod, world, holdfast } = script;
+  const conditions = pod.status!.conditions!.filter(({ type }) => type !== 'InPlaceUpdateReady');
+  world.api.update({ ...pod, status: { ...pod.status, conditions } });
+  const hasRecord = () => conditionOf(script.pod, COPIES_CONDITION) !== undefined;
+  holdfast.connection.client.send = async (_, handle) => (hasRecord() ? Promise.reject(LOST) : handle());
+  holdfast.target = 'r5';
+  await script.run(hasRecord);
+  holdfast.connection.client.send = async (_, handle) => handle();
+  holdfast.target = 'r1';
+  await script.run(() => script.pod.metadata.generation !== pod.metadata.generation);
+  expect(getReadinessGateState(script.pod)).toBe('closed');
+  await script.run();
+  expect([script.revisions, holdfast.plan?.reached]).toEqual([['r1'], true]);
 });
 
 it("an eviction saves again for players who have joined after its wait, beside the workload's", async () => {
