@@ -34,6 +34,7 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameDeployment.spec.players.maxWaitSeconds': 'described in docs/reference/players.md',
   'GameDeployment.spec.players.countdown': 'described in docs/reference/players.md',
   'GameDeployment.spec.players.leaveServices': 'described in docs/reference/players.md',
+  'GameDeployment.spec.config[].settleSeconds': 'described in docs/guides/configuration.md',
   'GameDeployment.spec.config[].rollback': 'written by holdfast rollback',
   'GameDeployment.spec.updateStrategy.canary.steps[].ordinals': 'refused, because only a GameStatefulSet has ordinals',
   'GameDeployment.spec.preDeleteUpdateStrategy.causes': 'described in docs/reference/stopping-a-game.md',
