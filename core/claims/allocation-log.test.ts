@@ -6,6 +6,7 @@ import { aClaimedPod, aFreePod } from '../../test/support/fixtures/claims.ts';
 import { NOW } from '../../test/support/fixtures/pods.ts';
 import { CONNECTED_ANNOTATION, READS_JOINS } from '../pods/cut-off-sidecar.ts';
 import { buildShownPatch, epochOf, listUnshownJoins } from './allocation-log.ts';
+import { labelOf } from './joins.ts';
 import { buildChangePatch, findOpenClaim, type NewClaim } from './matches.ts';
 import { BusyError, pickPod } from './pick.ts';
 
@@ -53,6 +54,17 @@ it('a server whose game has not got its joins has no room until it has, however 
   expect(pick([pod, free], claim)).toBe(free);
   const shown = applyPatch(pod, { metadata: { annotations: buildShownPatch(pod) } });
   expect(pick([shown, free], claim)).toBe(shown);
+});
+
+it('the log tells the claim from a join, also once its ID is released and joins again', () => {
+  const pod = change(withSidecar(READS_JOINS), joins(1));
+  const id = labelOf(pod);
+  const returned = change(change(pod, [], NOW, [id]), [{ id }]);
+  expect(listUnshownJoins(returned)).toMatchObject([
+    { id: '', isClaim: true },
+    { id: 'j0', isClaim: false },
+    { id, isClaim: false },
+  ]);
 });
 
 it('a log that is full of recent IDs has room once they are old', () => {
