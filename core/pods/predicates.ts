@@ -148,12 +148,12 @@ export function describeInitContainerFailure({ status }: Pod): string | undefine
  * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
  * is not Ready never counts as broken.
  */
-export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = readyConditionOf(pod)): boolean {
+export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready: Condition | undefined): boolean {
   if (!isScheduled(pod)) return true;
   if (!isNodeReady) return false;
   if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || describeContainerFailure(pod) !== undefined)
     return true;
-  if (ready === undefined || ready.status === 'True' || hasLeftServices(pod)) return false;
+  if (ready === undefined || ready.status === 'True') return false;
   return parseTimestampMs(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
 }
 

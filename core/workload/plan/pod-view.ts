@@ -116,6 +116,8 @@ function buildPodView(
   const readySince = readySinceMs(pod, ready);
   const servingSince = servesIfReady(pod) ? readySince : undefined;
   const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod, stage) : undefined;
+  // A hot patch leaves the gate as the wait for players has set it, and can then fail like any other update.
+  const isOutForPlayers = hasLeftServices(pod) && stage.stage === 'none';
   return {
     pod,
     name: pod.metadata.name,
@@ -133,12 +135,12 @@ function buildPodView(
       minReadyAtMs(pod, servingSince, minReadySeconds) <= input.nowMs &&
       (minReadySeconds === 0 || reloadedAtMs(pod) + minReadySeconds * 1000 <= input.nowMs),
     isServing: servingSince !== undefined || unanswered === 'silent',
-    isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, ready),
+    isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, isOutForPlayers ? undefined : ready),
     isNodeReady,
     mayHavePlayers: mayHavePlayers(pod),
     unanswered,
     isSilentInService: unanswered === 'silent' && getSilentInServiceAtMs(pod, minReadySeconds) <= input.nowMs,
-    hasLeftServices: servingSince === undefined && hasLeftServices(pod),
+    hasLeftServices: servingSince === undefined && isOutForPlayers,
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
     stage,

@@ -563,6 +563,21 @@ describe('leaveServices', () => {
     expect([countAbsent(script), script.cutOff]).toEqual([0, 0]);
   });
 
+  it('reverts a pod whose hot patch has failed outside its Services, although the next ordinal waits for it', async () => {
+    const features = { kind: 'GameStatefulSet', strategy: 'HotPatchUpdate', ports: 'internal', probe: 'deep' } as const;
+    const script = await (await start({ ...features, leaveServices: true }, 1, {})).occupyAll();
+    script.holdfast.target = 'r3';
+    await script.run(() => countAbsent(script) > 0);
+    script.setPlayers(0);
+    await script.run(() => script.revisions.includes('r3'));
+    freeze(script, 'r3');
+    await script.run();
+    script.edit({ replicas: 3 });
+    script.holdfast.target = 'r1';
+    await script.run();
+    expect(script.revisions).not.toContain('r3');
+  });
+
   it('returns a pod to service if its replacement fails', async () => {
     const script = await (await start(SURGE, 1, NONE_UNAVAILABLE)).occupyAll();
     script.holdfast.target = 'r2';
