@@ -1,5 +1,5 @@
 /** Runs a release from its own sources, and upgrades it to this checkout. Needs a clone that has the release's commit. */
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fingerprint } from '../../../tools/devstack/cache.ts';
 import { entryOf, type Operator, type OperatorOptions, withOperator } from '../../../tools/devstack/operator.ts';
@@ -23,12 +23,16 @@ export async function unpackCommit(commit: string, folder: string, signal?: Abor
 }
 
 /** Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies. */
-export const checkOut = ({ commit }: Release): Promise<string> =>
-  cachedBuild(`release-${commit}-${fingerprint(ROOT)}`, async (folder) => {
+export function checkOut({ commit }: Release): Promise<string> {
+  const lock = readFileSync(join(ROOT, 'package-lock.json'), 'utf8');
+  return cachedBuild(`release-${commit}-${fingerprint(ROOT + lock)}`, async (folder) => {
     mkdirSync(folder);
     await unpackCommit(commit, folder);
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    // A release caches its workflow bundle by this file, and a worker refuses the bundle of another SDK version.
+    writeFileSync(join(folder, 'package-lock.json'), lock);
   });
+}
 
 export interface Installation extends Operator, Commands {
   /** Runs the release's CLI. */
