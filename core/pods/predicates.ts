@@ -65,7 +65,7 @@ function isReadinessGateClosed(pod: Pod): boolean {
   return gate !== undefined && gate.status !== 'True' && hasReadinessGate(pod);
 }
 
-/** Such a pod is unready only so that Services send it no new players. No update has begun. */
+/** The gate is closed so that Services send the pod no new players. It stays so during a hot patch. */
 export function hasLeftServices(pod: Pod): boolean {
   const gate = conditionOf(pod, READINESS_GATE);
   return gate?.status === 'False' && gate.reason === GATE_WAITING_REASON;

@@ -40,7 +40,7 @@ export const getDrainDeadlinesMs = (snapshot: PlanSnapshot): number[] =>
   listDrainedPods(snapshot).map(({ pod }) => drainEndsAtMs(pod));
 
 const listAbsentPods = ({ unavailable, outsideBuffer }: PlanSnapshot): PodView[] =>
-  [...unavailable, ...outsideBuffer].filter(({ hasLeftServices, stage }) => hasLeftServices && stage.stage === 'none');
+  [...unavailable, ...outsideBuffer].filter(({ hasLeftServices }) => hasLeftServices);
 
 const buildReturn = (view: PodView, reason: string): Move => ({ act: 'open-gate', ...buildMoveBase(view, reason) });
 

@@ -25,7 +25,7 @@ export async function unpackCommit(commit: string, folder: string, signal?: Abor
 /** Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies. */
 export function checkOut({ commit }: Release): Promise<string> {
   const lock = readFileSync(join(ROOT, 'package-lock.json'), 'utf8');
-  return cachedBuild(`release-${commit}-${fingerprint(ROOT + lock)}`, async (folder) => {
+  return cachedBuild(`release-${commit}-${fingerprint(ROOT, lock)}`, async (folder) => {
     mkdirSync(folder);
     await unpackCommit(commit, folder);
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));

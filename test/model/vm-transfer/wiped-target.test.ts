@@ -54,7 +54,10 @@ function script(setup: Setup) {
     },
     expectRollBack() {
       runUntil(() => source.report?.state === 'rolledBack' && (setup.mode === 'Stopped' || source.isGuestRunning));
-      runUntil(() => target.report?.state === 'refused' && target.disk !== 'incoming');
+      // Only a target that has lost its files refuses without a record.
+      runUntil(
+        () => target.record === 'refused' || (target.record === 'none' && target.report?.reason === 'TargetDiskLost'),
+      );
       expect(source.disk).toBe('present');
     },
   };
