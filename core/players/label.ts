@@ -7,6 +7,7 @@
 import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION, WAS_EMPTY_ANNOTATION } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { startedAtMs } from '../pods/game-containers.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { isUnanswered, type PlayerState, playerStateOf } from '../pods/player-state.ts';
@@ -17,6 +18,7 @@ import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 export const SILENT_AFTER_MS = 30_000;
 /** Later, the map changes of a thousand updated servers would hold their rollout up for good. */
 const PROBATION_MS = 120_000;
+const MAX_LABEL_DELAY_MS = 5_000;
 
 export const playersSinceMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[PLAYERS_SINCE_ANNOTATION]) || 0;
@@ -24,6 +26,13 @@ export const playersSinceMs = ({ metadata }: Pod): number =>
 /** When the pod got its revision. */
 export const changedAtMs = (pod: Pod): number =>
   parseTimestampMs(imagePatchOf(pod)?.updateTimestamp ?? pod.metadata.creationTimestamp) || 0;
+
+/**
+ * Until then, an updated game that answers without players may keep the label `starting`. 0 for a pod that was not updated in place.
+ * The kubelet takes up one change of a pod each second, so a label that came before the open gate would delay Ready by that time.
+ */
+export const getEmptyLabelDueMs = (pod: Pod, games: readonly string[]): number =>
+  imagePatchOf(pod) === undefined ? 0 : Math.max(changedAtMs(pod), startedAtMs(pod, games)) + MAX_LABEL_DELAY_MS;
 
 /** A server that has just been updated is silent from its first missed query, or a short canary step would pass it. */
 export function isOnProbation(pod: Pod, { status = {} }: WorkloadOrGuard, nowMs: number): boolean {

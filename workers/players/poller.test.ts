@@ -89,26 +89,42 @@ test('a game that has crashed must answer again', async () => {
   expect([await after(0), await after(2, 0)]).toEqual(['starting', 'empty']);
 });
 
+const PATCHED = {
+  [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
+    revision: 'r1',
+    updateTimestamp: iso(NOW),
+    lastContainerStatuses: { game: { imageID: 'sha256:r1', containerID: 'containerd://lobby-0-0', restartCount: 0 } },
+  }),
+};
+
 test('the answer of a process that an update is about to stop does not count', async () => {
-  const game = { imageID: 'sha256:r1', containerID: 'containerd://lobby-0-0', restartCount: 0 };
-  const patch = { revision: 'r1', updateTimestamp: iso(NOW), lastContainerStatuses: { game } };
-  const { cluster, after } = start('starting', 0, { [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(patch) });
+  const { cluster, after } = start('starting', 0, PATCHED);
   expect(await after(5, 0)).toBe('starting');
   cluster.touch('lobby-0', restart);
   expect(await after(60, 0)).toBe('empty');
 });
 
+function startBehindGate() {
+  const { cluster, after } = start('starting', undefined, PATCHED);
+  const setGate = (status: string) =>
+    cluster.touch('lobby-0', (pod) => Object.assign(conditionOf(pod, READINESS_GATE)!, { status }));
+  setGate('False');
+  cluster.touch('lobby-0', restart);
+  return { setGate, after };
+}
+
 test.each([
   [0, 'starting', 'empty'],
   [1, 'occupied', 'occupied'],
 ])('a restarted server with %i players is %s until its gate opens, and then %s', async (players, before, then) => {
-  const { cluster, after } = start('starting');
-  const setGate = (status: string) =>
-    cluster.touch('lobby-0', (pod) => Object.assign(conditionOf(pod, READINESS_GATE)!, { status }));
-  setGate('False');
+  const { setGate, after } = startBehindGate();
   expect(await after(2.5, players)).toBe(before);
   setGate('True');
   expect(await after(0, players)).toBe(then);
+});
+
+test('the label shows an answer after 5 s, even if the gate stays closed', async () => {
+  expect(await startBehindGate().after(6.5, 0)).toBe('empty');
 });
 
 test('the label goes with the field, and with the owner', async () => {

@@ -15,6 +15,7 @@ import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/inter
 import {
   buildPlayerStatePatch,
   changedAtMs,
+  getEmptyLabelDueMs,
   isOnProbation,
   type MissedQuery,
   nextPlayerState,
@@ -157,9 +158,9 @@ export class PlayerPoller {
             silence: isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short',
           },
     );
-    // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
-    if (state === 'empty' && (isUpdating || isGateDue)) return { afterMs: STARTING_INTERVAL_MS };
+    if (state === 'empty' && (isUpdating || isGateDue) && nowMs() < getEmptyLabelDueMs(pod, possible))
+      return { afterMs: STARTING_INTERVAL_MS };
     if ('players' in answer) server.startedAs = startingAs;
     await this.#label(pod, state, signal, server.players);
     server.isRestarted = false;

@@ -125,8 +125,12 @@ function examine(
 function areStartingOnTime(suspects: Suspect[], updated: PodView[], batchSize: number, nowMs: number): boolean {
   // Servers that are down already, and those of a fleet whose claim has ended, take no slot of the budget.
   if (suspects.length >= batchSize || !suspects.every(({ isStarting }) => isStarting)) return false;
+  // The answers of others say nothing about a server that was silent before. Only its restart can be seen.
+  if (suspects.some(({ view }) => playerStateOf(view.pod) === 'silent')) return false;
   const starting = new Set(suspects.map(({ view }) => view));
   const startsMs = updated
+    // A partly updated server may still run its old game.
+    .filter(({ stage }) => stage.stage !== 'next')
     .filter((view) => !starting.has(view) && !isUnanswered(playerStateOf(view.pod) ?? 'starting'))
     .map(({ pod }) => Math.max(0, playersSinceMs(pod) - changedAtMs(pod)))
     .sort((a, b) => a - b);

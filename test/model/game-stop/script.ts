@@ -129,3 +129,25 @@ export class Script {
     expect([this.cutOff, this.holdfast.plan?.reached]).toEqual([0, true]);
   }
 }
+
+export const ONE_AT_A_TIME = { updateStrategy: { maxUnavailable: 1 } };
+
+export async function start(features: Partial<Draw>, replicas: number, spec: object = ONE_AT_A_TIME): Promise<Script> {
+  const script = new Script(features, replicas);
+  script.edit(spec);
+  await script.run();
+  return script;
+}
+
+export function freeze({ world, pods }: Script, revision: string, count = pods.length): void {
+  for (const pod of pods.filter((each) => revisionOf(each) === revision).slice(0, count))
+    world.serverOf(pod).isFrozen = true;
+}
+
+/** One of three servers gets r2, and answers. */
+export async function reachCanary(features: Partial<Draw>): Promise<Script> {
+  const script = await start(features, 3, {});
+  Object.assign(script.holdfast, { target: 'r2', partition: 2 });
+  await script.run(() => script.holdfast.plan?.reached === true && script.revisions.includes('r2'));
+  return script;
+}

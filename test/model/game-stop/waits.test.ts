@@ -1,37 +1,13 @@
 /** A bad version stops early, and every wait can end. */
 import { describe, expect, it } from 'vitest';
 import { buildClaimPatch, isFree } from '../../../core/claims/claim.ts';
-import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { hasLeftServices, revisionOf } from '../../../core/pods/predicates.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Draw } from './draw.ts';
-import { MAX_WAIT_SECONDS } from './manifests.ts';
-import { Script } from './script.ts';
+import { freeze, ONE_AT_A_TIME, reachCanary, Script, start } from './script.ts';
 import { retire } from './sdk.ts';
-
-const ONE_AT_A_TIME = { updateStrategy: { maxUnavailable: 1 } };
-
-async function start(features: Partial<Draw>, replicas: number, spec: object = ONE_AT_A_TIME): Promise<Script> {
-  const script = new Script(features, replicas);
-  script.edit(spec);
-  await script.run();
-  return script;
-}
-
-function freeze({ world, pods }: Script, revision: string, count = pods.length): void {
-  for (const pod of pods.filter((each) => revisionOf(each) === revision).slice(0, count))
-    world.serverOf(pod).isFrozen = true;
-}
-
-/** One of three servers gets r2, and answers. */
-async function reachCanary(features: Partial<Draw>): Promise<Script> {
-  const script = await start(features, 3, {});
-  Object.assign(script.holdfast, { target: 'r2', partition: 2 });
-  await script.run(() => script.holdfast.plan?.reached === true && script.revisions.includes('r2'));
-  return script;
-}
 
 describe('a bad version', () => {
   it.each<Partial<Draw>>([{}, { preUpdate: 'timed' }, { kind: 'GameStatefulSet' }, { kind: 'fleet' }])(
@@ -185,6 +161,21 @@ describe('a bad version', () => {
   });
 });
 
+it('a game that has answered during a stuck update has 30 seconds to answer again', async () => {
+  const script = await start({ probe: 'deep', preUpdate: 'timed' }, 1);
+  const { world, holdfast } = script;
+  world.faults.add('sidecarPull');
+  holdfast.target = 'r4';
+  await script.run();
+  expect(script.revisions).toEqual(['r4']);
+  freeze(script, 'r4');
+  const { answeredAtMs } = world.serverOf(script.pod);
+  holdfast.isAborted = true;
+  await script.run(() => script.revisions.includes('r1'));
+  expect(script.revisions).toEqual(['r1']);
+  expect(world.api.nowMs - answeredAtMs!).toBeGreaterThanOrEqual(30_000);
+});
+
 describe('a silent server', () => {
   it('keeps its players for 30 seconds if its node is lost just after its update', async () => {
     const script = await reachCanary({});
@@ -210,6 +201,24 @@ describe('a silent server', () => {
     script.holdfast.target = 'r3';
     await script.run();
     expect(script.revisions).toEqual(['r3', 'r3', 'r3']);
+  });
+
+  it('holds the rollout until that sidecar has restarted, even behind a first batch', async () => {
+    const script = await start({ players: 'named', readers: 'none' }, 4, { updateStrategy: { maxUnavailable: 2 } });
+    const { world, holdfast } = script;
+    Object.assign(holdfast, { target: 'r3', partition: 2 });
+    await script.run();
+    freeze(script, 'r1');
+    await script.run();
+    world.isPulling = () => true;
+    holdfast.partition = 1;
+    await script.run(() => script.revisions[1] === 'r3');
+    holdfast.partition = 0;
+    await script.run();
+    expect(script.revisions).toEqual(['r1', 'r3', 'r3', 'r3']);
+    world.isPulling = () => false;
+    await script.run();
+    expect(script.revisions).toEqual(['r3', 'r3', 'r3', 'r3']);
   });
 
   it('holds its slot for minReadySeconds after that update', async () => {
@@ -314,296 +323,4 @@ it("a fleet's retired server gets the hook of a replacement if its update is tak
   holdfast.target = 'r1';
   await script.run();
   expect([read(), world.serverOf(pod).hooks.get('workload/predelete')]).toEqual([undefined, 'done']);
-});
-
-describe('maxWaitSeconds', () => {
-  it('ends the wait after the hook has saved once more', async () => {
-    const script = await (await start({ maxWait: true, preDelete: 'timed' }, 1)).occupyAll();
-    const startMs = script.world.api.nowMs;
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect([script.revisions, script.saves]).toEqual([['r2'], 2]);
-    expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
-  });
-
-  it('ends the wait for a game that answers neither its query nor its hook', async () => {
-    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
-    freeze(script, 'r1');
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect(script.revisions).toEqual(['r2']);
-  });
-
-  it.each([0, 1])('runs the hook after all if that game answers again, with %i players', async (players) => {
-    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
-    freeze(script, 'r1');
-    script.holdfast.target = 'r2';
-    await script.run(() => getMoveMark(script.pod)?.afterHook !== undefined);
-    script.world.serverOf(script.pod).isFrozen = false;
-    script.setPlayers(players);
-    await script.run();
-    expect([script.revisions, script.saves, script.cutOff]).toEqual([['r2'], 1, 0]);
-  });
-
-  it.each([0, 1])('does so too if it first answers the last check, with %i players', async (players) => {
-    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
-    const { pod, world } = script;
-    freeze(script, 'r1');
-    script.setPlayers(players);
-    let isFrozen = true;
-    const hasWaited = () =>
-      world.api.list<HookRun>('HookRun').some((run) => isWaitRun(run) && run.status?.phase === 'Successful');
-    // The wait ends and the pod is stopped within one step.
-    Object.defineProperty(world.serverOf(pod), 'isFrozen', { get: () => (isFrozen &&= !hasWaited()), set: () => {} });
-    script.holdfast.target = 'r2';
-    await script.run();
-    await script.run();
-    expect([isFrozen, script.revisions, script.saves, script.cutOff]).toEqual([false, ['r2'], 1, 0]);
-  });
-
-  it('does so too if it first answers the eviction that follows the wait', async () => {
-    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
-    const { pod, world, holdfast } = script;
-    const isThere = () => script.pods.some(({ metadata }) => metadata.uid === pod.metadata.uid);
-    freeze(script, 'r1');
-    await script.run(() => playerStateOf(script.pod) === 'silent');
-    for (let step = 0; step < 60 && isThere(); step += 1) {
-      if (world.api.list<HookRun>('HookRun').some((run) => isWaitRun(run) && run.status?.phase === 'Successful'))
-        world.serverOf(pod).isFrozen = false;
-      await holdfast.evict(script.pod);
-      world.tick();
-      await holdfast.step();
-    }
-    expect([isThere(), script.saves, script.cutOff]).toEqual([false, 1, 0]);
-  });
-
-  it.each([
-    [true, 0],
-    [false, 1],
-  ])('ends the drain of a game that froze (still frozen: %s) after %i saves', async (isFrozen, saves) => {
-    const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
-    const { pod, world, holdfast } = script;
-    const isThere = () => script.pods.some(({ metadata }) => metadata.uid === pod.metadata.uid);
-    freeze(script, 'r1');
-    await script.run(() => playerStateOf(script.pod) === 'silent');
-    for (let step = 0; step < 60 && isThere(); step += 1) {
-      await holdfast.evict(script.pod);
-      if (world.api.list<HookRun>('HookRun').some(isWaitRun)) world.serverOf(pod).isFrozen = isFrozen;
-      world.tick();
-      await holdfast.step();
-    }
-    expect([isThere(), script.saves, script.cutOff]).toEqual([false, saves, 1 - saves]);
-  });
-
-  describe.each<[Partial<Draw>, number]>([
-    [{ strategy: 'InplaceUpdate' }, 0],
-    [{ strategy: 'InplaceUpdate', gate: 'grace' }, 1],
-    [{ strategy: 'RollingUpdate' }, 1],
-    [{ kind: 'GameStatefulSet' }, 0],
-  ])('with %j and %i players', (features, players) => {
-    it.each([
-      ['fails', 'timed', 2],
-      ['is missing', 'missing', 0],
-    ])('ends an update whose hook %s', async (_, templateName, attempts) => {
-      const script = await start({ ...features, maxWait: true, preDelete: 'timed' }, 1, {
-        preDeleteUpdateStrategy: { hook: { templateName } },
-      });
-      const { world } = script;
-      script.setPlayers(players);
-      world.faults.add('hookFailure');
-      await script.run();
-      const endMs = world.api.nowMs + MAX_WAIT_SECONDS * 1000;
-      script.holdfast.target = 'r2';
-      await script.run(() => world.api.nowMs >= endMs);
-      expect([script.revisions, script.status]).toEqual([
-        ['r1'],
-        expect.stringMatching(/GateFailed|HookTemplateMissing/),
-      ]);
-      expect(script.holdfast.plan?.lookAgainAtMs).toBeLessThanOrEqual(endMs + 2_000);
-      await script.run();
-      expect(script.revisions).toEqual(['r2']);
-      expect(world.trace.filter((line) => line.endsWith('save is Failed'))).toHaveLength(attempts);
-      expect(script.holdfast.warnings.join()).toContain('StoppedWithoutHook');
-    });
-  });
-
-  it.each(['timed', 'missing'])(
-    'ends the drain of an empty server whose hook %s does not pass',
-    async (templateName) => {
-      const spec = { players: { maxWaitSeconds: 200 }, preDeleteUpdateStrategy: { hook: { templateName } } };
-      const { pod, world, holdfast } = await start({ maxWait: true, preDelete: 'timed' }, 1, spec);
-      const startMs = world.api.nowMs;
-      world.faults.add('hookFailure');
-      while (!(await holdfast.evict(pod)).allowed && world.api.nowMs < startMs + 400_000) {
-        world.tick();
-        await holdfast.step();
-      }
-      expect((world.api.nowMs - startMs) / 1000).toBeCloseTo(204, -1);
-    },
-  );
-
-  it('does not let an abandoned drain count once an update waits too', async () => {
-    const script = await (await start({ maxWait: true }, 1)).occupyAll();
-    await script.holdfast.evict(script.pod);
-    await script.run();
-    script.world.api.nowMs += 600_000;
-    script.holdfast.target = 'r2';
-    await script.run(() => getMoveMark(script.pod) !== undefined);
-    for (const _ of [1, 2]) expect(await script.holdfast.evict(script.pod)).toMatchObject({ allowed: false });
-  });
-
-  it('applies to a wait that began without it', async () => {
-    const script = await new Script({}).updateOccupied('r2');
-    const editedMs = script.world.api.nowMs;
-    script.edit({ players: { maxWaitSeconds: 100 } });
-    await script.run();
-    expect(script.cutsMs[0]! - editedMs).toBeLessThan(10_000);
-  });
-
-  it.each(['nothing', 'an abandoned drain', 'an outage', 'its hook and an outage'])(
-    'ends a drain after %s',
-    async (before) => {
-      const script = await (await start({ maxWait: true, preDelete: 'timed' }, 1)).occupyAll();
-      const { pod, world } = script;
-      if (before === 'an abandoned drain') {
-        await script.holdfast.evict(pod);
-        await script.run();
-        world.api.nowMs += 600_000;
-      }
-      const startMs = world.api.nowMs;
-      if (before === 'its hook and an outage') {
-        await script.holdfast.evict(pod);
-        await script.run();
-      }
-      if (before.endsWith('outage')) {
-        world.faults.add('controllerOutage');
-        await script.run();
-        expect(await script.holdfast.evict(pod)).toMatchObject({ allowed: false });
-        world.faults.clear();
-      }
-      while (script.cutOff === 0 && world.api.nowMs < startMs + 400_000) {
-        await script.holdfast.evict(pod);
-        world.tick();
-        await script.holdfast.step();
-      }
-      expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
-    },
-  );
-
-  it.each<[string, Partial<Draw>]>([
-    ["a hook's deadline", { preDelete: 'deadline' }],
-    ['maxWaitSeconds', { maxWait: true }],
-  ])("%s applies to a fleet's outdated servers, within the budget", async (_, features) => {
-    const script = await (await start({ kind: 'fleet', ...features }, 2)).occupyAll();
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect([script.revisions, new Set(script.cutsMs).size]).toEqual([['r2', 'r2'], 2]);
-  });
-
-  it("takes back a fleet's occupied canary after a revert", async () => {
-    const script = await reachCanary({ kind: 'fleet', maxWait: true });
-    script.setPlayers(
-      1,
-      script.pods.find((pod) => revisionOf(pod) === 'r2'),
-    );
-    await script.run();
-    Object.assign(script.holdfast, { target: 'r1', partition: 0 });
-    await script.run();
-    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r1', 'r1'], 1]);
-  });
-
-  it('makes room in a fleet that is full of players', async () => {
-    const script = await (await start({ kind: 'fleet', maxWait: true }, 2, { fleet: { maxPods: 2 } })).occupyAll();
-    script.holdfast.target = 'r2';
-    await script.run();
-    await script.run();
-    expect([script.revisions, script.cutOff]).toEqual([['r2', 'r2'], 2]);
-  });
-
-  it('makes no such room for an update that stops no game', async () => {
-    const script = await (await start({ kind: 'fleet', maxWait: true }, 2, { fleet: { maxPods: 2 } })).occupyAll();
-    script.holdfast.target = 'r5';
-    await script.run();
-    expect(script.revisions).toEqual(['r1', 'r1']);
-    script.setPlayers(0);
-    await script.run();
-    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r5'], 0]);
-  });
-
-  it("leaves a fleet's server alone if the update would not stop its game", async () => {
-    const script = await (await start({ kind: 'fleet', maxWait: true, players: 'named' }, 1)).occupyAll();
-    script.holdfast.target = 'r3';
-    await script.run();
-    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r3'], 0]);
-  });
-
-  it("does not end a matchmaker's claim, even an expired one", async () => {
-    const script = await start({ kind: 'fleet', maxWait: true }, 1, { fleet: { claimSeconds: 10 } });
-    const { api } = script.world;
-    api.update(script.pod, buildClaimPatch(script.pod, 'match', api.nowMs));
-    script.setPlayers(1);
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect([script.revisions, script.cutOff]).toEqual([['r1', 'r2'], 0]);
-  });
-});
-
-describe('leaveServices', () => {
-  const SURGE: Partial<Draw> = { leaveServices: true, strategy: 'RollingUpdate', surge: 1 };
-  const NONE_UNAVAILABLE = { updateStrategy: { maxUnavailable: 0 } };
-  const countAbsent = ({ pods }: Script) => pods.filter(hasLeftServices).length;
-
-  it('takes out as many waiting pods as the budget allows, and returns them at a revert', async () => {
-    const script = await (await start({ leaveServices: true }, 3)).occupyAll();
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect([countAbsent(script), script.holdfast.plan?.trouble]).toEqual([1, undefined]);
-    script.holdfast.target = 'r1';
-    await script.run();
-    expect([countAbsent(script), script.cutOff]).toEqual([0, 0]);
-  });
-
-  it('reverts a pod whose hot patch has failed outside its Services, although the next ordinal waits for it', async () => {
-    const features = { kind: 'GameStatefulSet', strategy: 'HotPatchUpdate', ports: 'internal', probe: 'deep' } as const;
-    const script = await (await start({ ...features, leaveServices: true }, 1, {})).occupyAll();
-    script.holdfast.target = 'r3';
-    await script.run(() => countAbsent(script) > 0);
-    script.setPlayers(0);
-    await script.run(() => script.revisions.includes('r3'));
-    freeze(script, 'r3');
-    await script.run();
-    script.edit({ replicas: 3 });
-    script.holdfast.target = 'r1';
-    await script.run();
-    expect(script.revisions).not.toContain('r3');
-  });
-
-  it('returns a pod to service if its replacement fails', async () => {
-    const script = await (await start(SURGE, 1, NONE_UNAVAILABLE)).occupyAll();
-    script.holdfast.target = 'r2';
-    await script.run();
-    expect(countAbsent(script)).toBe(1);
-    freeze(script, 'r2');
-    await script.run();
-    expect(countAbsent(script)).toBe(0);
-  });
-
-  it('takes out one drained pod at a time if none gets a replacement', async () => {
-    const script = await (await start({ leaveServices: true }, 4, {})).occupyAll();
-    for (const pod of script.pods) await script.holdfast.evict(pod);
-    await script.run();
-    expect(countAbsent(script)).toBe(1);
-  });
-
-  it('gives a drained pod its replacement first, and undoes both if the drain is given up', async () => {
-    const script = await (await start(SURGE, 1, {})).occupyAll();
-    await script.holdfast.evict(script.pod);
-    await script.run(() => countAbsent(script) > 0);
-    expect(script.pods.map(playerStateOf)).toEqual(['occupied', 'empty']);
-    await script.run();
-    expect([countAbsent(script), script.status]).toEqual([1, expect.stringMatching(/^GateWaiting: .* being drained/)]);
-    script.world.api.nowMs += 600_000;
-    await script.run();
-    expect([script.pods.map(playerStateOf), countAbsent(script)]).toEqual([['occupied'], 0]);
-  });
 });
