@@ -11,7 +11,7 @@ const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
   'kind[/name]': () => true,
   'audited-kind[/name]': isAuditedKind,
   'kind/name': isWorkloadOrRelease,
-  'followed-kind/name': (kind) => isWorkloadOrRelease(kind) || isBackupKind(kind),
+  'object/name': (kind) => isWorkloadOrRelease(kind) || isBackupKind(kind),
   'workload/name': isWorkloadKind,
   'gd/name': (kind) => kind === 'GameDeployment',
   'deploy/name': (kind) => kind === 'Deployment',

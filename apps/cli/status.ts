@@ -60,7 +60,7 @@ export function addStatusCommand(program: Command): void {
   const command = program
     .command('status')
     .argument(
-      '<followed-kind/name>',
+      '<object/name>',
       `${WORKLOAD_HELP}, or release/<name>, backup/<name>, repository/<name> or schedule/<name>`,
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')

@@ -148,14 +148,16 @@ export function describeInitContainerFailure({ status }: Pod): string | undefine
  * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
  * is not Ready never counts as broken.
  */
-export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready: Condition | undefined): boolean {
+export function isBroken(pod: Pod, isNodeReady: boolean, isUnreadyForLong: boolean): boolean {
   if (!isScheduled(pod)) return true;
-  if (!isNodeReady) return false;
-  if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || describeContainerFailure(pod) !== undefined)
-    return true;
-  if (ready === undefined || ready.status === 'True') return false;
-  return parseTimestampMs(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
+  const isPending = (pod.status?.phase ?? 'Pending') === 'Pending';
+  return isNodeReady && (isPending || isUnreadyForLong || describeContainerFailure(pod) !== undefined);
 }
+
+export const hasBeenUnreadyForLong = (ready: Condition | undefined, nowMs: number): boolean =>
+  ready !== undefined &&
+  ready.status !== 'True' &&
+  parseTimestampMs(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
 
 /** The name suffix that identifies a pod within its GameDeployment. */
 export const instanceIdOf = (pod: Pod): string =>

@@ -13,6 +13,7 @@ import {
   BROKEN_AFTER_MS,
   describeContainerFailure,
   getReadinessGateState,
+  hasBeenUnreadyForLong,
   hasLeftServices,
   isActive,
   isBroken,
@@ -118,6 +119,7 @@ function buildPodView(
   const unanswered = readySince === undefined && isNodeReady ? findUnanswered(pod, stage) : undefined;
   // A hot patch leaves the gate as the wait for players has set it, and can then fail like any other update.
   const isOutForPlayers = hasLeftServices(pod) && stage.stage === 'none';
+  const isUnreadyForLong = !isOutForPlayers && hasBeenUnreadyForLong(ready, input.nowMs);
   return {
     pod,
     name: pod.metadata.name,
@@ -135,7 +137,7 @@ function buildPodView(
       minReadyAtMs(pod, servingSince, minReadySeconds) <= input.nowMs &&
       (minReadySeconds === 0 || reloadedAtMs(pod) + minReadySeconds * 1000 <= input.nowMs),
     isServing: servingSince !== undefined || unanswered === 'silent',
-    isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, input.nowMs, isOutForPlayers ? undefined : ready),
+    isBroken: unanswered !== 'silent' && isBroken(pod, isNodeReady, isUnreadyForLong),
     isNodeReady,
     mayHavePlayers: mayHavePlayers(pod),
     unanswered,
