@@ -114,10 +114,9 @@ function readProcess(stop: Stop, isAllRunning: boolean): ProcessState {
 /** For a pod with a container that does not run. Undefined if the game does not seem to fail. */
 function findFailure(stop: Stop, isPending: boolean): ProcessState | undefined {
   const { pod, workload, run: { hookRun } = {} } = stop;
-  const { all, likely, isIdentified, isUnlocated } = classifyContainers(pod, workload);
+  const { all, likely, starting, isIdentified } = classifyContainers(pod, workload);
   // A sidecar that cannot start keeps its pod Pending, although the game runs.
-  const runs = isUnlocated ? isAnyRunning(pod, likely) : likely.every((name) => isAnyRunning(pod, [name]));
-  if (isPending && !runs) return 'unstarted';
+  if (isPending && !isAnyRunning(pod, starting)) return 'unstarted';
   // A hook or a query that gets no answer confirms a guess at the game's container.
   const isConfirmed =
     playerStateOf(pod) === 'starting' ||

@@ -19,12 +19,12 @@ interface GameContainers {
   possible: string[];
   /** The best guess at the game. */
   likely: string[];
+  /** In a Pending pod, the game has started once any of these runs. A helper that merely declares a port is none of them. */
+  starting: string[];
   /** A match is over once all of these have exited. A wrong guess would end one, so only a port narrows them. */
   ending: string[];
   /** A port of `spec.hostPorts` or `spec.players` backs the guess. */
   isIdentified: boolean;
-  /** No container declares the port of a guard's query, so its silence may be that of a wrong number. */
-  isUnlocated?: boolean;
 }
 
 /** Undefined if players depend on all containers. That includes a pod from before one of them was renamed. */
@@ -52,15 +52,17 @@ export function classifyContainers(pod: Pod, workload: WorkloadOrGuard | undefin
   if (identified.length > 0) {
     const possible = named ?? among([...identified, queried]);
     const ending = named && exposed.length > 0 ? identified : orAll(exposed);
-    return { all, possible, likely: identified, ending, isIdentified: true };
+    return { all, possible, likely: identified, starting: identified, ending, isIdentified: true };
   }
   const main = defaultContainerOf(pod);
-  // A mesh annotates the first container, whatever that is. Only a guard can have a query without a known container.
+  // A mesh annotates the first container, whatever that is. Only a guard can have a query without a known container,
+  // and its silence may then be that of a wrong port number.
   const isUnlocated = workload !== undefined && isPlayerGuard(workload) && queried === undefined;
   const isAnnotated = chosenContainerOf(pod) === main && !isUnlocated;
   const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
   const possible = isAnnotated && !named ? among([...likely, queried]) : all;
-  return { all, possible, likely, ending: all, isIdentified: false, isUnlocated };
+  const starting = isUnlocated || named ? likely : orAll(among(isAnnotated ? [main] : [main, queried]));
+  return { all, possible, likely, starting, ending: all, isIdentified: false };
 }
 
 /** The IDs of those of the containers that run. */

@@ -169,6 +169,16 @@ it('a game that runs in a Pending pod is kept although it has never answered', a
   expect([script.cutOff, script.holdfast.plan?.trouble?.reason]).toEqual([0, 'ServerSilent']);
 });
 
+it('so is one without a host port, whose first container is a sidecar that cannot start', async () => {
+  const script = new Script({ strategy: 'RollingUpdate', ports: 'internal', sidecar: 'first' });
+  script.world.faults.add('sidecarPull').add('silence');
+  await script.run();
+  script.setPlayers(1);
+  script.holdfast.target = 'r3';
+  await script.run();
+  expect([script.cutOff, script.holdfast.plan?.trouble?.reason]).toEqual([0, 'ServerSilent']);
+});
+
 it('an empty game that hangs and then crashes beside its exporter holds up no fix', async () => {
   const script = new Script({ strategy: 'RollingUpdate', ports: 'exporter' });
   for (const fault of ['silence', 'gameCrash'] as const) {

@@ -111,9 +111,10 @@ function mayOmitHook(world: World, stop: Stop): boolean {
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,
     hookOutOfReach:
       cause === 'eviction' ? hasExitedForGood(world, pod) : isFleetCleanup(world, stop) && looksDown(world, pod),
-    // Without a host port or an answer, a first container that has never started may be the game.
+    // Without a host port or a query, a first container that has never started may be the game.
     hookBeforeStart:
-      isUnheardOf(pod) && (looksDown(world, pod) || (draw.ports === 'internal' && draw.sidecar === 'first')),
+      isUnheardOf(pod) &&
+      (looksDown(world, pod) || (draw.ports === 'internal' && draw.sidecar === 'first' && draw.players === 'none')),
   });
 }
 

@@ -3,7 +3,7 @@ import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { mayHavePlayers, playerStateOf, wasEmpty } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Container, ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
@@ -40,8 +40,9 @@ export interface Server {
   isRefusing?: boolean;
   /** Set while the running game is unready. Kubernetes has one such time for all containers, so it may be a sidecar's. */
   probeFailsSinceMs?: number;
-  /** When its current process last gave a count, and whether that had a player. */
+  /** When its current process last gave a count. */
   answeredAtMs?: number;
+  /** That count had a player, or the pod's label has yet to show that it had none. */
   hadPlayers?: boolean;
   hasShutDown?: boolean;
   /** After Shutdown, the game answers neither a query nor a hook. */
@@ -165,7 +166,8 @@ export class World {
     if (server.lastCheck === 'silent')
       return this.#refuses(pod) ? { problem: 'the connection is refused' } : { problem: 'no reply', isTimeout: true };
     const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
-    Object.assign(server, { isUnheard: false, answeredAtMs: this.api.nowMs, hadPlayers: server.lastCheck > 0 });
+    const hadPlayers = server.lastCheck > 0 || (mayHavePlayers(pod) && !wasEmpty(pod));
+    Object.assign(server, { isUnheard: false, answeredAtMs: this.api.nowMs, hadPlayers });
     if (server.lastCheck > 0) {
       server.countedAtMs = this.api.nowMs;
       server.isCountUnstored = isDisturbed && playerStateOf(pod) !== 'occupied';
@@ -180,6 +182,7 @@ export class World {
     if (after === undefined) return;
     const server = this.serverOf(before);
     if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
+    if (mayHavePlayers(before) && (playerStateOf(after) === 'empty' || wasEmpty(after))) server.hadPlayers = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
     const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
