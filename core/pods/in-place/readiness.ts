@@ -6,11 +6,17 @@ import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { containerStatusOf } from '../containers.ts';
 import { readyConditionOf } from '../predicates.ts';
 import type { RecordedContainer } from './completion.ts';
-import { type InPlaceStage, imagePatchOf, inPlaceStageOf } from './state.ts';
+import { type ImagePatch, type InPlaceStage, imagePatchOf, inPlaceStageOf } from './state.ts';
 
 /** Whether an update that has left the gate open has yet to restart a container, or to confirm that. */
-export const isRestartingWithOpenGate = (pod: Pod, { stage }: InPlaceStage): boolean =>
-  (stage === 'restarting' || stage === 'next') && imagePatchOf(pod)?.leavesGateOpen === true;
+export function isRestartingWithOpenGate(pod: Pod, { stage }: InPlaceStage): boolean {
+  const patch = stage === 'restarting' || stage === 'next' ? imagePatchOf(pod) : undefined;
+  return patch?.leavesGateOpen === true && !isOnlyRecorded(patch);
+}
+
+/** The patch that follows the record of new files may never have been sent. Until then the pod serves as before. */
+const isOnlyRecorded = ({ delivery, lastContainerStatuses }: ImagePatch): boolean =>
+  delivery?.step === 'write' && Object.keys(lastContainerStatuses).length === 0;
 
 /**
  * Whether the kubelet has yet to report one of that update's new containers. The stage alone also matches a container that

@@ -2,7 +2,13 @@
 
 import { waitsWithoutSlot } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
-import { isAwaitingPostUpdateHook, isRestartPending, isServingMidUpdate, isUndisrupted } from './pod-view.ts';
+import {
+  isAwaitingPostUpdateHook,
+  isInService,
+  isRestartPending,
+  isServingMidUpdate,
+  isUndisrupted,
+} from './pod-view.ts';
 
 interface BudgetOptions {
   isWithdrawn?: (view: PodView) => boolean;
@@ -44,7 +50,7 @@ export class Budget {
     const undisrupted = views.filter(isUndisrupted);
     this.#beforeRestart = new Set(
       views.filter(
-        (view) => isServingMidUpdate(view) && isRestartPending(view) && view.isAvailable && !view.unresolved,
+        (view) => isServingMidUpdate(view) && isRestartPending(view) && isInService(view) && !view.unresolved,
       ),
     );
     const inService = undisrupted.filter((view) => !isAwaitingPostUpdateHook(view));

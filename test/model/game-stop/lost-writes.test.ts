@@ -11,7 +11,7 @@ import { conditionOf, getReadinessGateState, revisionOf } from '../../../core/po
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { isWrite } from '../../support/fixtures/fake-client.ts';
 import { LOST } from './connection.ts';
-import { Script } from './script.ts';
+import { Script, start } from './script.ts';
 
 it.each([
   ['InplaceUpdate', 1],
@@ -124,5 +124,38 @@ it.each([
     await script.run(() => script.status.includes('no further server is updated'));
     expect(script.status).toContain(`Pod ${name} has stopped answering since its update`);
     expect(world.api.nowMs - frozenAtMs).toBeLessThan(SILENT_AFTER_MS);
+  },
+);
+
+it.each(['empty', 'silent'])(
+  'a pod that has only the record of its new files keeps serving while another is down (%s)',
+  async (label) => {
+    const script = await start({ config: 'restart', maxWait: true }, 2);
+    const { world, holdfast } = script;
+    const { client } = holdfast.connection;
+    const { send } = client;
+    const findRecorded = () => script.pods.find((pod) => conditionOf(pod, COPIES_CONDITION));
+    client.send = async (request, handle) => {
+      if (isWrite(request) && findRecorded()) throw LOST;
+      return send(request, handle);
+    };
+    if (label === 'silent') world.faults.add('silence');
+    await script.run();
+    holdfast.target = 'r5';
+    await script.run(() => findRecorded() !== undefined);
+    const { uid } = findRecorded()!.metadata;
+    world.isPulling = ({ metadata }) => metadata.uid !== uid;
+    world.api.objects.delete(script.pods.find(world.isPulling)!.metadata.name);
+    client.send = send;
+    await script.run();
+    expect([playerStateOf(script.pod), getReadinessGateState(script.pod), script.pod.metadata.generation]).toEqual([
+      label,
+      'open',
+      1,
+    ]);
+    world.isPulling = () => false;
+    world.faults.clear();
+    await script.run();
+    expect([script.revisions, holdfast.plan?.reached]).toEqual([['r5', 'r5'], true]);
   },
 );
