@@ -112,6 +112,8 @@ export const PLAYERS_LABEL = 'holdfast.dev/players';
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
 /** "true" on a pod with the label `silent`, unless its last answer may have had a player. */
 export const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
+/** On a pod that keeps the label `starting` until its update ends: its game has answered, and may have done so until this time. */
+export const ANSWERS_UNTIL_ANNOTATION = 'holdfast.dev/answers-until';
 /** On a pod: the names of its template's containers and native sidecars, separated by commas. */
 export const TEMPLATE_CONTAINERS_ANNOTATION = 'holdfast.dev/template-containers';
 /** On a pod: the default container that its template names. Istio sets kubectl's annotation on every pod. */

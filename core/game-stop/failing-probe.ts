@@ -1,6 +1,6 @@
 /** The only evidence that nobody plays on a running game that gives no count. See docs/adr/0054-player-counts.md. */
 import type { Pod } from '../../crds/kubernetes.ts';
-import { getEmptyLabelDueMs, playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
+import { getAnswersUntilMs, playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../pods/game-containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
@@ -32,8 +32,8 @@ export function getProbeFailedAtMs(stop: Pick<Stop, 'pod' | 'workload' | 'isNode
   const hasNeverPassed = unready.length === 1 && unreadyMs <= startedMs + REPORT_DELAY_MS;
   if (!hasNeverPassed && mayBeDrained(pod, stop.run)) return undefined;
   const delayMs = 1000 * Math.max(...probes.map(({ initialDelaySeconds = 0 }) => Number(initialDelaySeconds)));
-  const unansweredMs = playerStateOf(pod) === 'starting' ? getEmptyLabelDueMs(pod, games) : 0;
-  return Math.max(unreadyMs, startedMs + delayMs, playersSinceMs(pod), unansweredMs) + SILENT_AFTER_MS;
+  const answeredMs = playerStateOf(pod) === 'starting' ? getAnswersUntilMs(pod, games) : 0;
+  return Math.max(unreadyMs, startedMs + delayMs, playersSinceMs(pod), answeredMs) + SILENT_AFTER_MS;
 }
 
 /** A hook that has reached the game may make its probe fail, to keep new players out. */

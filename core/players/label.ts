@@ -4,7 +4,12 @@
  * For example, an `occupied` server stays so for 30 s without an answer, is then `silent`, and `starting` after a restart.
  * See docs/adr/0054-player-counts.md.
  */
-import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION, WAS_EMPTY_ANNOTATION } from '../../crds/api.ts';
+import {
+  ANSWERS_UNTIL_ANNOTATION,
+  PLAYERS_LABEL,
+  PLAYERS_SINCE_ANNOTATION,
+  WAS_EMPTY_ANNOTATION,
+} from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { startedAtMs } from '../pods/game-containers.ts';
@@ -18,7 +23,8 @@ import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 export const SILENT_AFTER_MS = 30_000;
 /** Later, the map changes of a thousand updated servers would hold their rollout up for good. */
 const PROBATION_MS = 120_000;
-const MAX_LABEL_DELAY_MS = 5_000;
+/** Most updates end within this time, and then need no write for their first answers. */
+const UNRECORDED_MS = 5_000;
 
 export const playersSinceMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[PLAYERS_SINCE_ANNOTATION]) || 0;
@@ -28,11 +34,21 @@ export const changedAtMs = (pod: Pod): number =>
   parseTimestampMs(imagePatchOf(pod)?.updateTimestamp ?? pod.metadata.creationTimestamp) || 0;
 
 /**
- * Until then, an updated game that answers without players may keep the label `starting`. 0 for a pod that was not updated in place.
- * The kubelet takes up one change of a pod each second, so a label that came before the open gate would delay Ready by that time.
+ * The latest time at which a `starting` game may have answered. That label stays until an update in place has ended, so
+ * later answers are recorded in an annotation.
  */
-export const getEmptyLabelDueMs = (pod: Pod, games: readonly string[]): number =>
-  imagePatchOf(pod) === undefined ? 0 : Math.max(changedAtMs(pod), startedAtMs(pod, games)) + MAX_LABEL_DELAY_MS;
+export function getAnswersUntilMs(pod: Pod, games: readonly string[]): number {
+  const recordedMs = parseTimestampMs(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION]) || 0;
+  if (imagePatchOf(pod) === undefined) return recordedMs;
+  return Math.max(recordedMs, changedAtMs(pod) + UNRECORDED_MS, startedAtMs(pod, games) + UNRECORDED_MS);
+}
+
+/** Returns undefined if the pod's record covers an answer at this time. */
+export function buildAnswerPatch(pod: Pod, games: readonly string[], nowMs: number): object | undefined {
+  if (nowMs <= getAnswersUntilMs(pod, games)) return undefined;
+  const annotations = { [ANSWERS_UNTIL_ANNOTATION]: formatRfc3339(nowMs + SILENT_AFTER_MS) };
+  return { metadata: { uid: pod.metadata.uid, annotations } };
+}
 
 /** A server that has just been updated is silent from its first missed query, or a short canary step would pass it. */
 export function isOnProbation(pod: Pod, { status = {} }: WorkloadOrGuard, nowMs: number): boolean {
@@ -84,6 +100,7 @@ export function buildPlayerStatePatch(
   const changes = {
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
     ...(isAnnotated && { [WAS_EMPTY_ANNOTATION]: isAfterEmpty ? 'true' : null }),
+    ...(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION] && { [ANSWERS_UNTIL_ANNOTATION]: null }),
   };
   const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { aWorkload } from '../../test/support/fixtures/pods.ts';
-import { hasGameExited } from './game-containers.ts';
+import { classifyContainers, hasGameExited } from './game-containers.ts';
 import { HOST_PORTS_ANNOTATION } from './host-ports.ts';
 
 const NAMES = ['game', 'proxy', 'logs'];
@@ -33,3 +33,21 @@ test.each<[exposed: string | undefined, named: string[] | undefined, game: strin
     expect(NAMES.filter((name) => hasGameExited(aPodWithExited(name, exposed), workload))).toEqual(game);
   },
 );
+
+test.each<[layout: string, protocol: string, ports: Record<string, string[]>, starting: string[]]>([
+  ['a game and its exporter', 'HTTP', { game: ['query'], exporter: ['metrics'] }, ['game']],
+  ['a first sidecar without a port', 'HTTP', { logs: [], game: ['query'] }, ['game']],
+  ['a first sidecar with a port', 'HTTP', { proxy: ['admin'], game: ['query'] }, ['proxy', 'game']],
+  ['a sidecar that answers the query', 'HTTP', { game: ['play'], exporter: ['query'] }, ['game', 'exporter']],
+  ["the game's own protocol", 'A2S', { voice: ['exposed'], game: ['query'] }, ['game']],
+  ['a host port', 'HTTP', { exporter: ['query'], game: ['exposed'] }, ['game']],
+])('a Pending pod with %s has a game once the right container runs', (_, protocol, ports, starting) => {
+  const containers = Object.entries(ports).map(([name, names]) => ({
+    name,
+    ports: names.map((port) => ({ name: port, containerPort: 7000 })),
+  }));
+  const annotations = { [HOST_PORTS_ANNOTATION]: '{"exposed":7000}' };
+  const pod = { metadata: { name: 'lobby-0', annotations }, spec: { containers } } as unknown as Pod;
+  const workload = aWorkload({ players: { protocol, port: 'query' } } as object);
+  expect(classifyContainers(pod, workload).starting).toEqual(starting);
+});

@@ -19,7 +19,7 @@ interface GameContainers {
   possible: string[];
   /** The best guess at the game. */
   likely: string[];
-  /** In a Pending pod, the game has started once any of these runs. A helper that merely declares a port is none of them. */
+  /** In a Pending pod, the game has started once any of these runs. They are the best guesses among `likely`. */
   starting: string[];
   /** A match is over once all of these have exited. A wrong guess would end one, so only a port narrows them. */
   ending: string[];
@@ -48,11 +48,13 @@ export function classifyContainers(pod: Pod, workload: WorkloadOrGuard | undefin
   const exposed = among(ports.map(({ name = '', container }) => (Object.hasOwn(hostPorts, name) ? container : '')));
   const queried = findQueriedContainer(pod, workload);
   // Any helper can serve HTTP.
-  const identified = workload?.spec?.players?.protocol === 'HTTP' ? exposed : among([...exposed, queried]);
+  const speakers = workload?.spec?.players?.protocol === 'HTTP' ? [] : among([queried]);
+  const identified = among([...exposed, ...speakers]);
   if (identified.length > 0) {
     const possible = named ?? among([...identified, queried]);
     const ending = named && exposed.length > 0 ? identified : orAll(exposed);
-    return { all, possible, likely: identified, starting: identified, ending, isIdentified: true };
+    const starting = speakers.length > 0 ? speakers : identified;
+    return { all, possible, likely: identified, starting, ending, isIdentified: true };
   }
   const main = defaultContainerOf(pod);
   // A mesh annotates the first container, whatever that is. Only a guard can have a query without a known container,
@@ -61,7 +63,9 @@ export function classifyContainers(pod: Pod, workload: WorkloadOrGuard | undefin
   const isAnnotated = chosenContainerOf(pod) === main && !isUnlocated;
   const likely = orAll(among(isAnnotated ? [main] : [main, ...ports.map(({ container }) => container)]));
   const possible = isAnnotated && !named ? among([...likely, queried]) : all;
-  const starting = isUnlocated || named ? likely : orAll(among(isAnnotated ? [main] : [main, queried]));
+  // A first container without a port is hardly the game, if another answers the query.
+  const first = queried === undefined || ports.some(({ container }) => container === main) ? main : undefined;
+  const starting = isUnlocated || named || isAnnotated ? likely : orAll(among([first, queried]));
   return { all, possible, likely, starting, ending: all, isIdentified: false };
 }
 

@@ -110,7 +110,7 @@ function startBehindGate() {
     cluster.touch('lobby-0', (pod) => Object.assign(conditionOf(pod, READINESS_GATE)!, { status }));
   setGate('False');
   cluster.touch('lobby-0', restart);
-  return { setGate, after };
+  return { cluster, setGate, after };
 }
 
 test.each([
@@ -123,8 +123,15 @@ test.each([
   expect(await after(0, players)).toBe(then);
 });
 
-test('the label shows an answer after 5 s, even if the gate stays closed', async () => {
-  expect(await startBehindGate().after(6.5, 0)).toBe('empty');
+test('its answers are recorded every 30 s while the gate stays closed, from the sixth second on', async () => {
+  const { cluster, setGate, after } = startBehindGate();
+  const read = () => cluster.pod('lobby-0')!.metadata.annotations?.['holdfast.dev/answers-until'];
+  await after(4.5, 0);
+  expect(read()).toBeUndefined();
+  expect(await after(50, 0)).toBe('starting');
+  expect([cluster.requests.length, Date.parse(read()!) > Date.now()]).toEqual([2, true]);
+  setGate('True');
+  expect([await after(0, 0), read()]).toEqual(['empty', undefined]);
 });
 
 test('the label goes with the field, and with the owner', async () => {

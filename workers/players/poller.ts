@@ -13,9 +13,9 @@ import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { explainQueryFailure } from '../../core/paths/findings.ts';
 import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/interval.ts';
 import {
+  buildAnswerPatch,
   buildPlayerStatePatch,
   changedAtMs,
-  getEmptyLabelDueMs,
   isOnProbation,
   type MissedQuery,
   nextPlayerState,
@@ -30,6 +30,8 @@ import { hasController } from '../../core/util/ownership.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { PatchBody } from '../../kubernetes/patches.ts';
+import { pods as podType } from '../../kubernetes/resource-types.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
@@ -158,9 +160,12 @@ export class PlayerPoller {
             silence: isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short',
           },
     );
+    // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
     const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
-    if (state === 'empty' && (isUpdating || isGateDue) && nowMs() < getEmptyLabelDueMs(pod, possible))
+    if (state === 'empty' && (isUpdating || isGateDue)) {
+      await this.#recordAnswer(pod, possible, signal);
       return { afterMs: STARTING_INTERVAL_MS };
+    }
     if ('players' in answer) server.startedAs = startingAs;
     await this.#label(pod, state, signal, server.players);
     server.isRestarted = false;
@@ -175,6 +180,13 @@ export class PlayerPoller {
   async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, lastCount?: number): Promise<undefined> {
     if (buildPlayerStatePatch(pod, state, this.#ports.nowMs()) !== undefined)
       await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { lastCount, signal }));
+  }
+
+  async #recordAnswer(pod: Pod, games: string[], signal: AbortSignal): Promise<void> {
+    const { client, nowMs } = this.#ports;
+    const body = buildAnswerPatch(pod, games, nowMs()) as PatchBody | undefined;
+    if (body !== undefined)
+      await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
   }
 
   #warn(workload: WorkloadOrGuard, warning: Warning | undefined): void {
