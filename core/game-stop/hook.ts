@@ -7,9 +7,9 @@ import { fleetOf, isClaimed } from '../claims/claim.ts';
 import { getHookForCause } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { getsNoAnswers } from '../hooks/unanswered.ts';
+import { findUnansweredMetric, getsNoAnswers } from '../hooks/unanswered.ts';
 import { hasWaitedTooLong, waitingSinceMsOf, waitingSinceOf } from '../players/deadline.ts';
-import { hasFoundEmpty, hasGivenUp, lastCountOf, wasOutlastedByPlayers } from '../players/wait.ts';
+import { hasFoundEmpty, hasGivenUp, lastCountOf, waitsForPlayers, wasOutlastedByPlayers } from '../players/wait.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { listFinishedHelpers } from '../pods/finished-helpers.ts';
 import { classifyContainers, findExitedContainers, isAnyRunning } from '../pods/game-containers.ts';
@@ -131,6 +131,9 @@ function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun
 function hasOutlastedDeadline({ pod, workload, run, count, nowMs }: Stop): boolean {
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   if (hookRun === undefined || !isUnanswered(playerStateOf(pod)) || typeof count === 'number') return false;
+  // The deadline ends a hook's own wait for players, and the save that follows it may well work.
+  const unanswered = findUnansweredMetric(hookRun)?.name;
+  if (hookRun.spec.metrics.some((metric) => metric.name === unanswered && waitsForPlayers(metric))) return false;
   return getsNoAnswers(hookRun) && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs);
 }
 

@@ -102,7 +102,9 @@ export class Budget {
     if (!this.#unanswered.has(view)) return view.isBroken || !this.#isOverdrawn();
     // A hook may send the players away, so a marked pod holds its slot.
     const reserved = view.mark === undefined ? this.#unansweredMarks : 0;
-    if (spare - reserved < 1) return false;
+    // Marks beyond the budget wait for these very pods, so they must not hold them up in turn.
+    const overbooked = Math.min(this.#reserved, Math.max(0, -this.free));
+    if (spare + overbooked - reserved < 1) return false;
     if (view.mark !== undefined) this.#unansweredMarks -= 1;
     return this.#unanswered.delete(view);
   }

@@ -10,6 +10,7 @@ import { examinePod, FAILING_AFTER_MS, STUCK_AFTER_MS } from '../../outcome/pod-
 import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
 import { findLastExit } from '../../pods/crash.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
+import { getRelabeledAtMs } from '../../pods/in-place/running-since.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
@@ -108,7 +109,8 @@ function examine(
   const awaitsFiles = stage.stage === 'next' && stage.delivery?.awaitsSync && !view.mayHavePlayers && !view.mark;
   const isRestarting = stage.stage === 'restarting' || awaitsFiles || getsNextPatch;
   const isStarting = (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || isRestarting;
-  const isNew = isRefilling && imagePatchOf(pod) === undefined;
+  // Relabeling a pod removes the record of its last patch.
+  const isNew = isRefilling && imagePatchOf(pod) === undefined && getRelabeledAtMs(pod) === 0;
   if (!isStarting || (isNew && examinePod(pod).dueAtMs > nowMs)) return undefined;
   // A surge pod whose containers cannot be created may be waiting for the volume of an old one.
   const endsAtMs = view.createdAtMs + STUCK_AFTER_MS;

@@ -39,6 +39,7 @@ async function countPlayers(context: ProviderContext) {
 function act(world: World, pod: Pod, { name }: Metric) {
   if (!world.listens(pod)) return { phase: 'Error' } as const;
   if (world.has('hookFailure', pod)) return { phase: 'Failed' } as const;
+  world.serverOf(pod).hasHookActed = true;
   if (name === 'kick') world.serverOf(pod).players = [];
   return { phase: 'Successful' } as const;
 }

@@ -20,6 +20,24 @@ describe('maxWaitSeconds', () => {
     expect(script.cutsMs[0]! - startMs).toBeGreaterThanOrEqual(MAX_WAIT_SECONDS * 1000);
   });
 
+  it('lets a hook save if only the query in front of that step gets no answer', async () => {
+    for (let seconds = 2; seconds <= 20; seconds += 2) {
+      const script = await start({ maxWait: true, preDelete: 'deadline' }, 1);
+      const { world, holdfast } = script;
+      world.faults.add('silence');
+      await script.run();
+      holdfast.target = 'r2';
+      // A newer revision starts the hook again, so that the deadline falls between two of its queries.
+      const againAtMs = world.api.nowMs + (MAX_WAIT_SECONDS - seconds) * 1000;
+      await script.run(() => world.api.nowMs >= againAtMs);
+      const { saves } = script;
+      holdfast.target = 'r4';
+      await script.run();
+      expect(script.saves, `${seconds} s`).toBeGreaterThan(saves);
+      expect(script.revisions).toEqual(['r4']);
+    }
+  });
+
   it('ends the wait for a game that answers neither its query nor its hook', async () => {
     const script = await (await start({ maxWait: true, preDelete: 'kick' }, 1)).occupyAll();
     freeze(script, 'r1');

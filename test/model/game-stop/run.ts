@@ -169,8 +169,8 @@ export class Run {
 
   #goesByItself(pod: Pod): boolean {
     const { draw } = this.world;
-    const { isFrozen, hadMatch, hadPlayers, hooks } = this.world.serverOf(pod);
-    const mayBeDrained = hooks.size > 0 && [...hooks.values()].some((state) => state !== 'started');
+    const { isFrozen, hadMatch, hadPlayers, hooks, hasHookActed } = this.world.serverOf(pod);
+    const mayBeDrained = hasHookActed || [...hooks.values()].some((state) => state !== 'started');
     return (draw.probe === 'deep' && isFrozen === true && !hadMatch && !hadPlayers && !mayBeDrained) || draw.maxWait;
   }
 
@@ -361,6 +361,13 @@ export class Run {
     const isClosed = conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
     if (getMoveMark(pod) || isPatchPending(pod, nowMs) || this.#draining.has(pod.metadata.uid) || isClosed)
       server.wantedSinceMs ??= nowMs;
-    else Object.assign(server, { isWaived: false, hooks: new Map(), attempts: new Map(), wantedSinceMs: undefined });
+    else
+      Object.assign(server, {
+        isWaived: false,
+        hooks: new Map(),
+        hasHookActed: false,
+        attempts: new Map(),
+        wantedSinceMs: undefined,
+      });
   }
 }

@@ -37,6 +37,24 @@ describe('a bad version', () => {
     },
   );
 
+  it('holds a busy fleet although its silent server has only been relabeled since', async () => {
+    const script = await start({ kind: 'fleet', sidecar: 'none' }, 3, {});
+    const { world, holdfast } = script;
+    holdfast.target = 'r2';
+    await script.run();
+    world.api.update(script.pod, buildClaimPatch(script.pod, 'match', world.api.nowMs));
+    await script.run();
+    world.faults.add('versionMute');
+    Object.assign(holdfast, { target: 'r3', partition: 2 });
+    await script.run(() => script.revisions.includes('r3'));
+    holdfast.target = 'r5';
+    await script.run(() => script.revisions.includes('r5'));
+    holdfast.partition = 0;
+    const endMs = world.api.nowMs + 60_000;
+    await script.run(() => world.api.nowMs >= endMs);
+    expect(script.revisions.filter((each) => each !== 'r2')).toEqual(['r5']);
+  });
+
   it('reaches no further server in the wave that ends the wait of a partly updated one', async () => {
     const script = await start({ config: 'restart', gate: 'grace', maxWait: true }, 3, {});
     const { world, holdfast } = script;
@@ -244,6 +262,19 @@ describe('a silent server', () => {
     script.holdfast.target = 'r2';
     await script.run();
     expect(script.saves).toBe(1);
+  });
+
+  it('that has never answered gets its turn if the hook of another server holds the last slot in vain', async () => {
+    const script = await start({ preUpdate: 'timed', maxWait: true, sidecar: 'none' }, 3);
+    const { world, holdfast } = script;
+    holdfast.target = 'r2';
+    await script.run(() => script.pods.some(getMoveMark));
+    const other = script.pods.find((pod) => !getMoveMark(pod))!;
+    world.serverOf(other).isRefusing = true;
+    world.api.update(other, { metadata: { labels: { 'holdfast.dev/players': 'starting' } } });
+    await script.run();
+    await script.run();
+    expect(script.revisions).toEqual(['r2', 'r2', 'r2']);
   });
 
   it('leaves room for a rollback in a fleet whose servers all hang', async () => {

@@ -27,6 +27,8 @@ export interface Server {
   outdatedRuns: Set<string | undefined>;
   /** The last measurement of each run of a user's hook, by the keys of `hooks`. An eviction's run and the workload's can overlap. */
   attempts: Map<string, { hasErred: boolean; hasFailed: boolean; createdAtMs: number }>;
+  /** A step of the user's hook has reached the game since the current stop began. */
+  hasHookActed?: boolean;
   /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
   isHookSettled?: boolean;
   wasSilentAtUpdate?: boolean;
