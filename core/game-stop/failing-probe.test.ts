@@ -21,7 +21,11 @@ interface Case {
 function decide({ game, gameStatus, isSidecarReady = true, unreadySeconds = 60, label = 'starting', ...rest }: Case) {
   const running = { restartCount: 0, state: { running: { startedAt: iso(NOW - 600_000) } } };
   const pod = {
-    metadata: { name: 'lobby-0', labels: { 'holdfast.dev/players': label }, annotations: rest.annotations },
+    metadata: {
+      name: 'lobby-0',
+      labels: { 'holdfast.dev/players': label, 'controller-revision-hash': 'r2' },
+      annotations: rest.annotations,
+    },
     spec: {
       containers: [
         { name: 'sidecar', readinessProbe: PROBE },
@@ -41,6 +45,9 @@ function decide({ game, gameStatus, isSidecarReady = true, unreadySeconds = 60, 
 }
 
 const WAS_EMPTY = { 'holdfast.dev/was-empty': 'true' };
+const patchedWith = (delivery?: object) => ({
+  'inplace-update-state': JSON.stringify({ revision: 'r2', updateTimestamp: iso(NOW - 34_000), delivery }),
+});
 const AFTER_HOOK: Partial<Stop> = { run: { kind: 'wait', state: 'open', afterHook: 'passed' } };
 
 it.each<[string, Case]>([
@@ -51,6 +58,7 @@ it.each<[string, Case]>([
     { game: { readinessProbe: undefined, startupProbe: PROBE }, gameStatus: { started: false } },
   ],
   ['has never passed its probe, whatever its hook did', { unreadySeconds: 600, stop: AFTER_HOOK }],
+  ['has only got new files since', { annotations: patchedWith({ step: 'deliver' }) }],
   ['has an unready sidecar too', { isSidecarReady: false }],
 ])('an unready game without a count is stopped if it %s', (_, given) => expect(decide(given)).toBe('stop'));
 
@@ -60,6 +68,8 @@ it.each<[string, Case]>([
   ['its probe has only just failed', { unreadySeconds: 29 }],
   ['its probe has yet to begin', { game: { readinessProbe: { ...PROBE, initialDelaySeconds: 900 } } }],
   ['one probe may have failed', { game: { readinessProbe: { ...PROBE, failureThreshold: 1 } }, isSidecarReady: false }],
+  ['it may have answered just after a patch', { annotations: patchedWith() }],
+  ['it has answered during its update', { annotations: { 'holdfast.dev/answers-until': iso(NOW - 29_000) } }],
   ['it is occupied', { label: 'occupied' }],
   ['its last answer may have had a player', { label: 'silent' }],
   ['0.8.0 has annotated it', { label: 'silent', annotations: { 'holdfast.dev/unplayed': 'true' } }],

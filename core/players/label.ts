@@ -13,6 +13,7 @@ import {
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { startedAtMs } from '../pods/game-containers.ts';
+import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { isUnanswered, type PlayerState, playerStateOf } from '../pods/player-state.ts';
@@ -39,8 +40,11 @@ export const changedAtMs = (pod: Pod): number =>
  */
 export function getAnswersUntilMs(pod: Pod, games: readonly string[]): number {
   const recordedMs = parseTimestampMs(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION]) || 0;
-  if (imagePatchOf(pod) === undefined) return recordedMs;
-  return Math.max(recordedMs, changedAtMs(pod) + UNRECORDED_MS, startedAtMs(pod, games) + UNRECORDED_MS);
+  const patch = imagePatchOf(pod);
+  if (patch === undefined) return recordedMs;
+  // Only the patch of a container sets the label. One that delivers files must not make a hung game wait again.
+  const labeledMs = isDelivering(patch.delivery) ? 0 : changedAtMs(pod);
+  return Math.max(recordedMs, labeledMs + UNRECORDED_MS, startedAtMs(pod, games) + UNRECORDED_MS);
 }
 
 /** Returns undefined if the pod's record covers an answer at this time. */

@@ -89,6 +89,18 @@ test('a game that has crashed must answer again', async () => {
   expect([await after(0), await after(2, 0)]).toEqual(['starting', 'empty']);
 });
 
+test('a player whom a last check has counted after that restart is kept', async () => {
+  const { cluster, after } = start('empty', 0);
+  await after(1, 0);
+  await after(0);
+  cluster.touch('lobby-0', (pod) => {
+    restart(pod);
+    Object.assign(pod.metadata.labels!, { 'holdfast.dev/players': 'occupied' });
+    pod.metadata.annotations = { 'holdfast.dev/players-since': iso(Date.now()) };
+  });
+  expect([await after(1), await after(45)]).toEqual(['occupied', 'silent']);
+});
+
 const PATCHED = {
   [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
     revision: 'r1',

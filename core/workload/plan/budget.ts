@@ -16,6 +16,9 @@ interface BudgetOptions {
   old?: readonly PodView[];
 }
 
+const isBetweenRestarts = (view: PodView): boolean =>
+  view.stage.stage === 'none' || (view.stage.stage === 'next' && !isRestartPending(view));
+
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
   /** The slots left for newly chosen pods. */
@@ -33,7 +36,7 @@ export class Budget {
   /** The old pods that have never answered, and may serve all the same. Only their own moves can rely on that. */
   readonly #unanswered: Set<PodView>;
   #unansweredMarks: number;
-  /** The same for the pods at the target revision, which a scale-in may take. */
+  /** The same for the pods at the target revision, which a scale-in or the next step of their update may take. */
   readonly #updatedUnanswered: Set<PodView>;
   /** In a fleet a move's first write withdraws the offer. The rest costs nothing more, whatever claims have done since. */
   readonly #isWithdrawn: (view: PodView) => boolean;
@@ -42,9 +45,7 @@ export class Budget {
     this.#unanswered = new Set(old.filter((view) => view.unanswered === 'starting' && !isRestartPending(view)));
     this.#unansweredMarks = [...this.#unanswered].filter(({ mark }) => mark !== undefined).length;
     this.#updatedUnanswered = new Set(
-      views.filter(
-        (view) => view.unanswered === 'starting' && view.stage.stage === 'none' && !this.#unanswered.has(view),
-      ),
+      views.filter((view) => view.unanswered === 'starting' && isBetweenRestarts(view) && !this.#unanswered.has(view)),
     );
     this.#isWithdrawn = isWithdrawn;
     const undisrupted = views.filter(isUndisrupted);

@@ -96,6 +96,9 @@ export class Judge {
       isRecord && typeof acting === 'object' && 'revision' in acting && acting.revision !== revisionOf(pod);
     const isFirstPatch = after !== undefined && (revisionOf(after) !== revisionOf(pod) || beginsWithRecord);
     if (isFirstPatch) this.#world.serverOf(pod).isHookSettled = false;
+    // A game that is down has no hook to lose, even if a wait had found players since its first patch.
+    const isStep = typeof acting === 'object' && acting.act === 'patch-images';
+    if (isStep && !isUp(pod, 'game')) this.#world.serverOf(pod).isHookSettled = true;
     if (!isStop && !isFirstPatch) return;
     const { kind, metadata, spec } = this.#holdfast.workload;
     const stop = {

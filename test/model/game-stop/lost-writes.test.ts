@@ -159,3 +159,21 @@ it.each(['empty', 'silent'])(
     expect([script.revisions, holdfast.plan?.reached]).toEqual([['r5', 'r5'], true]);
   },
 );
+
+it('a lowest ordinal that has only the record of its new files lets the missing ones be created', async () => {
+  const script = await start({ kind: 'GameStatefulSet', config: 'restart', players: 'none' }, 1, {});
+  const { holdfast } = script;
+  const { client } = holdfast.connection;
+  const { send } = client;
+  const isRecorded = () => conditionOf(script.pod, COPIES_CONDITION) !== undefined;
+  client.send = async (request, handle) => {
+    if (isWrite(request) && isRecorded()) throw LOST;
+    return send(request, handle);
+  };
+  holdfast.target = 'r5';
+  await script.run(isRecorded);
+  script.edit({ replicas: 4 });
+  client.send = send;
+  await script.run();
+  expect([script.revisions, holdfast.plan?.reached]).toEqual([['r5', 'r5', 'r5', 'r5'], true]);
+});

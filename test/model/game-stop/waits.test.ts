@@ -194,6 +194,21 @@ it('a game that has answered during a stuck update has 30 seconds to answer agai
   expect(world.api.nowMs - answeredAtMs!).toBeGreaterThanOrEqual(30_000);
 });
 
+it('a server between two steps of its update keeps serving while the others are down', async () => {
+  const script = await start({ policy: 'OrderedReady', sidecar: 'first', gate: 'disabled', readers: 'none' }, 2);
+  const { world, holdfast } = script;
+  holdfast.target = 'r4';
+  await script.run(() => script.revisions.includes('r4'));
+  const updated = script.pods.find((pod) => revisionOf(pod) === 'r4')!;
+  world.isPulling = ({ metadata }) => metadata.uid !== updated.metadata.uid;
+  world.api.objects.delete(script.pods.find(world.isPulling)!.metadata.name);
+  await script.run();
+  expect(script.pod.spec.containers.map(({ image }) => image)).toEqual(['side:3', 'game:1']);
+  world.isPulling = () => false;
+  await script.run();
+  expect([script.revisions, holdfast.plan?.reached]).toEqual([['r4', 'r4'], true]);
+});
+
 describe('a silent server', () => {
   it('keeps its players for 30 seconds if its node is lost just after its update', async () => {
     const script = await reachCanary({});

@@ -9,6 +9,7 @@ import {
   isInService,
   isOnUnreachableNode,
   isRestartPending,
+  isServingMidUpdate,
   type PodView,
 } from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
@@ -45,7 +46,10 @@ export function findFirstUnavailableSlot({ slots, stable, target }: StatefulSetS
   // A superseded server that gives no count is kept, and its wait needs the budget of the pods above it.
   const isKept = ({ unanswered, revision }: PodView): boolean =>
     unanswered !== undefined && ![stable, target].includes(revision);
-  return slots.find(({ view }) => view === undefined || !(isUp(view) || isKept(view)));
+  // So does the next restart of a partly updated pod that serves.
+  const awaitsBudget = (view: PodView): boolean =>
+    isServingMidUpdate(view) || (view.stage.stage === 'next' && view.unanswered !== undefined);
+  return slots.find(({ view }) => view === undefined || !(isUp(view) || isKept(view) || awaitsBudget(view)));
 }
 
 /** Returns the Failed and Succeeded pods to delete. Under OrderedReady, a pod that has a slot must be next in order. */
