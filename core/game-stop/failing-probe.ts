@@ -1,5 +1,6 @@
 /** The only evidence that nobody plays on a running game that gives no count. See docs/adr/0054-player-counts.md. */
 import type { Pod } from '../../crds/kubernetes.ts';
+import { hasReachedGame } from '../hooks/unanswered.ts';
 import { getAnswersUntilMs, playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../pods/game-containers.ts';
@@ -42,5 +43,5 @@ function mayBeDrained(pod: Pod, run: Stop['run']): boolean {
   const isOtherStop = mark !== undefined && mark.hookRun !== run?.hookRun?.metadata.name;
   if (isOtherStop && !mark.onlyWaits && mark.afterHook !== 'bypassed') return true;
   if (run?.kind === 'wait') return run.afterHook === 'passed' || run.afterHook === 'skipped';
-  return run?.hookRun?.status?.metricResults?.some(({ successful }) => successful) ?? false;
+  return hasReachedGame(run?.hookRun);
 }

@@ -7,7 +7,7 @@ import { fleetOf, isClaimed } from '../claims/claim.ts';
 import { getHookForCause } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { findUnansweredMetric, getsNoAnswers } from '../hooks/unanswered.ts';
+import { findUnansweredMetric, getsNoAnswers, hasReachedGame } from '../hooks/unanswered.ts';
 import { hasWaitedTooLong, waitingSinceMsOf, waitingSinceOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, lastCountOf, waitsForPlayers, wasOutlastedByPlayers } from '../players/wait.ts';
 import { containerStatusOf } from '../pods/containers.ts';
@@ -132,10 +132,18 @@ function hasOutlastedDeadline({ pod, workload, run, count, nowMs }: Stop): boole
   const hookRun = run?.kind === 'hook' ? run.hookRun : undefined;
   if (hookRun === undefined || !isUnanswered(playerStateOf(pod)) || typeof count === 'number') return false;
   // The deadline ends a hook's own wait for players, and the save that follows it may well work.
-  const unanswered = findUnansweredMetric(hookRun)?.name;
-  if (hookRun.spec.metrics.some((metric) => metric.name === unanswered && waitsForPlayers(metric))) return false;
+  if (lacksOnlyCount(hookRun)) return false;
   return getsNoAnswers(hookRun) && hasWaitedTooLong(pod, workload, waitingSinceMsOf(hookRun), nowMs);
 }
+
+function lacksOnlyCount(run: HookRun): boolean {
+  const unanswered = findUnansweredMetric(run)?.name;
+  return run.spec.metrics.some((metric) => metric.name === unanswered && waitsForPlayers(metric));
+}
+
+/** A game that has answered an earlier step may still save once the hook gives up on its count. */
+const mayStillSave = (run: HookRun, nowMs: number): boolean =>
+  !isTerminal(run.status?.phase) && lacksOnlyCount(run) && hasReachedGame(run) && nowMs < getBypassTimeMs(run);
 
 function mayBypass(stop: Stop, { players }: ServerState, need: HookNeed): boolean {
   const { pod, cause, run, nowMs } = stop;
@@ -146,7 +154,7 @@ function mayBypass(stop: Stop, { players }: ServerState, need: HookNeed): boolea
   const hasTimeLimit = need === 'briefly' || need === 'once';
   return (
     hasFailedWithPod(stop, hookRun) ||
-    (need !== 'passed' && getsNoAnswers(hookRun)) ||
+    (need !== 'passed' && getsNoAnswers(hookRun) && !mayStillSave(hookRun, nowMs)) ||
     (hasTimeLimit && getBypassTimeMs(hookRun) <= nowMs) ||
     (need === 'once' && isTerminal(hookRun.status?.phase))
   );

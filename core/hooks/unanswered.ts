@@ -41,6 +41,9 @@ export function getsNoAnswers(run: HookRun): boolean {
   return spec.policy === 'Ordered' || spec.metrics.every(isOverOrUnanswered);
 }
 
+export const hasReachedGame = (run: HookRun | undefined): boolean =>
+  run?.status?.metricResults?.some(({ successful }) => successful) ?? false;
+
 /** Undefined if the run gets answers. The text can have a pod's output, so it must not enter a workflow history. */
 export function describeUnanswered(run: HookRun): string | undefined {
   const result = findUnansweredMetric(run);

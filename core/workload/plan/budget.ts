@@ -16,8 +16,7 @@ interface BudgetOptions {
   old?: readonly PodView[];
 }
 
-const isBetweenRestarts = (view: PodView): boolean =>
-  view.stage.stage === 'none' || (view.stage.stage === 'next' && !isRestartPending(view));
+const isBetweenRestarts = ({ stage: { stage } }: PodView): boolean => stage === 'none' || stage === 'next';
 
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {

@@ -2,6 +2,7 @@
 
 import type { HookCause } from '../../../crds/hook-cause.ts';
 import { findDeletionCause } from '../../game-stop/occasion.ts';
+import { podReadyOf } from '../../pods/finished-helpers.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan, PodSelection } from './kind-planner.ts';
 import { isAwaitingPostUpdateHook, isInService, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
@@ -13,6 +14,10 @@ interface Deletion {
   reason: string;
   cause: HookCause;
 }
+
+/** On a node that is not Ready, the view does not tell whether a server without a count is Ready. */
+const mayServe = ({ pod, isServing, unanswered, isNodeReady }: PodView): boolean =>
+  isServing || unanswered !== undefined || (!isNodeReady && podReadyOf(pod)?.status === 'True');
 
 function planDeletion(
   snapshot: PlanSnapshot,
@@ -26,7 +31,7 @@ function planDeletion(
     hookCause: findDeletionCause(view.pod, snapshot.input.workload, cause),
     markReason: reason,
     isSpare,
-    takeBudget: () => isSpare || (!view.isServing && view.unanswered === undefined) || takeSlot(snapshot, view),
+    takeBudget: () => isSpare || !mayServe(view) || takeSlot(snapshot, view),
     move: (permit) => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, permit }),
   });
 }

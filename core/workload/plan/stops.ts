@@ -16,6 +16,7 @@ import { hasFoundPlayers, lastCountOf, skipEndsWait, waitsForPlayers } from '../
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { isWaitMark, type Mark } from '../../pods/marks.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { isActive } from '../../pods/predicates.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import {
@@ -155,17 +156,17 @@ export function planFailedStartHook(snapshot: PlanSnapshot, view: PodView, reaso
 }
 
 /**
- * Replaces a mark that is no longer needed, if its run has found players in a pod whose update has a restart left. That
- * restart would otherwise rely on the hook from before they joined.
+ * Replaces a mark that is no longer needed, if its pod's update has a restart left and may have had players since it began.
+ * That restart would otherwise rely on the hook from before they joined. The run that saw them may be gone.
  */
 export function planHookForRestOfUpdate(snapshot: PlanSnapshot, view: PodView, mark: Mark): Move | undefined {
   const { pod, revision, stage } = view;
   const isUnfinished = (stage.stage === 'next' || stage.stage === 'restarting') && imagePatchOf(pod)?.pending;
   if (!isUnfinished || findStopHookType(snapshot.input.workload, 'nextContainer') === undefined) return undefined;
-  if (!hasFoundPlayers(findHookRun(snapshot, view, mark))) return undefined;
+  if (playerStateOf(pod) === 'starting' && !hasFoundPlayers(findHookRun(snapshot, view, mark))) return undefined;
   const run = describeRun(snapshot, view, { cause: 'nextContainer', revision }, { next: 'hook', needsRun: true });
   if (findConfigurationError(snapshot, view, run) !== undefined) return undefined;
-  return buildMarkMove(snapshot, view, run, 'a player has joined since its update began');
+  return buildMarkMove(snapshot, view, run, 'a player may have joined since its update began');
 }
 
 /** Returns the deletion of a pod that does not serve, unless the pod must stay. */

@@ -114,9 +114,10 @@ function checkStreak(snapshot: PlanSnapshot, streak: Streak, isReached: boolean)
 function checkPods(snapshot: PlanSnapshot, isReached: boolean): PodTrouble {
   const { input, active, unavailable } = snapshot;
   const wanted = getWantedRevision(snapshot);
-  // New labels wait for an earlier restart, and cannot end it.
+  // New labels wait for an earlier restart, and cannot end it. So the restarts that follow that one do not count.
   const keepsContainers = (view: PodView): boolean =>
-    view.stage.stage === 'restarting' && listRestarts(snapshot, view, wanted)?.length === 0;
+    view.stage.stage === 'restarting' &&
+    listRestarts(snapshot, { ...view, stage: { stage: 'none' } }, wanted)?.length === 0;
   // A failing pod that is about to be replaced must not make the fix look failed. One on a lost node holds up that fix.
   const isKept = (view: PodView): boolean =>
     view.revision === wanted || isReached || keepsContainers(view) || (view.isScheduled && !view.isNodeReady);

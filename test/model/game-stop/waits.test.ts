@@ -356,6 +356,15 @@ it('each revision is asked at its own path, also after an abort', async () => {
   expect([script.revisions, script.holdfast.plan?.reached, script.cutOff]).toEqual([['r1', 'r1'], true, 0]);
 });
 
+it('a game that has called Shutdown saves if only the query of its hook gets no answer', async () => {
+  const script = await start({ kind: 'fleet', strategy: 'RollingUpdate', sdk: 'shutdown', preDelete: 'deadline' }, 1);
+  const { pod, world } = script;
+  retire(world, pod);
+  Object.assign(world.serverOf(pod), { awaitsSigterm: false, isRefusing: true });
+  await script.run();
+  expect([world.api.objects.has(pod.metadata.name), script.saves]).toEqual([false, 1]);
+});
+
 it("a fleet's retired server gets the hook of a replacement if its update is taken back", async () => {
   const features = { kind: 'fleet', strategy: 'RollingUpdate', sdk: 'shutdown', maxWait: true } as const;
   const script = await (await start({ ...features, preDelete: 'timed', causes: 'notUpdate' }, 1)).occupyAll();
