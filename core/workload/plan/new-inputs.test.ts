@@ -181,12 +181,15 @@ describe('the plan', () => {
       expect(findWaitMs(edit(podOf(templates[0])) as Pod, BY_GATE)).toBe(1_500);
     });
 
-    function planWithPlayers(state: string, others: Pod[] = []) {
+    function planWithPlayers(state: string, others: Pod[] = [], mark?: object) {
       const before = podOf(templates[0]);
       const delivered = withReady(merge(before, buildImagePatch(before, change, NOW)) as Pod, BY_GATE);
       const labeled = (pod: Pod, value: string) =>
         merge(pod, { metadata: { labels: { [PLAYERS_LABEL]: value } } }) as Pod;
-      const pods = [labeled(delivered, state), ...others.map((pod) => labeled(pod, 'empty'))];
+      const marked = merge(delivered, {
+        metadata: { annotations: { 'holdfast.dev/move': JSON.stringify(mark) ?? null } },
+      }) as Pod;
+      const pods = [labeled(marked, state), ...others.map((pod) => labeled(pod, 'empty'))];
       const spec = {
         replicas: pods.length,
         players: { protocol: 'A2S', port: 27015 },
@@ -202,7 +205,11 @@ describe('the plan', () => {
     it('no further server is updated until this one has answered, unless it waits for players', () => {
       const other = merge(podOf(templates[0]), { metadata: { name: 'lobby-b', uid: 'b' } }) as Pod;
       expect(planWithPlayers('empty', [other])).toEqual([]);
-      expect(planWithPlayers('occupied', [other])).toContainEqual(expect.objectContaining({ pod: 'lobby-b' }));
+      const moves = planWithPlayers('occupied', [other]);
+      expect(moves).toMatchObject([{ act: 'mark' }]);
+      expect(planWithPlayers('occupied', [other], (moves[0] as { mark: object }).mark)).toContainEqual(
+        expect.objectContaining({ pod: 'lobby-b' }),
+      );
     });
   });
 

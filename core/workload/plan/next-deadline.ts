@@ -1,5 +1,6 @@
 /** Finds when a workload must be planned again although nothing has changed. */
 
+import { examinePod } from '../../outcome/pod-trouble.ts';
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS } from '../../pods/predicates.ts';
@@ -14,7 +15,7 @@ import { getSampleEndMs } from './sample.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { getHookDeadlinesMs } from './stops.ts';
 
-/** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
+/** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken or overdue. */
 function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   const { minReadySeconds } = snapshot.limits;
   if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
@@ -22,6 +23,8 @@ function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
     return [getSilentInServiceAtMs(view.pod, minReadySeconds)];
   if (view.isReady && !view.isAvailable)
     return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
+  if (view.unanswered === 'starting' && view.isBroken && view.revision !== snapshot.target)
+    return [examinePod(view.pod).dueAtMs];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
   const unreadySinceMs = Date.parse(trustedReadyOf(view.pod, view.stage)?.lastTransitionTime ?? '');
   return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];

@@ -106,7 +106,7 @@ function examine(
   if (failure !== undefined) return failure;
   const isBetweenMatches = finished.some(({ name }) => classifyContainers(pod, workload).likely.includes(name));
   // Until its restart, the answers are those of the old process. A wait for players can last, and holds nobody.
-  const awaitsFiles = stage.stage === 'next' && stage.delivery?.awaitsSync && !view.mayHavePlayers && !view.mark;
+  const awaitsFiles = stage.stage === 'next' && stage.delivery?.awaitsSync && !view.mark;
   const isRestarting = stage.stage === 'restarting' || awaitsFiles || getsNextPatch;
   const isStarting = (playerStateOf(pod) === 'starting' && !isBetweenMatches) || view.isPending || isRestarting;
   // Relabeling a pod removes the record of its last patch.

@@ -69,3 +69,16 @@ it('a silent surplus server on a lost node waits for the budget like any other',
   await script.run();
   expect(script.pods.map(({ metadata }) => metadata.name)).toContain('lobby-2');
 });
+
+it('holds the rollout while it waits for its new files, even with players', async () => {
+  const script = await start({ config: 'restart', maxWait: true }, 2, { updateStrategy: { maxUnavailable: 2 } });
+  const { holdfast, world } = script;
+  Object.assign(holdfast, { target: 'r5', partition: 1 });
+  await script.run(() => script.revisions.includes('r5'));
+  const updated = script.pods.find((pod) => revisionOf(pod) === 'r5')!;
+  world.api.update(updated, { metadata: { labels: { 'holdfast.dev/players': 'occupied' } } });
+  script.setPlayers(1, updated);
+  holdfast.partition = 0;
+  await holdfast.step();
+  expect(script.revisions).toEqual(['r1', 'r5']);
+});

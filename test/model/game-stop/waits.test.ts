@@ -314,6 +314,18 @@ describe('a silent server', () => {
     ]);
   });
 
+  it('of the stable revision lets the ordinals above it be created, if its update needs their budget', async () => {
+    const script = new Script({ kind: 'GameStatefulSet', maxWait: true }, 4);
+    const { world, holdfast } = script;
+    await script.run(() => script.pods.length === 1);
+    const { uid } = script.pod.metadata;
+    world.answers = (pod) => world.listens(pod) && pod.metadata.uid !== uid;
+    await script.run();
+    holdfast.target = 'r6';
+    for (let round = 0; round < 3; round += 1) await script.run();
+    expect(script.revisions).toEqual(['r6', 'r6', 'r6', 'r6']);
+  });
+
   it('keeps no other ordinal from its update or its return', async () => {
     const script = await start({ kind: 'GameStatefulSet' }, 3, {
       updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },

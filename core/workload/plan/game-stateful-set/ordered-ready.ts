@@ -1,4 +1,5 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
+import { examinePod } from '../../../outcome/pod-trouble.ts';
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
@@ -42,10 +43,10 @@ function blocksScaleIn(snapshot: StatefulSetSnapshot): (slot: Slot) => boolean {
 }
 
 /** Finds the lowest slot without a pod in service. OrderedReady creates no pod above it. */
-export function findFirstUnavailableSlot({ slots, stable, target }: StatefulSetSnapshot): Slot | undefined {
-  // A superseded server that gives no count is kept, and its wait needs the budget of the pods above it.
-  const isKept = ({ unanswered, revision }: PodView): boolean =>
-    unanswered !== undefined && ![stable, target].includes(revision);
+export function findFirstUnavailableSlot({ slots, stable, target, input }: StatefulSetSnapshot): Slot | undefined {
+  // An old server that gives no count is kept, and its wait needs the budget of the pods above it. A stable one may only be starting.
+  const isKept = ({ pod, unanswered, revision }: PodView): boolean =>
+    unanswered !== undefined && revision !== target && (revision !== stable || examinePod(pod).dueAtMs <= input.nowMs);
   // So does the next restart of a partly updated pod that serves.
   const awaitsBudget = (view: PodView): boolean =>
     isServingMidUpdate(view) || (view.stage.stage === 'next' && view.unanswered !== undefined);
