@@ -73,8 +73,11 @@ function requestAfterGrace(snapshot: PlanSnapshot, view: PodView, revision: stri
 }
 
 /** The gate of a game that does not run is closed without its hook. If the image patch is then lost, the game may start. */
-const hasStartedInGrace = ({ input }: PlanSnapshot, { pod, stage }: PodView): boolean =>
-  stage.stage === 'grace' && startedAtMs(pod, classifyContainers(pod, input.workload).likely) >= stage.sinceMs;
+function hasStartedInGrace({ input }: PlanSnapshot, { pod, stage }: PodView): boolean {
+  const { all, likely } = classifyContainers(pod, input.workload);
+  // What seems to be the game may be a proxy that has crashed since.
+  return stage.stage === 'grace' && (startedAtMs(pod, likely) || startedAtMs(pod, all)) >= stage.sinceMs;
+}
 
 /**
  * Whether a pod in its grace period has to wait again, as after a failed last check. Back in service, it holds up no other

@@ -1,6 +1,7 @@
 /** Plans the deletion of the pods that a scale-in has chosen. */
 
 import type { HookCause } from '../../../crds/hook-cause.ts';
+import { isOffered } from '../../claims/claim.ts';
 import { findDeletionCause } from '../../game-stop/occasion.ts';
 import { podReadyOf } from '../../pods/finished-helpers.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -39,9 +40,12 @@ function planDeletion(
 /**
  * Finds the chosen pods that are serving but not yet available, and that can go without waiting for minReadySeconds.
  * Deleting them leaves the available pods untouched, and at least `replicas - maxUnavailable` pods serving.
+ * A fleet's pod can be free in that time, after a reload, and then needs the budget.
  */
 function findSparePods({ active, limits }: PlanSnapshot, chosen: PodView[]): ReadonlySet<PodView> {
-  const young = chosen.filter((view) => view.isServing && !isInService(view) && !isRestartPending(view));
+  const young = chosen.filter(
+    (view) => view.isServing && !isInService(view) && !isRestartPending(view) && !isOffered(view.pod),
+  );
   if (young.length === 0) return new Set();
   const leaving = new Set(chosen);
   const holdsSlot = (view: PodView) => view.mark !== undefined || isAwaitingPostUpdateHook(view);

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { getMoveMark } from '../../../core/pods/marks.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { revisionOf } from '../../../core/pods/predicates.ts';
+import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Draw } from './draw.ts';
 import { start } from './script.ts';
 
@@ -81,4 +81,19 @@ it('holds the rollout while it waits for its new files, even with players', asyn
   holdfast.partition = 0;
   await holdfast.step();
   expect(script.revisions).toEqual(['r1', 'r5']);
+});
+
+it('gets its hook if its game starts behind the closed gate, although its relay is down by then', async () => {
+  const script = await start({ players: 'none', ports: 'relay', preUpdate: 'timed', gate: 'grace' }, 0);
+  const { holdfast, world } = script;
+  holdfast.target = 'r3';
+  world.isPulling = () => true;
+  script.edit({ replicas: 1 });
+  await script.run(() => script.pods.length === 1);
+  holdfast.target = 'r4';
+  await script.run(() => getReadinessGateState(script.pod) === 'closed');
+  world.isPulling = () => false;
+  world.faults.add('sidecarCrash');
+  await script.run(() => script.revisions.includes('r4'));
+  expect([script.revisions, script.saves]).toEqual([['r4'], 1]);
 });

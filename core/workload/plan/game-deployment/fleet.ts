@@ -136,7 +136,8 @@ export function createFleetBudget(snapshot: FleetSnapshot): Budget {
   const minFree = limits.replicas + unavailable - limits.maxUnavailable;
   const maxCredit = Math.max(0, Math.floor((allReplicas - limits.maxUnavailable) / 2));
   const credit = Math.min(countOpenClaims(snapshot), maxCredit);
-  const offered = active.filter(({ pod }) => isOffered(pod));
+  // Nobody can claim a server that gives no count, even before its offer is withdrawn.
+  const offered = active.filter(({ pod, unanswered }) => isOffered(pod) && unanswered === undefined);
   return new Budget(offered, minFree - credit, {
     isWithdrawn: (view) => !isOffered(view.pod) && isWithdrawnByMove(view),
   });
