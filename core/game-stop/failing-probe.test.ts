@@ -59,6 +59,13 @@ it.each<[string, Case]>([
   ],
   ['has never passed its probe, whatever its hook did', { unreadySeconds: 600, stop: AFTER_HOOK }],
   ['has only got new files since', { annotations: patchedWith({ step: 'deliver' }) }],
+  [
+    'has got them as soon as it counted as hung',
+    {
+      annotations: patchedWith({ step: 'deliver' }),
+      gameStatus: { state: { running: { startedAt: iso(NOW - 31_000) } } },
+    },
+  ],
   ['has an unready sidecar too', { isSidecarReady: false }],
 ])('an unready game without a count is stopped if it %s', (_, given) => expect(decide(given)).toBe('stop'));
 

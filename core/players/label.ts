@@ -41,10 +41,9 @@ export const changedAtMs = (pod: Pod): number =>
 export function getAnswersUntilMs(pod: Pod, games: readonly string[]): number {
   const recordedMs = parseTimestampMs(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION]) || 0;
   const patch = imagePatchOf(pod);
-  if (patch === undefined) return recordedMs;
   // Only the patch of a container sets the label. One that delivers files must not make a hung game wait again.
-  const labeledMs = isDelivering(patch.delivery) ? 0 : changedAtMs(pod);
-  return Math.max(recordedMs, labeledMs + UNRECORDED_MS, startedAtMs(pod, games) + UNRECORDED_MS);
+  if (patch === undefined || isDelivering(patch.delivery)) return recordedMs;
+  return Math.max(recordedMs, changedAtMs(pod) + UNRECORDED_MS, startedAtMs(pod, games) + UNRECORDED_MS);
 }
 
 /** Returns undefined if the pod's record covers an answer at this time. */
