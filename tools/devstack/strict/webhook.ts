@@ -5,11 +5,13 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { type ApiCall, createIfAbsent } from '../api.ts';
-import { findPorts } from '../ports.ts';
 import type { NamespaceSockets } from '../real-nodes/sockets.ts';
 import { waitFor } from '../wait.ts';
 import { admitPod } from './injector.ts';
 import { readRules } from './rules.ts';
+
+/** Fixed, because the stored configuration names it. It is below the range of `findPorts`, whose servers share this network. */
+const PORT = 11017;
 
 /** OpenShift's permission to choose any user ID. */
 const PRIVILEGED = { group: 'security.openshift.io', resource: 'securitycontextconstraints', name: 'privileged' };
@@ -32,9 +34,7 @@ export async function startWebhook(api: ApiCall, sockets: NamespaceSockets, cert
   });
   // A pod's creation is not retried on a connection that the server has just closed.
   server.keepAliveTimeout = 0;
-  // The stack's other servers share this network, and draw their ports at random.
-  const { port } = await findPorts(['port']);
-  (await sockets.listen(port)).on('connection', (socket) => server.emit('connection', socket));
+  (await sockets.listen(PORT)).on('connection', (socket) => server.emit('connection', socket));
   await createIfAbsent(api, '/apis/rbac.authorization.k8s.io/v1/clusterroles', {
     metadata: { name: 'system:openshift:scc:privileged' },
     rules: [{ apiGroups: [PRIVILEGED.group], resources: [PRIVILEGED.resource], verbs: ['use'] }],
@@ -44,7 +44,7 @@ export async function startWebhook(api: ApiCall, sockets: NamespaceSockets, cert
     webhooks: [
       {
         name: 'strict.devstack.holdfast.dev',
-        clientConfig: { url: `https://localhost:${port}/`, caBundle: btoa(cert ?? '') },
+        clientConfig: { url: `https://localhost:${PORT}/`, caBundle: btoa(cert ?? '') },
         rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
         admissionReviewVersions: ['v1'],
         sideEffects: 'None',
