@@ -60,7 +60,7 @@ it.each<[string, Case]>([
   ['has never passed its probe, whatever its hook did', { unreadySeconds: 600, stop: AFTER_HOOK }],
   ['has only got new files since', { annotations: patchedWith({ step: 'deliver' }) }],
   [
-    'has got them as soon as it counted as hung',
+    'started 31 seconds ago, and is getting new files',
     {
       annotations: patchedWith({ step: 'deliver' }),
       gameStatus: { state: { running: { startedAt: iso(NOW - 31_000) } } },
