@@ -85,7 +85,7 @@ export function vmObjects(flags: VmInstallFlags): KubernetesObject[] {
 
 function parseImage(text: string): string {
   if (/^[\w[][!-~]*$/.test(text)) return text;
-  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.9.0.');
+  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.10.0.');
 }
 
 function parseDirectory(text: string): string {

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
 spec:
   group: compute.holdfast.dev
   names:

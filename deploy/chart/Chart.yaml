@@ -2,6 +2,6 @@
 apiVersion: v2
 name: holdfast
 description: Kubernetes operator for workloads that lose state when they restart
-version: 0.9.0
-appVersion: 0.9.0
+version: 0.10.0
+appVersion: 0.10.0
 kubeVersion: ">=1.30.0-0"

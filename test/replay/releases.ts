@@ -51,6 +51,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.6.0', commit: '9ad00a51', workflowTypes: TYPES_SINCE_0_4 },
   { version: '0.7.0', commit: 'c2501ffb', workflowTypes: TYPES_SINCE_0_4 },
   { version: '0.8.0', commit: 'eb3f13c5', workflowTypes: TYPES_SINCE_0_4 },
+  { version: '0.9.0', commit: '7d9b1790', workflowTypes: TYPES_SINCE_0_4 },
 ];
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamedeployments.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -2039,7 +2039,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamestatefulsets.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3997,7 +3997,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hooktemplates.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -4976,7 +4976,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hookruns.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6144,7 +6144,7 @@ kind: CustomResourceDefinition
 metadata:
   name: imageloaders.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6529,7 +6529,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodes.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10468,7 +10468,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computeclusters.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10671,7 +10671,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computedisks.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10819,7 +10819,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -11466,7 +11466,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackuprepositories.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -11860,7 +11860,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackupschedules.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -12137,7 +12137,7 @@ kind: CustomResourceDefinition
 metadata:
   name: commands.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -12463,7 +12463,7 @@ kind: CustomResourceDefinition
 metadata:
   name: releases.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -13481,7 +13481,7 @@ kind: CustomResourceDefinition
 metadata:
   name: notifiers.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -13749,7 +13749,7 @@ kind: CustomResourceDefinition
 metadata:
   name: playerguards.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.9.0
+    app.kubernetes.io/version: 0.10.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
