@@ -7,7 +7,7 @@ import { IS_FULL } from './test/support/tier.ts';
 const UNIT_TESTS = [
   '{crds,core,workflows,activities,kubernetes,workers,apps,deploy}/**/*.test.ts',
   'tools/{devstack,bench,rehearsal}/**/*.test.ts',
-  'test/{model,runner}/**/*.test.ts',
+  'test/{model,replay/pods,runner}/**/*.test.ts',
   'test/support/**/!(*.full).test.ts',
 ];
 /** These mock a module, so they need Vite's runner, and cannot share loaded modules with other files. */
