@@ -26,6 +26,7 @@ test.each<[string, ReleaseWindow[], string, string]>([
     '2026-01-01T00:00Z',
     'opens 2026-01-01T12:00',
   ],
+  ['an alias', [{ start: '09:00', minutes: 60, timeZone: 'JST' }], '2026-01-01T02:00Z', 'opens 2026-01-02T00:00'],
   [
     'the earlier of two, in UTC',
     [...berlin('20:00', 60), { start: '09:00', minutes: 60 }],
@@ -38,6 +39,9 @@ test.each<[string, ReleaseWindow[], string, string]>([
   expect(`${verb} ${new Date(ms).toISOString().slice(0, 16)}`).toBe(expected);
 });
 
-test.each(['Europe/Berlim', 'local', 'CEST', ' '])('%j is no time zone', (name) => {
-  expect(isKnownTimeZone(name)).toBe(false);
-});
+test.each(['Europe/Berlim', 'local', 'CEST', ' ', '2026-01-01T00:00Z', 'SystemV/AST4'])(
+  '%j is no time zone',
+  (name) => {
+    expect(isKnownTimeZone(name)).toBe(false);
+  },
+);

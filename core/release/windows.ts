@@ -1,7 +1,7 @@
 /** Finds the maintenance window of a moment. Time zone data changes, so no workflow may call this. */
-import { DateTime, IANAZone } from 'luxon';
 import { WEEKDAYS } from '../../crds/release/constants.ts';
 import type { ReleaseWindow } from '../../crds/release/stage.ts';
+import { resolveTimeZone } from '../util/time-zone.ts';
 
 export type WindowState = { isOpen: true; closesAtMs: number } | { isOpen: false; opensAtMs: number };
 
@@ -30,12 +30,10 @@ function lookUp(windows: readonly ReleaseWindow[], nowMs: number): WindowState {
 function listSpans(window: ReleaseWindow, nowMs: number): { startMs: number; endMs: number }[] {
   const { start, minutes } = window;
   const days = window.days ?? WEEKDAYS;
-  const zone = IANAZone.create(window.timeZone ?? 'UTC');
-  const [hour, minute] = start.split(':').map(Number);
-  const today = DateTime.fromMillis(nowMs, { zone }).setZone('UTC', { keepLocalTime: true });
-  return DAY_OFFSETS.map((offset) => today.plus({ days: offset }))
-    .filter(({ weekday }) => days.some((day) => day === WEEKDAYS[weekday - 1]))
-    .map(({ year, month, day }) => DateTime.fromObject({ year, month, day, hour, minute }, { zone }))
-    .map((time) => Math.min(...time.getPossibleOffsets().map((each) => each.toMillis())))
+  const timeZone = resolveTimeZone(window.timeZone ?? 'UTC');
+  const today = Temporal.Instant.fromEpochMilliseconds(nowMs).toZonedDateTimeISO(timeZone).toPlainDate();
+  return DAY_OFFSETS.map((offset) => today.add({ days: offset }))
+    .filter(({ dayOfWeek }) => days.some((day) => day === WEEKDAYS[dayOfWeek - 1]))
+    .map((date) => date.toZonedDateTime({ timeZone, plainTime: start }).epochMilliseconds)
     .map((startMs) => ({ startMs, endMs: startMs + minutes * 60_000 }));
 }

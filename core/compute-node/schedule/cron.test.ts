@@ -17,6 +17,9 @@ test.each([
   ['0 3 * * *', 'Europe/Berlin', '2026-03-28T02:00', '2026-03-29T01:00'],
   ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30', '2026-10-26T01:30'],
   ['0 3 * * *', 'Europe/Berlin', '2026-10-24T01:00', '2026-10-25T02:00'],
+  ['15 2 * * *', 'Australia/Lord_Howe', '2026-10-03T15:45', '2026-10-04T15:15'],
+  ['0 4 * * *', 'JST', '2026-01-01T19:00', '2026-01-02T19:00'],
+  ['0 4 * * *', '+05:30', '2026-01-01T22:30', '2026-01-02T22:30'],
   ['@daily', 'America/Santiago', '2026-09-06T04:00', '2026-09-07T03:00'],
 ])('%s in %s is due at %s, and then at %s', (text, zone, first, second) => {
   const cron = parseCron(text, zone) as Cron;

@@ -2,7 +2,7 @@
  * Reads a cron expression as a CronJob does, and finds its due times. Temporal cannot be asked for them: it omits a time
  * that daylight saving skips, and the alerts must work without it. Time zone data changes, so no workflow may call this.
  */
-import { IANAZone } from 'luxon';
+import { resolveTimeZone } from '../../util/time-zone.ts';
 
 export interface Cron {
   minutes: number[];
@@ -107,25 +107,22 @@ function listDueTimes(cron: Cron, day: number): number[] {
   const [isDay, isWeekday] = [cron.days.includes(date.getUTCDate()), cron.weekdays.includes(date.getUTCDay())];
   const isDue = cron.matchesEitherDay ? isDay || isWeekday : isDay && isWeekday;
   if (!isDue || !cron.months.includes(date.getUTCMonth() + 1)) return [];
-  const toInstant = createConverter(IANAZone.create(cron.timeZone), day);
+  const toInstant = createConverter(cron.timeZone, day);
   return cron.hours.flatMap((hour) =>
     cron.minutes.map((minute) => toInstant(day * DAY_MS + (hour * 60 + minute) * MINUTE_MS)),
   );
 }
 
 /**
- * A time that daylight saving skips moves forward by the gap, and one that occurs twice counts the first time. Looking up
- * an offset is slow, so this finds the change once for the whole day.
+ * A time that daylight saving skips moves forward by the gap, and one that occurs twice counts the first time. A day may
+ * have 1,440 times, and converting each is slow, so this finds the next change of the offset once.
  */
-function createConverter(zone: IANAZone, day: number): (localMs: number) => number {
-  let [unchangedMs, changedMs] = [(day - 1) * DAY_MS, (day + 2) * DAY_MS];
-  const [before, after] = [zone.offset(unchangedMs), zone.offset(changedMs)];
-  if (before === after) return (localMs) => localMs - before * MINUTE_MS;
-  while (changedMs - unchangedMs > 1) {
-    const middleMs = Math.floor((unchangedMs + changedMs) / 2);
-    if (zone.offset(middleMs) === before) unchangedMs = middleMs;
-    else changedMs = middleMs;
-  }
-  const firstLocalMs = changedMs + Math.max(before, after) * MINUTE_MS;
-  return (localMs) => localMs - (localMs < firstLocalMs ? before : after) * MINUTE_MS;
+function createConverter(timeZone: string, day: number): (localMs: number) => number {
+  const start = Temporal.Instant.fromEpochMilliseconds((day - 1) * DAY_MS).toZonedDateTimeISO(
+    resolveTimeZone(timeZone),
+  );
+  const change = start.getTimeZoneTransition('next') ?? start;
+  const [beforeMs, afterMs] = [start.offsetNanoseconds / 1e6, change.offsetNanoseconds / 1e6];
+  const firstLocalMs = change.epochMilliseconds + Math.max(beforeMs, afterMs);
+  return (localMs) => localMs - (localMs < firstLocalMs ? beforeMs : afterMs);
 }

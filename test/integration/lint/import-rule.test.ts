@@ -95,6 +95,12 @@ const CASES: readonly Case[] = [
     rejected: 'must not read the clock',
   },
   {
+    name: 'core calls Temporal.Now',
+    file: 'core/now.ts',
+    code: 'export const t = Temporal.Now.instant();\n',
+    rejected: 'must not read the clock',
+  },
+  {
     name: 'core calls Math.random',
     file: 'core/j.ts',
     code: 'export const t = Math.random();\n',

@@ -22,7 +22,10 @@ export async function unpackCommit(commit: string, folder: string, signal?: Abor
   rmSync(archive);
 }
 
-/** Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies. */
+/**
+ * Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies.
+ * Releases up to 0.9.0 import luxon, which is in tools/devstack/tools/package.json only for them.
+ */
 export function checkOut({ commit }: Release): Promise<string> {
   const lock = readFileSync(join(ROOT, 'package-lock.json'), 'utf8');
   return cachedBuild(`release-${commit}-${fingerprint(ROOT, lock)}`, async (folder) => {
