@@ -1,6 +1,4 @@
 /** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
-import { withoutPromiseStacks } from './promise-stacks.ts';
-
 export { clusterIdentity as doorbell } from './cluster-identity/cluster-identity.ts';
 export { computeNodeBackup } from './compute-node/backup/compute-node-backup.ts';
 export { computeNode } from './compute-node/compute-node.ts';
@@ -13,5 +11,3 @@ export { prewarm } from './prewarm/prewarm.ts';
 export { release } from './release/release.ts';
 export { rollout } from './rollout/rollout.ts';
 export { workload } from './workload/workload.ts';
-
-globalThis.Error = withoutPromiseStacks(Error);

@@ -32,11 +32,12 @@ test('creates one worker per task queue, with the activities and sinks of every 
   ]);
 });
 
-test('the workflow worker limits its concurrent replays', () => {
+test('the workflow worker limits its concurrent replays, and collects no stack trace for each promise', () => {
   const listQueues: Feature['workers'] = () => [];
   const options = { temporal: { client: {} }, config: {}, ports: {}, listQueues };
   const [worker] = buildWorkerOptions(options as TaskWorkersOptions, undefined as never);
   expect(worker).toMatchObject({ tuner: { workflowTaskSlotSupplier: expect.any(WorkflowTaskSlots) } });
+  expect(worker?.enableStackTraceQueries).toBe(false);
 });
 
 test("an activity counts as its namespace's work, and is refused there if that is not served", async () => {

@@ -167,6 +167,9 @@ export function buildWorkerOptions(
     activities: createSignalActivities({ ...ports, messenger: createSignalSender(temporal.client) }),
     sinks: { ...createSignalSinks(ports), ...staleRuns.sinks },
     maxCachedWorkflows: config.cachedWorkflows,
+    // A stack trace for each promise takes half the CPU time of a workflow task. Without them, "Call Stack" in the Temporal
+    // UI fails; the workflow's current details show what it waits for.
+    enableStackTraceQueries: false,
     // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
     // update at once. A task that times out of the sticky queue costs a replay.
     stickyQueueScheduleToStartTimeout: '5 seconds',

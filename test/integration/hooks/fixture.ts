@@ -78,7 +78,7 @@ export class HookFixture {
     ]);
     const worker = await Worker.create({
       ...{ connection: native, identity: TEST_IDENTITY },
-      ...{ workflowBundle: bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE },
+      ...{ workflowBundle: bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE, enableStackTraceQueries: false },
     });
     const client = new Client({ connection, identity: TEST_IDENTITY });
     const fixture = new HookFixture({ stack, target, client, connections: [connection, native], bundle, worker });

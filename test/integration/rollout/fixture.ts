@@ -100,7 +100,7 @@ export class RolloutFixture {
       verifySender: async () => false,
       ...signals,
     };
-    const bundle = { workflowBundle: this.#bundle, activities: localActivities };
+    const bundle = { workflowBundle: this.#bundle, activities: localActivities, enableStackTraceQueries: false };
     const workflows = { ...shared, ...bundle, sinks: NO_OP_SINKS, taskQueue: WORKFLOW_QUEUE };
     for (const options of [workflows, { ...shared, activities, taskQueue: MOVE_QUEUE }]) {
       const worker = await Worker.create(options);
