@@ -25,6 +25,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       # The base path is /<repository>, or empty under a custom domain.
       - uses: actions/configure-pages@v6
         id: pages
