@@ -42,6 +42,7 @@ export interface BenchArguments extends SpeedOptions {
   parts: readonly Part[];
   kind: Kind;
   podShape: PodShape;
+  maxUnavailable: number | undefined;
   cpuProfile: string | undefined;
   /** Number of HookRuns, each polling once per second. */
   hooks: number;
@@ -80,6 +81,7 @@ const OPTIONS = {
   edits: { type: 'string', default: '5' },
   kind: { type: 'string', default: 'gamedeployment' },
   'pod-shape': { type: 'string', default: 'small' },
+  'max-unavailable': { type: 'string' },
   pods: { type: 'string', default: '1000' },
   hooks: { type: 'string', default: '500' },
   'hook-seconds': { type: 'string', default: '120' },
@@ -116,6 +118,7 @@ const OPTIONS = {
 export function readBenchArguments(args: readonly string[]): BenchArguments {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const idleSeconds = readCount('--idle-seconds', values['idle-seconds'], 1);
+  const maxUnavailable = values['max-unavailable'];
   return {
     parts: readChoices('part', values.parts, PARTS),
     contenders: readChoices('contender', values.contenders, CONTENDERS),
@@ -125,6 +128,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     edits: readCount('--edits', values.edits, 1),
     kind: readChoice('kind', values.kind, KINDS),
     podShape: readChoice('pod-shape', values['pod-shape'], POD_SHAPES),
+    maxUnavailable: maxUnavailable === undefined ? undefined : readCount('--max-unavailable', maxUnavailable, 1),
     pods: readCount('--pods', values.pods, 1),
     hooks: readCount('--hooks', values.hooks, 1),
     hookSeconds: readCount('--hook-seconds', values['hook-seconds'], 1),

@@ -24,6 +24,8 @@ export interface RunOptions extends ClusterOptions {
   /** The kind of Holdfast's workloads. */
   kind: Kind;
   podShape: PodShape;
+  /** By default a quarter of a workload's pods. */
+  maxUnavailable: number | undefined;
   /** The directory for V8 CPU profiles of Holdfast's controller. */
   cpuProfile: string | undefined;
 }
@@ -32,6 +34,7 @@ export interface Testbed {
   contender: Contender;
   kind: Kind;
   podShape: PodShape;
+  maxUnavailable?: number;
   operator: Operator;
   /** The processes of the contender, without Temporal. */
   controllers: ServerProcess[];
@@ -54,6 +57,7 @@ export function withContender<T>(
         contender,
         kind: run.kind,
         podShape: run.podShape,
+        maxUnavailable: run.maxUnavailable,
         operator,
         controllers,
         podWatch,
@@ -108,11 +112,11 @@ type Workload = KubernetesObject & { spec: object };
 
 /** Every contender gets the same budget. It is an absolute number, so that the rounding of percentages does not matter. */
 export function buildContenderWorkload(
-  { contender, kind, podShape }: Pick<Testbed, 'contender' | 'kind'> & { podShape?: PodShape },
+  testbed: Pick<Testbed, 'contender' | 'kind' | 'maxUnavailable'> & { podShape?: PodShape },
   name: string,
   pods: number,
 ): Workload {
-  const maxUnavailable = Math.max(1, Math.floor(pods / 4));
+  const { contender, kind, podShape, maxUnavailable = Math.max(1, Math.floor(pods / 4)) } = testbed;
   if (usesDeployments(contender))
     return buildDeployment(name, pods, { rollingUpdate: { maxUnavailable, maxSurge: 0 } }, podShape);
   if (contender === 'argo-rollouts') {

@@ -40,6 +40,8 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
   --pod-shape SHAPE  speed: small (default), or realistic with three containers and 60 variables
+  --max-unavailable N
+                     speed: the budget of each workload (default: a quarter of its pods)
   --cpu-profile DIR  speed: write Holdfast's V8 CPU profiles to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed: number of small workloads (default 100)

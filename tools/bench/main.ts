@@ -195,13 +195,13 @@ async function main(): Promise<void> {
     process.stdout.write(HELP);
     return;
   }
-  const { json, kind, podShape, cpuProfile } = options;
+  const { json, kind, podShape, maxUnavailable, cpuProfile } = options;
   const kubernetes = chosenKubernetesVersion() ?? NEWEST_KUBERNETES;
   const setup = { kubernetes: KUBERNETES_RELEASES[kubernetes], processors: availableParallelism() };
   // With --json the tables go to standard error.
   const print: Print = (text) => (json ? console.error : console.log)(`${text}\n`);
   print(`Kubernetes ${setup.kubernetes}, ${setup.processors} CPUs`);
-  const run: RunOptions = { kubernetes, kind, podShape, cpuProfile, log, signal: abortOnInterrupt() };
+  const run: RunOptions = { kubernetes, kind, podShape, maxUnavailable, cpuProfile, log, signal: abortOnInterrupt() };
   const measure = (checkout?: string): Promise<object> => runParts(options, { ...run, checkout }, print);
   const results = options.pairs > 0 ? { pairs: await measurePairs(options.pairs, measure, print) } : await measure();
   if (json) console.log(JSON.stringify({ ...setup, ...results }, undefined, 2));
