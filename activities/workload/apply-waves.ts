@@ -38,7 +38,6 @@ import { waitForObservation } from './observe.ts';
 import { findPendingEdit } from './pending-edit.ts';
 import type { ObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
-import { PodSampler } from './pod-sampler.ts';
 import { buildStatus, writeStatus } from './report.ts';
 import type {
   ApplyWavesRequest,
@@ -72,7 +71,6 @@ class WaveLoop {
   readonly #attempt: Attempt;
   readonly #state: WriteState;
   readonly #pacer: PlanPacer;
-  readonly #sampler: PodSampler;
   readonly #decisions: DecisionTimer;
   readonly #startedAtMs: number;
   readonly #moved: MovedPods = {};
@@ -92,7 +90,6 @@ class WaveLoop {
     this.#attempt = { number: 1, signal: checkpoints.signal, heartbeat: () => undefined };
     this.#state = toWriteState(request);
     this.#pacer = new PlanPacer(ports);
-    this.#sampler = new PodSampler(ports.stores);
     this.#startedAtMs = ports.nowMs();
     this.#decisions = new DecisionTimer(this.#startedAtMs);
     this.#eventsAtMs = this.#startedAtMs;
@@ -106,7 +103,6 @@ class WaveLoop {
       (observation) => ({ observation }),
       (error: unknown) => (this.#attempt.signal.aborted ? {} : { error: String(error) }),
     );
-    this.#sampler.discard();
     return { ...this.#checkpoint(this.#state), ...ending, reported: this.#reported };
   }
 
@@ -115,7 +111,7 @@ class WaveLoop {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
-      const planning = { pacer: this.#pacer, sampler: this.#sampler, findStatusDueMs: this.#findStatusDueMs };
+      const planning = { pacer: this.#pacer, findStatusDueMs: this.#findStatusDueMs };
       const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal, planning);
       // The observation is stale after a wait.
       if (await this.#waitForTurn()) continue;

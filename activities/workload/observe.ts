@@ -10,7 +10,6 @@ import { buildEmptyObservation, buildObservation, hashTriggerAnnotations } from 
 import { findPendingEdit } from './pending-edit.ts';
 import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
-import type { PodSampler } from './pod-sampler.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { ObserveRequest, WorkloadKey, WorkloadObservation } from './types.ts';
 
@@ -100,7 +99,6 @@ const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length 
 
 interface Planning {
   pacer?: PlanPacer;
-  sampler?: PodSampler;
   /** Is called with each plan. Returns when to write the status, if that cannot wait for `shown.againAtMs`. */
   findStatusDueMs?: (observed: ObservedState, plan: Plan) => number | undefined;
 }
@@ -110,39 +108,31 @@ export async function waitForObservation(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-  { pacer = new PlanPacer(ports), sampler, findStatusDueMs }: Planning = {},
+  { pacer = new PlanPacer(ports), findStatusDueMs }: Planning = {},
 ): Promise<WorkloadObservation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;
   let changes: ChangeNotifier | undefined;
   const listenTo = (workload: GameWorkload): ChangeNotifier => (changes ??= new ChangeNotifier(ports, workload));
-  const planOf = (observed: ObservedState): { observed: ObservedState; plan: Plan } => {
-    const plannedAt = ports.monotonicMs();
-    const plan = makePlan(ports, request.key, observed);
-    pacer.recordPlan(observed.workload, plan, ports.monotonicMs() - plannedAt);
-    return { observed, plan };
-  };
+  const plans = new WeakMap<ObservedState, Plan>();
+  const planOf = (observed: ObservedState): Plan =>
+    plans.getOrInsertComputed(observed, () => {
+      const plannedAt = ports.monotonicMs();
+      const plan = makePlan(ports, request.key, observed);
+      pacer.recordPlan(observed.workload, plan, ports.monotonicMs() - plannedAt);
+      return plan;
+    });
   try {
     for (;;) {
       await pacer.waitUntilDue(signal);
-      let planned: ReturnType<typeof planOf> | undefined;
-      const result = await readObservedState(
-        ports,
-        { ...request, fence, quorum, minGeneration },
-        signal,
-        (workload, read) => {
-          listenTo(workload).markRead();
-          // A lost stable revision is recovered from all pods.
-          if (request.context.stableRevision !== undefined)
-            planned = sampler?.plan(workload, (sample) => planOf(read(sample)));
-          return planned?.observed ?? read();
-        },
-        (observed) => (planned?.observed === observed ? planned.plan : undefined),
-      );
+      const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal, {
+        onStoresRead: (workload) => listenTo(workload).markRead(),
+        planOf,
+      });
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-      // The sampler's plan is outdated if other owners' pods were read after it.
-      const { observed, plan } = planned?.observed === result.observed ? planned : planOf(result.observed);
+      const { observed } = result;
+      const plan = planOf(observed);
       fence = observed.fence;
       quorum = false;
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };

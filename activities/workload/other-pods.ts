@@ -11,22 +11,21 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { type Ports, VOLUME_CLAIM_INDEX } from '../ports.ts';
-import { planByKind } from './kinds.ts';
 
 const HAS_NO_ORDINAL = { key: POD_ORDINAL_LABEL, operator: 'DoesNotExist' } as const;
 
 /**
- * The store lacks the pods of Deployments, so this reads the API server, if a new pod depends on it. `plan` is that of
- * `input`, if the caller has made one. @throws ApiError.
+ * The store lacks the pods of Deployments, so this reads the API server, if a new pod depends on it.
+ * @throws ApiError.
  */
 export async function readOtherPods(
   { client, stores }: Ports,
   input: PlanInput<GameWorkload>,
   signal: AbortSignal,
-  plan?: Plan,
+  plan: () => Plan,
 ): Promise<Pod[]> {
   const { workload, issued, unselected = [] } = input;
-  const claims = mayWaitForVolume(input) ? listWantedClaims(input, (plan ?? planByKind(input)).moves) : [];
+  const claims = mayWaitForVolume(input) ? listWantedClaims(input, plan().moves) : [];
   if (claims.length === 0 || validateSelector(workload) !== undefined) return [];
   const { namespace, name, uid } = workload.metadata;
   const { selector } = workload.spec;

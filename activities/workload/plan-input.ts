@@ -14,7 +14,6 @@ import {
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
 import { findOlderSide } from '../../core/workload/behind.ts';
-import type { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { advanceStable, recoverStable } from '../../core/workload/stable-revision.ts';
@@ -24,7 +23,6 @@ import { NotYetError } from '../not-yet-error.ts';
 import { listControlled, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import { readOtherPods } from './other-pods.ts';
-import type { PodSample } from './pod-sampler.ts';
 import { createReaderLister } from './ready-readers.ts';
 import {
   createVolumeClaimFinder,
@@ -78,10 +76,15 @@ export type ObservedStateResult =
   | { state: 'inactive'; workload: GameWorkload; asOfMs: number }
   | { state: 'live'; observed: ObservedState };
 
+interface ReadOptions {
+  /** Is called in the tick in which the whole state is read from the stores, so a listener that it adds misses no change. */
+  onStoresRead?: (workload: GameWorkload) => void;
+  /** A caller that plans the result anyway can save making that plan twice. */
+  planOf?: (observed: ObservedState) => Plan;
+}
+
 /**
- * Waits up to 10 s for the stores, then falls back to the API server. If the stores have the whole state,
- * `fromStores` reads it, all in one tick. A listener that it adds therefore misses no change.
- * `findPlan` returns the plan that it has made of a state, which saves making that plan twice.
+ * Waits up to 10 s for the stores, then falls back to the API server.
  * @throws ApiError if the fallback fails.
  * @throws NotYetError if the workflow is behind the object. Every pod write and status write begins with this read.
  * @throws the signal's reason on cancellation.
@@ -90,17 +93,16 @@ export async function readObservedState(
   ports: Ports,
   request: ObservedStateRequest,
   signal: AbortSignal,
-  fromStores?: (workload: GameWorkload, read: (sample?: PodSample) => ObservedState) => ObservedState,
-  findPlan?: (observed: ObservedState) => Plan | undefined,
+  { onStoresRead, planOf = ({ input }) => planByKind(input) }: ReadOptions = {},
 ): Promise<ObservedStateResult> {
-  const result = await readUnchecked(ports, request, signal, fromStores);
+  const result = await readUnchecked(ports, request, signal, onStoresRead);
   if (result.state !== 'live') return result;
   const { key, context } = request;
   const { workload, input } = result.observed;
   const hasRevision = (name: string): boolean =>
     input.revisions.some((revision) => revision.name === name) || input.pods.some((pod) => revisionOf(pod) === name);
   if (findOlderSide(context.memory, workload, hasRevision) === undefined) {
-    const otherPods = await readOtherPods(ports, input, signal, findPlan?.(result.observed));
+    const otherPods = await readOtherPods(ports, input, signal, () => planOf(result.observed));
     if (otherPods.length === 0) return result;
     return { state: 'live', observed: { ...result.observed, input: { ...input, otherPods } } };
   }
@@ -111,7 +113,10 @@ export async function readObservedState(
 }
 
 async function readUnchecked(
-  ...[ports, request, signal, fromStores]: Parameters<typeof readObservedState>
+  ports: Ports,
+  request: ObservedStateRequest,
+  signal: AbortSignal,
+  onStoresRead: ReadOptions['onStoresRead'],
 ): Promise<ObservedStateResult> {
   const { key, uid, fence } = request;
   const isReached = !request.quorum && (await waitForFence(ports.stores, request, signal));
@@ -135,12 +140,12 @@ async function readUnchecked(
       },
       { written: getStoreVersions(ports.stores, key), gone: [] },
     );
-    const read = (sample?: PodSample): ObservedState => {
-      const related = getCachedRelatedObjects(ports.stores, workload, sample?.pods);
-      const sources = { workload, related, asOfMs, fence: storeFence, omitted: sample?.omitted };
-      return buildObservedState(ports, request, sources);
+    if (isCached) onStoresRead?.(workload);
+    const related = getCachedRelatedObjects(ports.stores, workload);
+    return {
+      state: 'live',
+      observed: buildObservedState(ports, request, { workload, related, asOfMs, fence: storeFence }),
     };
-    return { state: 'live', observed: isCached && fromStores ? fromStores(workload, read) : read() };
   }
   const [related, validFence] = await Promise.all([
     listRelatedObjects(ports, workload, signal),
@@ -199,7 +204,6 @@ export function getCachedMoveSources(
 interface StateSources {
   workload: GameWorkload;
   related: RelatedObjects;
-  omitted?: OmittedPods;
   asOfMs: number;
   fence: Fence;
 }
@@ -215,12 +219,10 @@ function buildObservedState(
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findUpdateRevision(revisions, workload, namesInUse);
   const updateRevision = update?.name ?? '';
-  // A sample of the pods cannot show that a revision has reached all.
-  const passed = sources.omitted && context.passed?.pass !== 'rollback' ? undefined : context.passed;
   const stableRevision =
     context.stableRevision === undefined
       ? recoverStable(workload, pods, revisions, updateRevision, asOfMs)
-      : advanceStable(context.stableRevision, passed, { workload, pods, updateRevision, nowMs: asOfMs });
+      : advanceStable(context.stableRevision, context.passed, { workload, pods, updateRevision, nowMs: asOfMs });
   const terminating = getTerminatingRevisionBlocker(update, stableRevision);
   const unresolved = pruneUnresolvedWrites(context.unresolved, pods);
   // A store that has reached the fence includes every acknowledged create, so a missing pod has since been deleted.
@@ -233,7 +235,6 @@ function buildObservedState(
     stableRevision,
     allowance: context.allowance,
     pods,
-    ...(sources.omitted && { omitted: sources.omitted }),
     orphans,
     unselected,
     takenNames: findTakenNames(ports.stores, workload, related),

@@ -122,12 +122,3 @@ describe('a workload of ten times the size', () => {
     expect(large.msPerPod).toBeLessThanOrEqual(small.msPerPod);
   });
 });
-
-describe('a workload that updates one pod at a time', () => {
-  it.each(['GameDeployment', 'GameStatefulSet'] as const)('reads all pods only now and then: %s', async (kind) => {
-    const pods = 200;
-    const options = { kind, type: 'RollingUpdate', operation: 'roll', pods, maxUnavailable: 1 } as const;
-    // Without samples, each pod takes several plans of all pods.
-    expect((await simulate(options)).readsPerPod / pods).toBeLessThan(0.25);
-  });
-});

@@ -44,13 +44,12 @@ export async function readWorkload(ports: Ports, key: WorkloadKey): Promise<Game
 export const isLiveWorkload = (workload: GameWorkload | undefined, uid: string): workload is GameWorkload =>
   workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
 
-/** `sample` takes the place of all pods that the workload controls. */
-export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload, sample?: Pod[]): RelatedObjects {
+export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload): RelatedObjects {
   const { namespace } = workload.metadata;
   const controllerRevisions = [...listControlled(stores.controllerRevisions, workload)];
   const { pods: store } = stores;
   const found = {
-    controlled: sample ?? listControlled(store, workload),
+    controlled: listControlled(store, workload),
     uncontrolled: store.in(namespace).byIndex(ORPHAN_INDEX),
   };
   return {

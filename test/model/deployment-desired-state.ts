@@ -28,7 +28,7 @@ export class ModelDeployment extends ModelWorkload<GameDeployment> {
     const disableReadinessGate = env.random.chance(0.2);
     const createBatch = env.random.chance(0.3) ? { createBatch: 1 + env.random.below(3) } : {};
     const spec = {
-      replicas: 1 + env.random.below(MAX_REPLICAS * env.scale),
+      replicas: 1 + env.random.below(MAX_REPLICAS),
       updateStrategy,
       disableReadinessGate,
       scaleStrategy: createBatch,
@@ -43,12 +43,12 @@ export class ModelDeployment extends ModelWorkload<GameDeployment> {
     const { random } = this.env;
     if (!random.chance(0.3)) return {};
     const podStartIndex = random.below(3);
-    const range = { podStartIndex, podEndIndex: podStartIndex + MAX_REPLICAS * this.env.scale + random.below(3) };
+    const range = { podStartIndex, podEndIndex: podStartIndex + MAX_REPLICAS + random.below(3) };
     return { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: JSON.stringify(range) };
   }
 
   plan(observation: ModelObservation): Plan {
-    return this.runPlanner(this.planInput(observation), planGameDeployment);
+    return planGameDeployment(this.planInput(observation));
   }
 
   /** Names stay in the list even after their pods are gone. */
@@ -69,7 +69,7 @@ export class ModelDeployment extends ModelWorkload<GameDeployment> {
     const { random } = this.env;
     const type = random.chance(0.2) ? { type: this.randomUpdateType() } : {};
     const updateStrategy = { ...this.spec.updateStrategy, ...type, ...this.randomBudgets() };
-    const replicas = random.below(MAX_REPLICAS * this.env.scale + 1);
+    const replicas = random.below(MAX_REPLICAS + 1);
     const podsToDelete = random.chance(0.3) ? this.#randomPodNames() : this.#podsToDelete;
     const spec = {
       ...this.spec,

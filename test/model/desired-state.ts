@@ -23,14 +23,11 @@ import { GRACE_MS, type InvariantChecker, type SpecAt } from './invariants.ts';
 import { disruptRandomPod } from './kubelet.ts';
 import { beginsUpdate, PostUpdateBlocks } from './post-update-blocks.ts';
 import type { Random } from './random.ts';
-import { SampleCheck } from './sample-check.ts';
 
 export interface ModelEnvironment {
   api: ModelApi;
   checker: InvariantChecker;
   random: Random;
-  /** Multiplies the largest number of replicas. */
-  scale: number;
 }
 
 type UpdateType = NonNullable<NonNullable<GameWorkload['spec']['updateStrategy']>['type']>;
@@ -46,7 +43,6 @@ const TYPES: UpdateType[] = [
 export type ModelObservation = Pick<PlanInput, 'pods' | 'unresolved' | 'issued' | 'startFailures'>;
 
 export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
-  readonly #sampleCheck = new SampleCheck();
   protected readonly env: ModelEnvironment;
   protected abstract workload: W;
   protected allowance: Allowance | null = null;
@@ -237,7 +233,7 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   advanceRollout(): void {
     const { random } = this.env;
     const revision = random.pick(['r1', 'r2', 'r2', 'r3', 'r4'])!;
-    const partition = random.chance(0.5) ? 0 : random.below(6 * this.env.scale);
+    const partition = random.chance(0.5) ? 0 : random.below(6);
     this.setAllowance({
       revision,
       ...(revision === STABLE_REVISION ? { partition: 0 } : this.orCanaryPods(partition)),
@@ -247,8 +243,8 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
 
   /** Some steps count the pods to update instead. */
   protected orCanaryPods(partition: Allowance['partition']): PodSplit {
-    const { random, scale } = this.env;
-    return random.chance(0.2) ? { partition: ALL_OLD, canaryPods: 1 + random.below(3 * scale) } : { partition };
+    const { random } = this.env;
+    return random.chance(0.2) ? { partition: ALL_OLD, canaryPods: 1 + random.below(3) } : { partition };
   }
 
   scaleTo(replicas: number): void {
@@ -288,11 +284,6 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     const active = [...this.env.api.pods.values()].filter(isActive);
     const isDone = active.every((pod) => revisionOf(pod) === LAST_REVISION && isReady(pod));
     return isDone && this.isComplete(active);
-  }
-
-  /** Small workloads have no pods to omit. */
-  protected runPlanner(input: PlanInput<W>, planner: (input: PlanInput<W>) => Plan): Plan {
-    return this.env.scale > 1 ? this.#sampleCheck.plan(input, planner) : planner(input);
   }
 
   protected planInput(observation: ModelObservation): PlanInput<W> {

@@ -11,7 +11,6 @@ export interface ModelKind {
   /** `issued` returns the pod names currently reserved for creates. */
   createChecker(api: ModelApi, issued: () => readonly { pod: string }[]): InvariantChecker;
   createWorkload(env: ModelEnvironment): ModelWorkload;
-  scale?: number;
 }
 
 export const DEPLOYMENT: ModelKind = {

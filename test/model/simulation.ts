@@ -40,7 +40,6 @@ interface DelayedWrite {
 
 export class Simulation {
   readonly random: Random;
-  readonly scale: number;
   readonly api = new ModelApi();
   readonly checker: InvariantChecker;
   readonly state: WorkloadState = newWorkloadState();
@@ -54,7 +53,6 @@ export class Simulation {
 
   constructor(seed: number, kind: ModelKind = DEPLOYMENT) {
     this.random = new Random(seed);
-    this.scale = kind.scale ?? 1;
     this.checker = kind.createChecker(this.api, () => this.state.issued);
     this.#maxStepMs = this.random.chance(0.3) ? 250 : 2_000;
     this.#workload = kind.createWorkload(this);

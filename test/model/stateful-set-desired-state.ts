@@ -34,7 +34,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
     const hooks = this.installHooks(fakeHooks);
     const claims = ['data', 'log'].slice(0, random.chance(0.4) ? 1 + random.below(2) : 0);
     const spec = {
-      replicas: 1 + random.below(5 * env.scale),
+      replicas: 1 + random.below(5),
       updateStrategy: {
         type: this.randomUpdateType(),
         rollingUpdate: this.randomBudgets(),
@@ -78,7 +78,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
     const { random } = this.env;
     const type = random.chance(0.2) ? { type: this.randomUpdateType() } : {};
     const updateStrategy = { ...this.spec.updateStrategy, ...type, rollingUpdate: this.randomBudgets() };
-    const replicas = random.below(6 * this.env.scale);
+    const replicas = random.below(6);
     const reserveOrders = random.chance(0.3) ? this.#randomOrdinals(0.5) : this.spec.reserveOrders;
     this.workload = { ...this.workload, spec: { ...this.spec, replicas, updateStrategy, reserveOrders } };
     this.recordSpec();
@@ -97,7 +97,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
       findVolumeClaim: (name: string) => claims[name],
       nodes: this.#observeNodes(),
     };
-    return this.runPlanner(input, planGameStatefulSet);
+    return planGameStatefulSet(input);
   }
 
   /** A lagging cache may show a recovered node as unreachable. */

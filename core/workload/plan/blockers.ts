@@ -15,7 +15,6 @@ import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import { getResolvedLimits, type PlanSnapshot } from './snapshot.ts';
-import { countByRevision } from './totals.ts';
 import type { Blocker, Move } from './types.ts';
 import { isBeingRolledOut, listUnreadyUpdates } from './unready-updates.ts';
 
@@ -102,7 +101,6 @@ export function getLostCanaryBlockers(snapshot: PlanSnapshot, moves: Move[]): Bl
   if (!input.allowance?.isTimed || (partition >= replicas && input.allowance.ordinals === undefined)) return [];
   const hasCanary =
     input.pods.some((pod) => revisionOf(pod) === target) ||
-    countByRevision(input, 'any', []).has(target) ||
     input.issued.some(({ revision }) => revision === target) ||
     moves.some((move) => move.act === 'create' && move.revision === target);
   return hasCanary ? [] : [{ reason: 'CanaryLost', message: `No pod runs ${target}, so the step starts again.` }];

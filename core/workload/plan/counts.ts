@@ -6,13 +6,15 @@ import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import { listAwaitedPods } from './hooks/post-update.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import { countByRevision, countTotal } from './totals.ts';
 import type { Move } from './types.ts';
 
+export const countByRevision = (views: readonly PodView[]): Map<string, number> =>
+  new Map([...Map.groupBy(views, ({ revision }) => revision)].map(([revision, { length }]) => [revision, length]));
+
 export function countPods(snapshot: PlanSnapshot): Counts {
-  const { input, allReplicas, active, unavailable, marked, updating, terminal } = snapshot;
-  const perRevision = countByRevision(input, 'unclaimed', active);
-  const replicas = countTotal(input, 'unclaimed', active);
+  const { input, limits, active, unavailable, marked, updating, terminal } = snapshot;
+  const perRevision = countByRevision(active);
+  const replicas = active.length;
   const available = replicas - unavailable.length;
   const updated = perRevision.get(input.updateRevision) ?? 0;
   const unready = unavailable.filter(({ isReady }) => !isReady);
@@ -31,7 +33,7 @@ export function countPods(snapshot: PlanSnapshot): Counts {
     updatedAvailable: updated - unavailable.filter(isUpdated).length,
     waiting: marked.length,
     updating: updating.length,
-    unavailable: Math.max(0, allReplicas - available),
+    unavailable: Math.max(0, limits.replicas - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     ...(held.length === 0 ? {} : { held: held.length }),
     perRevision: Object.fromEntries([...perRevision].filter(([, pods]) => pods > 0)),

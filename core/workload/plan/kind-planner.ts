@@ -3,7 +3,6 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookCause } from '../../../crds/hook-cause.ts';
 import type { RevisionDiff } from '../../pods/in-place/diff.ts';
-import type { GroupTraits } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, Plan, PlanInput } from './types.ts';
@@ -30,11 +29,6 @@ export interface Extras extends PartialPlan {
   deadlinesMs: number[];
   /** Whether the workload is waiting for a terminating pod. */
   isWaiting: boolean;
-}
-
-/** Pods in the order in which moves would reach them. */
-export interface PodGroup extends GroupTraits {
-  views: PodView[];
 }
 
 export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
@@ -64,10 +58,6 @@ export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
   /** Whether everything that the allowance permits is done. */
   isAllowanceReached(snapshot: S, moves: Move[]): boolean;
   planExtras(snapshot: S): Extras;
-  /** Whether the kind's own rules hold if pods at rest are left out (docs/adr/0046). `toDelete` is from `choosePodsToDelete`. */
-  canOmitPods(snapshot: S, toDelete: readonly PodView[]): boolean;
-  /** Groups the pods that could be left out. `untilMs` is the time at which one of them needs a plan without changing. */
-  groupPods(snapshot: S): { groups: PodGroup[]; untilMs?: number };
   /** Adjusts the complete plan. */
   finish?(snapshot: S, plan: Plan): Plan;
 }

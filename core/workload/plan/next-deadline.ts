@@ -11,7 +11,6 @@ import { getGracePeriodEndMs } from './in-place-progress.ts';
 import { getDrainDeadlinesMs } from './leave-services.ts';
 import { getSilentInServiceAtMs, type PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
-import { getSampleEndMs } from './sample.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { getHookDeadlinesMs } from './stops.ts';
 
@@ -31,7 +30,6 @@ function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
 }
 
 const getWaitDeadlinesMs = (snapshot: PlanSnapshot): number[] => [
-  getSampleEndMs(snapshot),
   ...getHookDeadlinesMs(snapshot),
   ...getDrainDeadlinesMs(snapshot),
   ...snapshot.hold.deadlinesMs,

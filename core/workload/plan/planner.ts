@@ -34,11 +34,9 @@ import { getNextDeadlineMs } from './next-deadline.ts';
 import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
-import { markIfRoutine } from './sample.ts';
 import { addPlannedStops } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
-import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
@@ -53,8 +51,6 @@ interface Decision extends PartialPlan {
   retired: string[];
   /** Its moves are among the others. Absent if no pod may be replaced. */
   replacements?: Replacements;
-  /** The pods that are chosen for deletion. Absent unless all planning stages ran. */
-  toDelete?: PodView[];
   /** The UIDs of the pods that are chosen for an update. */
   toUpdate?: ReadonlySet<string>;
 }
@@ -114,7 +110,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...countPods(snapshot),
       ...(onlyWaitsForPlayers(snapshot, decision.toUpdate) && { waitsForPlayers: true }),
     },
-    podCount: countTotal(input, 'any', snapshot.views),
+    podCount: snapshot.views.length,
     podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
     resolved: getResolvedLimits(snapshot),
     reached,
@@ -149,7 +145,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...creation.endsMs,
     ]),
   };
-  return markIfRoutine(kind, snapshot, decision.toDelete, kind.finish?.(snapshot, plan) ?? plan);
+  return kind.finish?.(snapshot, plan) ?? plan;
 }
 
 /** A GameStatefulSet reports its terminating pods itself. */
@@ -269,7 +265,6 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     extras,
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacements,
-    toDelete: toDelete.chosen,
     toUpdate: update.chosen,
   };
 }

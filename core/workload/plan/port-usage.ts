@@ -2,7 +2,6 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { getHostPorts, listNumbers } from '../../pods/host-ports.ts';
 import { isScheduled, isTerminal } from '../../pods/predicates.ts';
-import { countPortUsers } from './totals.ts';
 import type { PlanInput } from './types.ts';
 
 /**
@@ -31,7 +30,7 @@ export class PortUsage {
 
   /** A lower bound on `count` that is much cheaper. */
   countOwn(port: number): number {
-    return countPortUsers(this.#input, port, this.#own.get(port));
+    return this.#own.get(port)?.length ?? 0;
   }
 
   /** The pods that take any of the numbers on a node. */

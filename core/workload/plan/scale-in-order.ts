@@ -2,7 +2,6 @@
 import { getNodeCost, getPodCost } from './deletion-cost.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
-import { countByDomain } from './totals.ts';
 import type { PlanInput } from './types.ts';
 
 interface SortKeys {
@@ -88,7 +87,7 @@ function orderToEmptyNodes(
 /** Returns a function that takes pods away, each from the fullest node or zone at its turn. Ties keep their order. */
 function fullestFirst({ input, remaining }: ScaleInContext, kind: 'nodes' | 'zones'): (views: PodView[]) => PodView[] {
   const domainOf = kind === 'nodes' ? nodeOf : (view: PodView) => input.nodes[nodeOf(view)]?.zone ?? '';
-  const counts = countByDomain(input, kind, remaining.map(domainOf));
+  const counts = new Map([...Map.groupBy(remaining, domainOf)].map(([domain, { length }]) => [domain, length]));
   return (views) => {
     const ranked = views.map((view) => {
       const domain = domainOf(view);

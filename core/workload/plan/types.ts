@@ -17,7 +17,6 @@ import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { Allowance } from '../../rollout/types.ts';
 import type { StartFailures } from './failed-starts/types.ts';
-import type { OmittedPods } from './omitted-pods.ts';
 
 /** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
 export interface NodeSummary {
@@ -217,8 +216,6 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   stableRevision: string;
   /** The pods that this workload controls, including terminating ones, plus `orphans`. */
   pods: Pod[];
-  /** Pods at rest that `pods` leaves out. If this is set, even to none, the plan says whether it is `routine`. */
-  omitted?: OmittedPods;
   /** The subset of `pods` without a controller. They are adopted before any other move. */
   orphans?: Pod[];
   /** Owned pods that no longer match the selector and must be orphaned. Not included in `pods`. */
@@ -305,6 +302,4 @@ export interface Plan {
    * When to plan again without an event, in epoch milliseconds: a grace period, minReadySeconds or backoff ends then.
    */
   lookAgainAtMs?: number;
-  /** A plan that omits pods is valid only if it has this. For a plan of all pods, it chooses those that the next ones omit. */
-  routine?: { omitPods(sampleSize: number): OmittedPods };
 }

@@ -71,7 +71,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     const spec = {
       ...hooks,
       disableReadinessGate: random.chance(0.2),
-      hostPorts: [{ name: 'players', from: 7000, to: 7000 + 64 * env.scale - 1 }],
+      hostPorts: [{ name: 'players', from: 7000, to: 7063 }],
       template: FLEET_REVISIONS.get(STABLE_REVISION)!.template,
       updateStrategy: { inPlaceUpdateStrategy: this.randomInPlaceStrategy() },
     };
@@ -92,7 +92,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
 
   edit(): void {
     const { api, random } = this.env;
-    const replicas = random.chance(0.1) ? 0 : 1 + random.below(MAX_REPLICAS * this.env.scale);
+    const replicas = random.chance(0.1) ? 0 : 1 + random.below(MAX_REPLICAS);
     const expires = this.spec.preDeleteUpdateStrategy !== undefined && random.chance(0.5);
     const type = random.pick([
       'InplaceUpdate',
@@ -104,7 +104,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     this.setSpec({
       replicas,
       fleet: {
-        maxPods: random.chance(0.2) ? random.below(8) : replicas + random.below(10 * this.env.scale),
+        maxPods: random.chance(0.2) ? random.below(8) : replicas + random.below(10),
         ...(expires && { claimSeconds: 8 }),
         claimsPerPod: random.pick([undefined, undefined, undefined, 1, 3, 8]),
       },
@@ -215,7 +215,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       findOtherPortUsers: (port: number) => released.filter((pod) => getHostPorts(pod).players === port),
       seed: String(this.#random.next()),
     };
-    const plan = this.runPlanner(input, planGameDeployment);
+    const plan = planGameDeployment(input);
     this.#checker.recordPlan(input, plan.moves);
     return plan;
   }

@@ -12,7 +12,7 @@ import { createFleet } from './runs.ts';
 const PHASE_S = 40;
 
 function startFleet(seed: number, habit: Habit) {
-  const { simulation, checker, fleet } = createFleet(seed, 1, true);
+  const { simulation, checker, fleet } = createFleet(seed, true);
   const random = new Random(seed);
   const games = fleet.games!;
   const replicas = 1 + random.below(5);

@@ -12,13 +12,12 @@ import { FleetChecker } from './invariants.ts';
 const STEPS_WITH_FAULTS = 80;
 
 /** In two of three seeds, a webhook adds a proxy to each pod. */
-export function createFleet(seed: number, scale = 1, hasSdk = false) {
+export function createFleet(seed: number, hasSdk = false) {
   let checker!: FleetChecker;
   let fleet!: ModelFleet;
   const simulation = new Simulation(seed, {
     createChecker: (api) => (checker = new FleetChecker(api)),
     createWorkload: (env) => (fleet = new ModelFleet(env, checker, hasSdk ? new Random(-seed) : undefined)),
-    scale,
   });
   simulation.api.mutatePod = (pod) => inject(pod, INJECTIONS[seed % INJECTIONS.length]!);
   return { simulation, checker, fleet };
@@ -26,7 +25,7 @@ export function createFleet(seed: number, scale = 1, hasSdk = false) {
 
 /** Runs with faults, and then until the fleet has converged. In every fifth seed, the games use the Agones SDK. */
 export function runWithFaults(seed: number): { violations: string[]; seen: ReadonlySet<string> } {
-  const { simulation, checker } = createFleet(seed, 1, seed % 5 === 0);
+  const { simulation, checker } = createFleet(seed, seed % 5 === 0);
   return { violations: simulation.run(STEPS_WITH_FAULTS), seen: checker.seen };
 }
 

@@ -58,10 +58,7 @@ export class InOrderRunner {
       kind === 'GameStatefulSet'
         ? new StatefulSetChecker(this.#api, () => this.#workload.workflows.state.issued)
         : new InvariantChecker(this.#api);
-    this.#workload = new ScenarioWorkload(
-      { api: this.#api, checker: this.#checker, scale: 1, random: new Random(1) },
-      scenario,
-    );
+    this.#workload = new ScenarioWorkload({ api: this.#api, checker: this.#checker, random: new Random(1) }, scenario);
     this.#trace = new Trace(this.#workload);
   }
 

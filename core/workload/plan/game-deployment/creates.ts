@@ -13,7 +13,6 @@ import { type Extras, NO_EXTRAS, type PartialPlan } from '../kind-planner.ts';
 import { generatePodNames } from '../pod-names.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import { getTakenNames } from '../totals.ts';
 import type { Move } from '../types.ts';
 import { isContained } from './fleet.ts';
 import { allocateIndexes, getIndexAssignment } from './indexes.ts';
@@ -110,7 +109,11 @@ function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {
   if (missing === 0) return [];
   const { input, target, stable } = snapshot;
   // The controller never clears `podsToDelete`, so a new pod with such a name would be deleted.
-  const taken = getTakenNames(input, input.workload.spec.scaleStrategy?.podsToDelete);
+  const taken = new Set([
+    ...input.pods.map(({ metadata }) => metadata.name),
+    ...input.issued.map(({ pod }) => pod),
+    ...(input.workload.spec.scaleStrategy?.podsToDelete ?? []),
+  ]);
   const needed = missing - countStandIns(snapshot, missing);
   const wanted = Math.min(needed, getCreateLimit(input));
   const atStable = Math.min(wanted, Math.max(0, countStableCreates(snapshot, missing) - (missing - needed)));

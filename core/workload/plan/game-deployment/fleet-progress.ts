@@ -19,9 +19,8 @@ import {
   describeInitContainerFailure,
 } from '../../../pods/predicates.ts';
 import { summarizeBlockers } from '../blockers.ts';
-import { isAllowanceReached } from '../counts.ts';
+import { countByRevision, isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
-import { countByRevision, countTotal } from '../totals.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
 import { claimedViewsOf, holderViewsOf, isContained, isServingMatch, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
@@ -33,7 +32,7 @@ const NEXT_CLAIM_WAIT_MS = 15_000;
 export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Move[]): boolean {
   const { active, old, limits, asked, target, outsideBuffer, outside, input } = snapshot;
   const counted = active.filter(({ pod }) => isOffered(pod));
-  const claimed = countByRevision(input, 'claimed', outsideBuffer.filter(isServingMatch)).get(target) ?? 0;
+  const claimed = outsideBuffer.filter((view) => view.revision === target && isServingMatch(view)).length;
   // A full fleet has no room for the new revision, which must not pass without having run.
   const hasRun = claimed > 0 || counted.some(({ revision, isAvailable }) => revision === target && isAvailable);
   if (!hasRun && asked.partition < asked.replicas) return false;
@@ -48,14 +47,14 @@ export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Mov
 }
 
 function countClaims(snapshot: DeploymentSnapshot): FleetStatus {
-  const { active, outsideBuffer, input } = snapshot;
+  const { active, outsideBuffer } = snapshot;
   const views = [...active, ...outsideBuffer];
   const [free, claimed] = [views.filter(({ pod }) => isFree(pod)), views.filter(({ pod }) => isClaimed(pod))];
-  const [freeAt, claimedAt] = [countByRevision(input, 'unclaimed', free), countByRevision(input, 'claimed', claimed)];
+  const [freeAt, claimedAt] = [countByRevision(free), countByRevision(claimed)];
   const revisions = [...new Set([...freeAt.keys(), ...claimedAt.keys()])]
     .sort()
     .map((name) => ({ name, free: freeAt.get(name) ?? 0, claimed: claimedAt.get(name) ?? 0 }));
-  const totals = { free: countTotal(input, 'unclaimed', free), claimed: countTotal(input, 'claimed', claimed) };
+  const totals = { free: free.length, claimed: claimed.length };
   const reserved = holderViewsOf(snapshot).filter(({ isAvailable }) => isAvailable).length;
   return { ...totals, ...(reserved > 0 && { reserved }), ...(revisions.length > 0 && { revisions }) };
 }
@@ -66,7 +65,7 @@ const isStarting = (view: PodView): boolean =>
   (describeContainerFailure(view.pod) ?? describeInitContainerFailure(view.pod)) === undefined;
 
 function getFleetBlockers(
-  { input, allReplicas, asked, outsideBuffer, outside }: DeploymentSnapshot,
+  { input, limits, asked, outsideBuffer, outside }: DeploymentSnapshot,
   { claimed }: FleetStatus,
 ): Blocker[] {
   const { fleet } = input.workload.spec;
@@ -78,10 +77,10 @@ function getFleetBlockers(
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
   const wanted = asked.replicas - (outside?.reservations.holders.size ?? 0);
-  if (allReplicas < wanted) {
+  if (limits.replicas < wanted) {
     const idle = outsideBuffer.filter(({ pod }) => !isClaimed(pod)).length;
     const others = idle === 0 ? '' : ` and ${idle} waiting to be removed`;
-    const room = `which leaves room for ${allReplicas} of ${wanted} unclaimed pods`;
+    const room = `which leaves room for ${limits.replicas} of ${wanted} unclaimed pods`;
     blockers.push({
       reason: 'FleetFull',
       message: `spec.fleet.maxPods is ${fleet.maxPods} with ${claimed} claimed${others}, ${room}.`,

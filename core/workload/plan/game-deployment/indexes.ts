@@ -4,7 +4,6 @@
 
 import { getPodIndex, type IndexAssignment, type IndexRange, isUnnumbered } from '../../../pods/pod-index.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
-import { getTakenIndexes, type Taken } from '../totals.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 type PartialSnapshot = Omit<DeploymentSnapshot, 'misnumbered'>;
@@ -19,7 +18,7 @@ interface IndexAllocation {
   leaving?: PodView;
 }
 
-function findFreeIndexes({ start, end }: IndexRange, used: Taken<number>, count: number): number[] {
+function findFreeIndexes({ start, end }: IndexRange, used: ReadonlySet<number | undefined>, count: number): number[] {
   const free: number[] = [];
   for (let index = start; index < end && free.length < count; index += 1) if (!used.has(index)) free.push(index);
   return free;
@@ -27,10 +26,12 @@ function findFreeIndexes({ start, end }: IndexRange, used: Taken<number>, count:
 
 /** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */
 export function allocateIndexes(snapshot: DeploymentSnapshot, missing: number): IndexAllocation | null {
-  const { indexing, views, finished } = snapshot;
+  const { input, indexing, views, finished } = snapshot;
   if (indexing.kind !== 'range') return null;
   const { range } = indexing;
-  const indexes = findFreeIndexes(range, getTakenIndexes(snapshot.input), missing);
+  // An issued name holds its index even before its pod is observed.
+  const taken = new Set([...input.pods.map(getPodIndex), ...input.issued.map(({ index }) => index)]);
+  const indexes = findFreeIndexes(range, taken, missing);
   const isInRange = (index = -1) => index >= range.start && index < range.end;
   const leaving = [...views.filter(({ isTerminating }) => isTerminating), ...finished].filter(({ pod }) =>
     isInRange(getPodIndex(pod)),

@@ -26,7 +26,7 @@ function filterStoppedByUpdate(snapshot: PlanSnapshot, views: PodView[]): PodVie
 
 /** Such a fleet has no room for the first pod of a new revision, and so could never finish its rollout. */
 const needsRoom = (snapshot: PlanSnapshot, asked: { replicas: number; partition: number }): boolean =>
-  snapshot.allReplicas === 0 &&
+  snapshot.limits.replicas === 0 &&
   asked.partition < asked.replicas &&
   !areUpdatesHalted(snapshot) &&
   !snapshot.views.some(({ revision }) => revision === snapshot.target);

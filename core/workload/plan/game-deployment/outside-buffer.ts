@@ -26,7 +26,6 @@ import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import { needsHookBeforeCleanup, permitCleanup, planCleanupDelete } from '../stops.ts';
-import { countTotal } from '../totals.ts';
 import type { Move, PlanInput } from '../types.ts';
 import { NO_RESERVATIONS, placeReservations, type Reservations } from './reservations.ts';
 
@@ -60,7 +59,7 @@ export const isOutsideBuffer = (pod: Pod, { voided, spent, dead, leaving, lost, 
 /** The room below `maxPods` that the claims leave. */
 function countUnclaimedRoom(input: PlanInput, { claimed }: OutsideBuffer): number {
   const { maxPods = Number.POSITIVE_INFINITY } = input.workload.spec.fleet ?? {};
-  return Math.max(0, maxPods - countTotal(input, 'claimed', claimed));
+  return Math.max(0, maxPods - claimed.length);
 }
 
 const countUnreservedPlaces = ({ workload }: PlanInput, { reservations }: OutsideBuffer): number =>
@@ -175,7 +174,7 @@ function findOutdated(input: PlanInput, outside: OutsideBuffer): Pod | undefined
   const idle = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
   const isRestDone =
     issued.length === 0 && idle.every((pod) => isFree(pod) && (outside.leaving.has(pod) || isUpdated(pod)));
-  const isFull = countTotal(input, 'replica', idle) === countUnclaimedRoom(input, outside);
+  const isFull = idle.length === countUnclaimedRoom(input, outside);
   const outdated = [...outside.leaving].filter((pod) => !isUpdated(pod)).sort(byName);
   const partition = resolvePartition(getActivePartition(input), resolveReplicas(workload.spec));
   return isRestDone && isFull && outdated.length > partition ? outdated[0] : undefined;
@@ -189,7 +188,7 @@ function giveUpSurplus(input: PlanInput, outside: OutsideBuffer): void {
   const capacity = countUnclaimedRoom(input, outside);
   const wanted = Math.min(countUnreservedPlaces(input, outside), capacity);
   const staying = input.pods.filter((pod) => isFree(pod) && !isOutsideBuffer(pod, outside));
-  let short = wanted - countTotal(input, 'replica', staying);
+  let short = wanted - staying.length;
   let room = capacity - wanted;
   const outdated = room === 0 ? findOutdated(input, outside) : undefined;
   const leaving = [...outside.leaving].sort((a, b) => Number(isFree(b)) - Number(isFree(a)) || byName(a, b));

@@ -137,12 +137,12 @@ export function findDeletionCause(snapshot: DeploymentSnapshot, view: PodView): 
 }
 
 export function describeDeletion(snapshot: DeploymentSnapshot, view: PodView): string {
-  const { listed, misnumbered, allReplicas } = snapshot;
+  const { listed, misnumbered, limits } = snapshot;
   const removal = snapshot.toRemove.get(view);
   if (removal !== undefined) return removal;
   if (listed.has(view)) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (misnumbered.has(view)) return describeMisnumbered(snapshot, view);
-  return isSurplus(snapshot, view) ? `more pods than replicas (${allReplicas})` : describeRevert(view, snapshot);
+  return isSurplus(snapshot, view) ? `more pods than replicas (${limits.replicas})` : describeRevert(view, snapshot);
 }
 
 function describeMisnumbered(snapshot: DeploymentSnapshot, view: PodView): string {

@@ -36,9 +36,9 @@ export function choosePodsToUpdate(
 }
 
 /** A surge pod does not stay if it gets no index, and does not come if its create is rejected. */
-function countLastingSurge({ surge, indexing, limits, allReplicas, active, input }: DeploymentSnapshot): number {
+function countLastingSurge({ surge, indexing, limits, active, input }: DeploymentSnapshot): number {
   if (indexing.kind === 'refused') return 0;
-  const indexes = indexing.kind === 'range' ? indexing.range.end - indexing.range.start - allReplicas : surge;
+  const indexes = indexing.kind === 'range' ? indexing.range.end - indexing.range.start - limits.replicas : surge;
   const created = getRejectedCreateNames(input).length > 0 ? active.length - limits.replicas : surge;
   return Math.min(surge, indexes, created);
 }

@@ -6,7 +6,6 @@ import { getCreateLimit, getRejectedCreateNames, isPodGoneSinceRejection } from 
 import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
-import { countTotal } from '../totals.ts';
 import type { Blocker, Move } from '../types.ts';
 import { findFirstUnavailableSlot } from './ordered-ready.ts';
 import type { Slot } from './slots.ts';
@@ -45,7 +44,7 @@ const isMissing = ({ view, name }: Slot, { issued, open }: PendingWrites): boole
 function countOccupied({ active, condemned, input }: StatefulSetSnapshot, scaleIn: Move[]): number {
   const rejected = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));
   const isDeleting = scaleIn.some(({ act, pod }) => act === 'delete' && !rejected.has(pod));
-  return active.length - condemned.length + (isDeleting ? countTotal(input, 'surplus', condemned) : 0);
+  return active.length - (isDeleting ? 0 : condemned.length);
 }
 
 /**

@@ -141,13 +141,13 @@ export function choosePodsToDelete(snapshot: StatefulSetSnapshot): PodSelection 
 }
 
 export function describeDeletion(snapshot: StatefulSetSnapshot, view: PodView): string {
-  const { input, allReplicas, leftOver } = snapshot;
+  const { input, limits, leftOver } = snapshot;
   if (!leftOver.has(view)) return describeRevert(view, snapshot);
   const ordinal = ordinalOf(input.workload.metadata.name, view.name);
   const isReserved = ordinal !== undefined && input.workload.spec.reserveOrders?.includes(ordinal);
   return isReserved
     ? `spec.reserveOrders has ordinal ${ordinal}`
-    : `ordinal ${ordinal} is beyond replicas (${allReplicas})`;
+    : `ordinal ${ordinal} is beyond replicas (${limits.replicas})`;
 }
 
 /** Returns the slots whose pod could be recreated right away. OrderedReady requires all lower pods to be in service. */

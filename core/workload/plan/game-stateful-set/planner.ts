@@ -3,16 +3,14 @@
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { ordinalPodName } from '../../../pods/ordinals.ts';
 import { isAllowanceReached } from '../counts.ts';
-import { getPodCost } from '../deletion-cost.ts';
-import type { KindPlanner, PodGroup } from '../kind-planner.ts';
+import type { KindPlanner } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
-import type { PodView } from '../pod-view.ts';
 import type { Move, Plan, PlanInput } from '../types.ts';
 import { sitsOut } from './chosen-ordinals.ts';
 import { findRepeats, getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
 import { choosePodsToDelete, choosePodsToUpdate, chooseTerminalPods, describeDeletion } from './ordered-ready.ts';
 import type { Slot } from './slots.ts';
-import { buildStatefulSetSnapshot, getSlotsToUpdate, isOld, type StatefulSetSnapshot } from './snapshot.ts';
+import { buildStatefulSetSnapshot, getSlotsToUpdate, type StatefulSetSnapshot } from './snapshot.ts';
 import { planStuckPods } from './stuck-pods.ts';
 
 const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = {
@@ -32,8 +30,6 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
     return snapshot.missingCanary ? { ...extras, blockers: [snapshot.missingCanary, ...extras.blockers] } : extras;
   },
   finish: (snapshot, plan) => waitForCanary(snapshot, waitForRecordedHolds(snapshot, plan)),
-  canOmitPods,
-  groupPods,
 };
 
 export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>
@@ -73,25 +69,4 @@ function waitForCanary({ isOrdered, uncreatable, slots, input }: StatefulSetSnap
   const positionOf = ({ pod }: Move): number => slots.findIndex(({ name }) => name === pod);
   const mustWait = (move: Move) => move.act === 'create' && updates.some((each) => positionOf(each) < positionOf(move));
   return { ...plan, moves: plan.moves.filter((move) => !mustWait(move)) };
-}
-
-/** Updated and missing pods below the partition are offset against all old pods beyond it. */
-function canOmitPods(snapshot: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean {
-  const isScalingInRollout = toDelete.length > 0 && snapshot.old.length > 0;
-  if (snapshot.hasChosenOrdinals) return false;
-  return !isScalingInRollout && snapshot.slots.every((slot) => slot.isBeyondPartition || isOld(snapshot, slot));
-}
-
-/** The ordinals of omitted pods are skipped like reserved ones. */
-function groupPods(snapshot: StatefulSetSnapshot): { groups: PodGroup[] } {
-  const { slots, isOrdered, condemned } = snapshot;
-  const { workload } = snapshot.input;
-  const inUpdateOrder = (isBeyond: boolean): PodView[] => {
-    const views = slots.filter((slot) => slot.isBeyondPartition === isBeyond).flatMap(({ view }) => view ?? []);
-    views.reverse();
-    return isOrdered ? views : views.sort((a, b) => getPodCost(a, workload) - getPodCost(b, workload));
-  };
-  const groups = [{ views: inUpdateOrder(true) }, { views: inUpdateOrder(false), fillsPartition: true }];
-  // Under Parallel, all surplus pods move at once.
-  return { groups: isOrdered ? [...groups, { views: condemned, isSurplus: true }] : groups };
 }

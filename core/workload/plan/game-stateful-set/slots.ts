@@ -63,8 +63,6 @@ export function buildSlots({ limits, views, stable }: PlanSnapshot, { input, ord
   // A surge pod would run the new revision on the volumes of a held ordinal that is scaled in.
   const last = held.size === 0 || limits.replicas === 0 ? -1 : lastOrdinal(limits.replicas, reserved);
   for (const ordinal of held.keys()) if (ordinal > last) reserved.add(ordinal);
-  const isSkipped = (ordinal: number): boolean =>
-    reserved.has(ordinal) || input.omitted?.ordinals.has(ordinal) === true;
   const size = limits.replicas + limits.maxSurge;
   const toSlot = (ordinal: number, position: number): Slot => {
     const view = used.get(ordinal);
@@ -82,19 +80,17 @@ export function buildSlots({ limits, views, stable }: PlanSnapshot, { input, ord
   const slots: Slot[] = [];
   let next = 0;
   for (let empty = 0; slots.length < size && empty < MAX_CREATES; next += 1) {
-    if (isSkipped(next)) continue;
+    if (reserved.has(next)) continue;
     if (!used.has(next)) empty += 1;
     slots.push(toSlot(next, slots.length));
   }
   if (slots.length === size) return slots;
 
-  // Each skipped ordinal lowers the positions above it by one.
+  // Each reserved ordinal lowers the positions above it by one.
   let skipped = next - slots.length;
-  const higher = [...new Set([...used.keys(), ...reserved, ...(input.omitted?.ordinals.keys() ?? [])])].filter(
-    (ordinal) => ordinal >= next,
-  );
+  const higher = [...new Set([...used.keys(), ...reserved])].filter((ordinal) => ordinal >= next);
   for (const ordinal of higher.sort((a, b) => a - b)) {
-    if (isSkipped(ordinal)) skipped += 1;
+    if (reserved.has(ordinal)) skipped += 1;
     else if (ordinal - skipped < size) slots.push(toSlot(ordinal, ordinal - skipped));
   }
   return slots;

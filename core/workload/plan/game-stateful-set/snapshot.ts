@@ -18,7 +18,6 @@ import {
   type PodView,
 } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
-import { countTotal } from '../totals.ts';
 import type { Blocker, PlanInput } from '../types.ts';
 import { countUncreatable } from '../uncreatable-pods.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
@@ -129,8 +128,7 @@ function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Sl
 function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { slots: Slot[]; partition: number } {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
-  const replicas = countTotal(input, 'any', snapshot.active);
-  const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas });
+  const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas: snapshot.active.length });
   if (snapshot.isPaused || !isIncomplete) return { slots, partition: snapshot.limits.partition };
   const mayServe = (slot: Slot) => sitsOut(snapshot, slot) || (isOld(snapshot, slot) && !isDown(slot.view!));
   const relaxed = slots.map((slot) => ({ ...slot, isBeyondPartition: slot.isBeyondPartition || !mayServe(slot) }));
@@ -161,7 +159,7 @@ function divideReplicas(base: PlanSnapshot, replicas: Slot[], hasChosenOrdinals:
   const divided = hasChosenOrdinals
     ? divideSlots(base, replicas)
     : { slots: replicas, partition: base.limits.partition };
-  const partitionOffset = base.partitionOffset + base.limits.partition - divided.partition;
+  const partitionOffset = base.limits.partition - divided.partition;
   const withPartition = (partition: number): PlanSnapshot => ({
     ...base,
     partitionOffset,

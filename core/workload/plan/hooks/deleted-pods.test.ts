@@ -6,7 +6,6 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, planInput } from '../../../../test/support/fixtures/pods.ts';
 import { UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import { OmittedPods } from '../omitted-pods.ts';
 import type { HookCommandState } from '../types.ts';
 import { findObsoleteCommandPods } from './deleted-pods.ts';
 
@@ -81,15 +80,6 @@ describe('a failed post-update hook whose pod goes away', () => {
     const retry = `holdfast retry gamedeployment/lobby -n default --pod ${first?.pod}`;
     expect(first?.message).toBe(
       `HookRun run of pod ${first?.pod} ended Failed, and the pod is gone; send retry or skip, as with \`${retry}\`, abort the rollout, or delete the HookRun.`,
-    );
-  });
-
-  it('does not take a pod that the sample omits for a deleted one', () => {
-    const omitted = new OmittedPods();
-    const pod = { uid: 'omitted', name: 'lobby-x7k2p', ports: [], node: 'node-1', zone: '', startedAtMs: 0 };
-    omitted.add({ revision: 'r2', leading: new Set() }, [pod]);
-    expect(planFor(old, [run('Failed', { uid: 'omitted' })], { omitted }).blockers).not.toContainEqual(
-      expect.objectContaining({ reason: 'PostInplaceHookFailed' }),
     );
   });
 

@@ -15,7 +15,6 @@ import {
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import { hasPod } from '../totals.ts';
 import type { Blocker, PlanInput } from '../types.ts';
 import {
   describeHookFailure,
@@ -91,6 +90,6 @@ export function getDeletedPodHookFailures(snapshot: PlanSnapshot): Blocker[] {
   if (target === stable || getLifecycleHook(input.workload, 'postinplace') === undefined) return [];
   const activeUids = new Set(active.map(({ uid }) => uid));
   return input.hookRuns
-    .filter((run) => belongsToDeletedPod(target, (uid) => hasPod(input, uid, activeUids), run))
+    .filter((run) => belongsToDeletedPod(target, (uid) => activeUids.has(uid), run))
     .flatMap((run) => getFailureBlockers(snapshot, run));
 }
