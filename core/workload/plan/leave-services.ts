@@ -15,7 +15,6 @@ import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import { takeSlot } from './stops.ts';
 import type { Blocker, Move } from './types.ts';
 
 const isEnabled = ({ input }: PlanSnapshot): boolean => input.workload.spec.players?.leaveServices === true;
@@ -53,7 +52,7 @@ const getsReplacement = ({ limits, input }: PlanSnapshot): boolean =>
 function takeBudget(snapshot: PlanSnapshot, view: PodView, isAwaited: boolean): boolean {
   const { budget, limits } = snapshot;
   const needsReplacement = !isAwaited && getsReplacement(snapshot);
-  return budget.free >= (needsReplacement ? limits.maxUnavailable + 1 : 0) && takeSlot(snapshot, view);
+  return budget.free >= (needsReplacement ? limits.maxUnavailable + 1 : 0) && budget.take(view);
 }
 
 /** `awaited` are the marked pods whose move is due, and `moving` has the UIDs of the pods that other moves write to. */

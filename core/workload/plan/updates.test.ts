@@ -155,13 +155,21 @@ describe('update budget', () => {
     expect(result.moves).toEqual([]);
   });
 
-  it('does not count a pod as available or update it for free before minReadySeconds', () => {
-    const young = aPod('r1').readyFor(5_000).build();
+  it('makes no room with a new pod before minReadySeconds', () => {
     const result = plan({
       spec: { replicas: 2, minReadySeconds: 30, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1 } },
-      pods: [young, aReadyPod('r1')],
+      pods: [aPod('r2').readyFor(5_000).build(), aReadyPod('r1')],
     });
     expect(filterMoves(result, 'delete')).toEqual([]);
     expect(result.lookAgainAtMs).toBe(NOW + 25_000);
+  });
+
+  it('updates an old pod within minReadySeconds in place of an available one', () => {
+    const young = aPod('r1').readyFor(5_000).build();
+    const result = plan({
+      spec: { replicas: 2, minReadySeconds: 30, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1 } },
+      pods: [aReadyPod('r1'), young],
+    });
+    expect(filterMoves(result, 'delete').map(({ pod }) => pod)).toEqual([young.metadata.name]);
   });
 });

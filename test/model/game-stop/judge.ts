@@ -8,7 +8,14 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { FreePodBudget } from '../fleet/budget.ts';
 import type { Holdfast } from './holdfast.ts';
-import { beginsUpdate, breaksBudget, listUnexcused, listUnprovenServers, type UnprovenServer } from './progress.ts';
+import {
+  beginsUpdate,
+  breaksBudget,
+  listUnexcused,
+  listUnprovenServers,
+  reliesOnYoungPod,
+  type UnprovenServer,
+} from './progress.ts';
 import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady } from './readiness.ts';
 import { actualStatusOf, isUp, type World } from './world.ts';
@@ -75,6 +82,8 @@ export class Judge {
     const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
     if (unexcused.length > 0) this.report(`a further server was updated in spite of ${unexcused.join()}`, pod);
     if (breaksBudget(this.#world, workload, pod, after)) this.report('the budget was exceeded', pod);
+    else if (reliesOnYoungPod(this.#world, this.#holdfast, pod, after))
+      this.report('a young new pod made room for an old one', pod);
     if (isFree(pod) && !(after && isFree(after))) this.report(this.#freePods.findShortfall(acting), pod);
     const write = after && { before: pod, after, isFirst: beginsUpdate(acting, pod), isHot: 'isHot' in acting };
     this.report(write && findTrustInReady(this.#world, workload, write), pod);

@@ -8,7 +8,8 @@ import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { excuses } from './excuses.ts';
-import { BATCH_SIZE } from './manifests.ts';
+import type { Holdfast } from './holdfast.ts';
+import { BATCH_SIZE, minReadyOf } from './manifests.ts';
 import { isUp, type World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
@@ -79,11 +80,17 @@ const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status ==
 
 const isInService = (pod: Pod) => conditionOf(pod, 'Ready')?.status === 'True' && !isClosed(pod) && isUp(pod, 'game');
 
+/** Nobody can know of a crash before the kubelet reports it. */
+const seemsInService = (pod: Pod) => isInService(pod) || isInService({ ...pod, unreported: undefined } as Pod);
+
+/** The servers that must be in service for one of them to go. */
+const countNeeded = ({ draw }: World, { spec }: GameWorkload): number => spec.replicas! - (BATCH_SIZE - draw.surge) + 1;
+
 export const countWithStale = ({ staleInPlan }: World, pods: Pod[]): number =>
   new Set([...staleInPlan, ...pods.map(({ metadata }) => metadata.name)]).size;
 
 /** Whether the write takes more servers from their players than `maxUnavailable` allows, whatever they answer. */
-export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, after?: Pod): boolean {
+export function breaksBudget(world: World, workload: GameWorkload, before: Pod, after?: Pod): boolean {
   const { draw, api } = world;
   if (!isInService(before) || (after && isInService(after))) return false;
   // A pod whose gate was left open has had its slot since the first patch of its update.
@@ -94,12 +101,34 @@ export function breaksBudget(world: World, { spec }: GameWorkload, before: Pod, 
     isPatchPending(before, api.nowMs)
   )
     return false;
-  const needed = spec.replicas! - (2 - draw.surge) + 1;
-  // Nobody can know of a crash before the kubelet reports it.
-  const seemsInService = (pod: Pod) => isInService(pod) || isInService({ ...pod, unreported: undefined } as Pod);
+  const needed = countNeeded(world, workload);
   if (api.pods.filter(seemsInService).length >= needed) return false;
   return !excuses.apply({
     budgetOfFleet: draw.kind === 'fleet',
     changeNotInCache: countWithStale(world, api.pods.filter(seemsInService)) >= needed,
+  });
+}
+
+/** Whether the pod has been Ready, with its current containers, for less than `minReadySeconds`. */
+function isYoung({ draw, api }: World, pod: Pod): boolean {
+  const starts = (pod.status?.containerStatuses ?? []).map(({ state }) => state?.running?.startedAt);
+  const sinceMs = [conditionOf(pod, 'Ready')?.lastTransitionTime, ...starts].map((time) => Date.parse(time ?? '') || 0);
+  return api.nowMs < Math.max(...sinceMs) + minReadyOf(draw) * 1000;
+}
+
+/** Whether the write takes an old server out of service, and only an updated one within `minReadySeconds` makes room for that. */
+export function reliesOnYoungPod(world: World, { workload, wanted }: Holdfast, before: Pod, after?: Pod): boolean {
+  const { draw, api } = world;
+  if (!isInService(before) || (after && isInService(after))) return false;
+  // A pod in the middle of an earlier update has had its slot since then.
+  if (revisionOf(before) === wanted || isPatchPending(before, api.nowMs)) return false;
+  const needed = countNeeded(world, workload);
+  const makingRoom = api.pods.filter(
+    (pod) => seemsInService(pod) && !(revisionOf(pod) === wanted && isYoung(world, pod)),
+  );
+  if (makingRoom.length >= needed) return false;
+  return !excuses.apply({
+    budgetOfFleet: draw.kind === 'fleet',
+    changeNotInCache: countWithStale(world, makingRoom) >= needed,
   });
 }
