@@ -30,7 +30,7 @@ const UNRECORDED_MS = 5_000;
 export const playersSinceMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[PLAYERS_SINCE_ANNOTATION]) || 0;
 
-/** When the pod got its revision. */
+/** When the pod was last patched by an update, or else created. */
 export const changedAtMs = (pod: Pod): number =>
   parseTimestampMs(imagePatchOf(pod)?.updateTimestamp ?? pod.metadata.creationTimestamp) || 0;
 

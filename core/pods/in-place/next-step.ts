@@ -6,12 +6,12 @@ import { containerStatusOf, runningContainers } from '../containers.ts';
 import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
 import { hasLoader, loadedContainerOf } from '../hot-patch/loader-status.ts';
 import { PINS_ANNOTATION, unpin } from '../pinned-images.ts';
-import { getReadinessGateState } from '../predicates.ts';
+import { getReadinessGateState, revisionOf } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
 import { advanceDelivery, isDelivering, startDelivery, wouldReportSync } from './delivery.ts';
 import { diffRevisions, isReload, type RevisionDiff } from './diff.ts';
-import { type ImagePatch, type InPlaceState, identifyClosedGate, imagePatchOf } from './state.ts';
+import { type ImagePatch, type InPlaceState, identifyClosedGate, imagePatchOf, revisionTimestampOf } from './state.ts';
 
 export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
 
@@ -158,6 +158,7 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
   const state: InPlaceState = {
     revision: to.name,
     updateTimestamp: formatRfc3339(nowMs),
+    revisionTimestamp: to.name === revisionOf(pod) ? revisionTimestampOf(pod) : undefined,
     operation: progress.operation ?? `${to.name}/${podGeneration}`,
     lastContainerStatuses: { ...carryOverRecords(unfinished), ...recordContainers(pod, images, now, nowMs) },
     podGeneration,

@@ -30,7 +30,7 @@ import { COPIES_CONDITION } from './delivery.ts';
 import { buildImages, type ImageChange, planNextStep } from './next-step.ts';
 import { RESIZE_ANNOTATION } from './resize.ts';
 import { RELABELED_ANNOTATION } from './running-since.ts';
-import type { InPlaceState } from './state.ts';
+import { type InPlaceState, revisionTimestampOf } from './state.ts';
 
 /** Included in the metadata of every patch, so that the patch fails if the pod changed after it was read. */
 export const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
@@ -77,7 +77,8 @@ export function buildCopiesRecordPatch(pod: Pod, next: InPlaceState, nowMs: numb
   ]);
   const rest = pending.length > 0 && { pending, restarts: Object.fromEntries(restarts) };
   const { resourceVersion } = pod.metadata;
-  const message = JSON.stringify({ ...next, ...rest, revision: revisionOf(pod), delivery, resourceVersion });
+  const own = { revision: revisionOf(pod), revisionTimestamp: revisionTimestampOf(pod) };
+  const message = JSON.stringify({ ...next, ...rest, ...own, delivery, resourceVersion });
   const condition = { type: COPIES_CONDITION, status: 'True', message, lastTransitionTime: formatRfc3339(nowMs) };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }

@@ -26,6 +26,8 @@ import { readinessTrustedAtMs } from './startup-probe.ts';
 export interface InPlaceState {
   revision: string;
   updateTimestamp: string;
+  /** When the pod got `revision`. Absent if that was at `updateTimestamp`, which each step of an update renews. */
+  revisionTimestamp?: string;
   /** Identifies one update across all its container patches: `<revision>/<generation>` of the first patch. */
   operation?: string;
   lastContainerStatuses: Record<string, RecordedContainer>;
@@ -90,6 +92,12 @@ export function imagePatchOf(pod: Pod): ImagePatch | undefined {
   if (inPlace?.revision === label) return { ...inPlace, isHot: false };
   const hot = parseState(annotations?.[HOT_PATCH_STATE_ANNOTATION]);
   return hot?.revision === label ? { ...hot, isHot: true } : undefined;
+}
+
+/** When the pod got its revision. A later step of that update does not count, nor does another update that was given up. */
+export function revisionTimestampOf(pod: Pod): string | undefined {
+  const patch = imagePatchOf(pod);
+  return patch?.revisionTimestamp ?? patch?.updateTimestamp ?? pod.metadata.creationTimestamp;
 }
 
 export type InPlaceStage =

@@ -11,7 +11,7 @@ import { changedAtMs, playersSinceMs, SILENT_AFTER_MS } from '../../players/labe
 import { findLastExit } from '../../pods/crash.ts';
 import { classifyContainers } from '../../pods/game-containers.ts';
 import { getRelabeledAtMs } from '../../pods/in-place/running-since.ts';
-import { imagePatchOf } from '../../pods/in-place/state.ts';
+import { imagePatchOf, revisionTimestampOf } from '../../pods/in-place/state.ts';
 import { getMoveMark } from '../../pods/marks.ts';
 import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure, describeInitContainerFailure, isActive, revisionOf } from '../../pods/predicates.ts';
@@ -68,7 +68,9 @@ function getCalmAtMs(pod: Pod, statuses: readonly ContainerStatus[]): number {
 
 /** An update that does not restart the game is not to blame for an earlier silence. */
 export const wasSilentBeforeUpdate = (pod: Pod): boolean =>
-  playerStateOf(pod) === 'silent' && playersSinceMs(pod) > 0 && playersSinceMs(pod) < changedAtMs(pod);
+  playerStateOf(pod) === 'silent' &&
+  playersSinceMs(pod) > 0 &&
+  playersSinceMs(pod) < parseTimestampMs(revisionTimestampOf(pod));
 
 function examineFailure(view: PodView, statuses: ContainerStatus[], nowMs: number): Suspect | undefined {
   const { pod } = view;

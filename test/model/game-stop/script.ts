@@ -144,10 +144,10 @@ export function freeze({ world, pods }: Script, revision: string, count = pods.l
     world.serverOf(pod).isFrozen = true;
 }
 
-/** One of three servers gets r2, and answers. */
-export async function reachCanary(features: Partial<Draw>): Promise<Script> {
+/** One of three servers gets the target, and answers. */
+export async function reachCanary(features: Partial<Draw>, target = 'r2'): Promise<Script> {
   const script = await start(features, 3, {});
-  Object.assign(script.holdfast, { target: 'r2', partition: 2 });
-  await script.run(() => script.holdfast.plan?.reached === true && script.revisions.includes('r2'));
+  Object.assign(script.holdfast, { target, partition: 2 });
+  await script.run(() => script.holdfast.plan?.reached === true && script.revisions.includes(target));
   return script;
 }

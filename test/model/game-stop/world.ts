@@ -187,12 +187,8 @@ export class World {
     if (mayHavePlayers(before) && (playerStateOf(after) === 'empty' || wasEmpty(after))) server.hadPlayers = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
-    const needed = this.draw.players === 'named' ? ['game'] : ['game', 'side'];
-    const isRestarted = needed.some((name) => isUp(before, name) && !isUp(after, name));
     if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
-    const [was, is] = [before, after].map(({ metadata }) => metadata.annotations?.['inplace-update-state']);
-    if (!isRestarted && revisionOf(after) === revisionOf(before) && was === is) return;
-    server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
+    if (revisionOf(after) !== revisionOf(before)) server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
   }
 
   listens(pod: Pod): boolean {
