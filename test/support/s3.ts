@@ -3,21 +3,20 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll } from 'vitest';
+import { beforeAll } from 'vitest';
 import { run } from '../../tools/devstack/run.ts';
 import { type S3Server, startS3 } from '../../tools/devstack/s3.ts';
 
 /** Call in a `describe` block. */
 export function useS3(): () => S3Server {
-  let dir: string;
   let server: S3Server;
   beforeAll(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'holdfast-s3-'));
+    const dir = mkdtempSync(join(tmpdir(), 'holdfast-s3-'));
     server = await startS3({ dir });
-  });
-  afterAll(async () => {
-    await server?.stop();
-    rmSync(dir, { recursive: true });
+    return async () => {
+      await server.stop();
+      rmSync(dir, { recursive: true });
+    };
   });
   return () => server;
 }
