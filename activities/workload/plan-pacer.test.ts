@@ -47,15 +47,11 @@ describe('PlanPacer', () => {
   });
 
   it.each([
-    { planMs: 0, checkpointMs: 0, expectedMs: 20 },
-    { planMs: 8, checkpointMs: 10, expectedMs: 80 },
-    { planMs: 8, checkpointMs: 30, expectedMs: 120 },
-    { planMs: 900, checkpointMs: 0, expectedMs: 250 },
-    { planMs: 900, checkpointMs: 900, expectedMs: 500 },
-  ])('collects changes for longer after slow work: %j', async ({ planMs, checkpointMs, expectedMs }) => {
-    const { ports, workload } = new PodActivityFixture();
-    const pacer = new PlanPacer(ports);
-    pacer.recordPlan(workload, { moves: [], podsInFlight: 0 } as unknown as Plan, planMs);
+    { checkpointMs: 0, expectedMs: 20 },
+    { checkpointMs: 30, expectedMs: 120 },
+    { checkpointMs: 900, expectedMs: 500 },
+  ])('collects changes for longer after a slow checkpoint: %j', async ({ checkpointMs, expectedMs }) => {
+    const pacer = new PlanPacer(new PodActivityFixture().ports);
     pacer.recordCheckpoint(checkpointMs);
     const onCollected = vi.fn<() => void>();
     void pacer.collectChanges(new AbortController().signal).then(onCollected);

@@ -9,24 +9,23 @@ import { workloadStoreOf } from './kinds.ts';
 export class PlanPacer {
   readonly #ports: Pick<Ports, 'stores' | 'monotonicMs'>;
   #last: { workload: GameWorkload; nextAt: number } | undefined;
-  readonly #costs = { planMs: 0, checkpointMs: 0 };
+  #checkpointMs = 0;
 
   constructor(ports: Pick<Ports, 'stores' | 'monotonicMs'>) {
     this.#ports = ports;
   }
 
   recordPlan(workload: GameWorkload, plan: Plan, costMs: number): void {
-    this.#last = { workload, nextAt: this.#ports.monotonicMs() + getPlanIntervalMs(plan) };
-    this.#costs.planMs = costMs;
+    this.#last = { workload, nextAt: this.#ports.monotonicMs() + getPlanIntervalMs(plan, costMs) };
   }
 
   recordCheckpoint(costMs: number): void {
-    this.#costs.checkpointMs = costMs;
+    this.#checkpointMs = costMs;
   }
 
   /** Call it after a change, to wait for those that come with it. @throws AbortError on cancellation. */
   async collectChanges(signal: AbortSignal): Promise<void> {
-    await delay(getCollectTimeMs(this.#costs), undefined, { signal });
+    await delay(getCollectTimeMs(this.#checkpointMs), undefined, { signal });
   }
 
   /**

@@ -28,9 +28,9 @@ describe('podsInFlight', () => {
 });
 
 describe('getPlanIntervalMs', () => {
-  function intervalOf({ starting = 0, available = 0, missing = 0 }): number {
+  function intervalOf({ starting = 0, available = 0, missing = 0, planMs = 0 }): number {
     const all = [...Array.from({ length: starting }, () => anUnreadyPod('r2')), ...pods(available, 'r2')];
-    return getPlanIntervalMs(plan({ pods: all, spec: { replicas: all.length + missing } }));
+    return getPlanIntervalMs(plan({ pods: all, spec: { replicas: all.length + missing } }), planMs);
   }
 
   it('grows with the pods in flight, up to a limit', () => {
@@ -41,7 +41,11 @@ describe('getPlanIntervalMs', () => {
     expect(intervalOf({ starting: 49, available: 1_000 })).toBe(0);
   });
 
+  it('grows with the time that the plan took, up to a limit', () => {
+    expect([8, 900].map((planMs) => intervalOf({ starting: 1, planMs }))).toEqual([80, 250]);
+  });
+
   it('is zero after a full wave', () => {
-    expect([199, 200].map((missing) => intervalOf({ starting: 100, missing }))).toEqual([100, 0]);
+    expect([199, 200].map((missing) => intervalOf({ starting: 100, missing, planMs: 8 }))).toEqual([100, 0]);
   });
 });

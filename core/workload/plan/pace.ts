@@ -13,6 +13,8 @@ import { WAVE_SIZE } from './wave.ts';
 const INTERVAL_PER_POD_MS = 1;
 /** With fewer pods in flight, a pause would gather too few changes to be worth the delay. */
 const MIN_PODS_IN_FLIGHT = 50;
+/** A large workload with busy pods must leave CPU time for the others. */
+const INTERVAL_FOR_PLAN = { factor: 10, maxMs: 250 };
 /** Bounds how long a pod that dies during a large rollout goes unnoticed. */
 export const MAX_PLAN_INTERVAL_MS = 4_000;
 /** A pod that takes longer to terminate is draining. Such pods pile up whatever the budget, and rarely change. */
@@ -35,25 +37,24 @@ export const countPodsInFlight = (views: readonly PodView[], nowMs: number): num
 
 /**
  * The minimum time from this plan to the next one. It follows the pods in flight and not `replicas`: with a small
- * budget, or after a lone failure, nothing else keeps the cluster busy in the meantime.
+ * budget, or after a lone failure, nothing else keeps the cluster busy in the meantime. `planMs` is how long this plan took.
  */
-export function getPlanIntervalMs({ moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>): number {
+export function getPlanIntervalMs(
+  { moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>,
+  planMs: number,
+): number {
   // A full wave is worth its plan, and may leave moves for the next one.
-  if (moves.length >= WAVE_SIZE || podsInFlight < MIN_PODS_IN_FLIGHT) return 0;
-  return Math.min(MAX_PLAN_INTERVAL_MS, podsInFlight * INTERVAL_PER_POD_MS);
+  if (moves.length >= WAVE_SIZE) return 0;
+  const forPods = podsInFlight < MIN_PODS_IN_FLIGHT ? 0 : podsInFlight * INTERVAL_PER_POD_MS;
+  const forPlan = Math.min(INTERVAL_FOR_PLAN.maxMs, planMs * INTERVAL_FOR_PLAN.factor);
+  return Math.min(MAX_PLAN_INTERVAL_MS, Math.max(forPods, forPlan));
 }
 
 /** Pods that change together send their events within this time. */
 const MIN_COLLECT_MS = 20;
-/** A large workload with busy pods must leave CPU time for the others. */
-const COLLECT_FOR_PLAN = { factor: 10, maxMs: 250 };
 /** A slow checkpoint means that Temporal or this process is busy. Collecting for longer then gives fewer waves. */
 const COLLECT_FOR_CHECKPOINT = { factor: 4, maxMs: 500 };
 
-/** The time from a change to the plan that covers it, given how long the last plan and the last checkpoint took. */
-export const getCollectTimeMs = ({ planMs, checkpointMs }: { planMs: number; checkpointMs: number }): number =>
-  Math.max(
-    MIN_COLLECT_MS,
-    Math.min(COLLECT_FOR_PLAN.maxMs, planMs * COLLECT_FOR_PLAN.factor),
-    Math.min(COLLECT_FOR_CHECKPOINT.maxMs, checkpointMs * COLLECT_FOR_CHECKPOINT.factor),
-  );
+/** The time from a change to the plan that covers it, given how long the last checkpoint took. */
+export const getCollectTimeMs = (checkpointMs: number): number =>
+  Math.max(MIN_COLLECT_MS, Math.min(COLLECT_FOR_CHECKPOINT.maxMs, checkpointMs * COLLECT_FOR_CHECKPOINT.factor));

@@ -10,8 +10,9 @@ import { createDiffLookup, isInGracePeriodFor, isRecreated } from './updates.ts'
 /** The pods that would be a canary without a node. A resize or a new pod may fit. Empty if they leave no budget for others. */
 function findUnfitCanaries(views: PodView[], snapshot: PlanSnapshot): Set<PodView> {
   const { limits, stable, target } = snapshot;
-  const waiting = views.filter(({ pod }) => conditionOf(pod, 'PodScheduled')?.status === 'False');
-  if (limits.partition === 0 || target === stable || waiting.length >= limits.maxUnavailable) return new Set();
+  if (limits.partition === 0 || target === stable) return new Set();
+  const waiting = views.filter(({ pod, isReady }) => !isReady && conditionOf(pod, 'PodScheduled')?.status === 'False');
+  if (waiting.length >= limits.maxUnavailable) return new Set();
   const diffOf = createDiffLookup(snapshot);
   return new Set(waiting.filter((view) => !isRecreated(snapshot, diffOf(view)) && !resizeOf(diffOf(view))));
 }

@@ -5,7 +5,6 @@ import { fleetOf } from '../../claims/claim.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import { isGameStatefulSet, updatesInPlace } from '../../kinds.ts';
 import { hasAgonesSdk } from '../../pods/agones-sdk.ts';
-import { findExitedContainers } from '../../pods/game-containers.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,
@@ -82,9 +81,9 @@ function withSdkRequirement(snapshot: PlanSnapshot, { pod }: PodView, diff: Revi
 }
 
 /** The kubelet does not start a container that has exited for good, not even for a new image. */
-function withRunningRequirement(_: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): RevisionDiff {
+function withRunningRequirement(_: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
   if (diff.kind !== 'images') return diff;
-  const exited = findExitedContainers(pod).find(({ name }) => listPatchedContainers(diff).includes(name));
+  const exited = view.exited.find(({ name }) => listPatchedContainers(diff).includes(name));
   if (exited === undefined) return diff;
   return {
     kind: 'other',
@@ -94,8 +93,8 @@ function withRunningRequirement(_: PlanSnapshot, { pod }: PodView, diff: Revisio
 }
 
 /** A drained game may exit during its grace period. Its update then goes on as a recreation. */
-export const hasExitedBeforePatch = ({ target, input }: PlanSnapshot, { pod }: PodView): boolean =>
-  findExitedContainers(pod).some(({ name }) => getContainersToModify(pod, target, input.revisions).includes(name));
+export const hasExitedBeforePatch = ({ target, input }: PlanSnapshot, { pod, exited }: PodView): boolean =>
+  exited.some(({ name }) => getContainersToModify(pod, target, input.revisions).includes(name));
 
 /** A pod that cannot be taken out of service for a restart needs a new pod. A hot patch never uses the gate. */
 function withGateRequirement(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
