@@ -30,7 +30,7 @@ services:
       retries: 30
 
   temporal-schema:
-    image: temporalio/admin-tools:1.31.4
+    image: temporalio/admin-tools:1.31.7
     depends_on:
       postgresql: { condition: service_healthy }
     environment: *database
@@ -39,7 +39,7 @@ services:
     restart: on-failure:5
 
   temporal:
-    image: temporalio/server:1.31.4
+    image: temporalio/server:1.31.7
     depends_on:
       temporal-schema: { condition: service_completed_successfully }
     environment:
@@ -58,7 +58,7 @@ services:
     restart: unless-stopped
 
   temporal-namespace:
-    image: temporalio/admin-tools:1.31.4
+    image: temporalio/admin-tools:1.31.7
     depends_on:
       temporal: { condition: service_healthy }
     environment:

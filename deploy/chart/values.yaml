@@ -63,7 +63,8 @@ temporal:
 trialTemporal:
   image:
     repository: docker.io/temporalio/temporal
-    tag: 1.7.0
+    # The server never migrates its SQLite file, so another tag must have the same tables.
+    tag: 1.10.2
     digest: ""
     pullPolicy: IfNotPresent
   storage:

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { buildGameServer } from '../../tools/devstack/arena/image.ts';
+import { TEMPORAL_VERSIONS } from '../../tools/devstack/binaries.ts';
 import type { Log } from '../../tools/devstack/build.ts';
 import { buildShop } from '../../tools/devstack/gateway/shop.ts';
 import { pushImage } from '../../tools/devstack/images/build.ts';
@@ -33,12 +34,16 @@ const TEMPORAL: CachedImage = {
 /** These have the chart's default names, so that the same values also suit an earlier release. */
 const PROXY: CachedImage = { name: 'library/nginx:1.30-alpine', definition: temporalProxyImage, sources: [] };
 const TEMPORAL_SERVER: CachedImage = {
-  name: 'temporalio/server:1.31.0',
+  name: `temporalio/server:${TEMPORAL_VERSIONS.server}`,
   definition: temporalServerImage,
   sources: ['tools/devstack/binaries.ts'],
 };
-/** The chart's defaults. The devstack compiles an earlier patch release, with the same schema version. */
-const TEMPORAL_SERVER_NAMES = ['temporalio/server:1.31.4', 'temporalio/admin-tools:1.31.4', 'temporalio/ui:2.49.1'];
+/** The chart's defaults. */
+const TEMPORAL_SERVER_NAMES = [
+  TEMPORAL_SERVER.name,
+  `temporalio/admin-tools:${TEMPORAL_VERSIONS.server}`,
+  `temporalio/ui:${TEMPORAL_VERSIONS.ui}`,
+];
 
 function imageValues(name: string) {
   const [repository, tag] = name.split(':');

@@ -50,6 +50,9 @@ export type BinarySource =
   | { kind: 'pypi'; requirement: string }
   | { kind: 'debian'; package: string };
 
+/** Of the production Temporal. A test checks that the chart, Compose and the manual name the same. */
+export const TEMPORAL_VERSIONS = { server: '1.31.7', ui: '2.49.1' } as const;
+
 /** The patch release of each minor version. The newest is built from go.mod; the others come from conda-forge. */
 export const KUBERNETES_RELEASES = {
   '1.30': '1.30.3',
@@ -118,7 +121,7 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     'temporal-sql-tool': fromTemporalServer('cmd/tools/sql'),
     'temporal-ui': {
       kind: 'go-install',
-      package: 'github.com/temporalio/ui-server/v2/cmd/server@v2.49.1',
+      package: `github.com/temporalio/ui-server/v2/cmd/server@v${TEMPORAL_VERSIONS.ui}`,
       flags: [UNOPTIMIZED],
     },
     postgres: { kind: 'conda-environment', spec: 'postgresql=16.14' },
@@ -188,7 +191,7 @@ const fromContainerd = (name: string): BinarySource => ({
 
 function fromTemporalServer(path: string): BinarySource {
   const flags = ['-tags=disable_grpc_modules', UNOPTIMIZED];
-  return { kind: 'go-install', package: `go.temporal.io/server/${path}@v1.31.0`, flags };
+  return { kind: 'go-install', package: `go.temporal.io/server/${path}@v${TEMPORAL_VERSIONS.server}`, flags };
 }
 
 function fromGoMod(name: string): BinarySource {

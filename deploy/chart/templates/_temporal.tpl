@@ -22,7 +22,7 @@ Fields common to the containers of Temporal. Takes the root and the image's key.
 that an upgrade of Holdfast does not restart Temporal.
 */}}
 {{- define "holdfast.temporalContainer" -}}
-{{- $defaults := dict "proxy" "library/nginx:1.30-alpine" "server" "temporalio/server:1.31.4" "tools" "temporalio/admin-tools:1.31.4" "ui" "temporalio/ui:2.49.1" }}
+{{- $defaults := dict "proxy" "library/nginx:1.30-alpine" "server" "temporalio/server:1.31.7" "tools" "temporalio/admin-tools:1.31.7" "ui" "temporalio/ui:2.49.1" }}
 {{- $image := dig "images" (last .) "" (first .).Values.temporal | default (printf "docker.io/%s" (get $defaults (last .))) -}}
 image: {{ quote $image }}
 imagePullPolicy: IfNotPresent

@@ -15,15 +15,17 @@ import { hasMicromamba } from '../toolchain.mjs';
  */
 /** @typedef {{ name: string, downloads: Download[] }} Source */
 
+/** Older than the chart's trial Temporal: conda-forge has no later one, and a later one cannot be built from Go modules. */
+const TEMPORAL = '1.7.0';
+
 export const CONDA_PACKAGES = {
   etcd: 'etcd=3.4.16',
   'kube-apiserver': 'kubernetes-server=1.34.3',
   kubectl: 'kubernetes-client=1.34.3',
-  temporal: 'temporalio-cli=1.7.0',
+  temporal: `temporalio-cli=${TEMPORAL}`,
 };
 
 const ENVTEST = 'envtest-v1.34.1';
-const TEMPORAL = '1.7.0';
 
 /**
  * From envtest-releases.yaml in kubernetes-sigs/controller-tools, and from checksums.txt of the temporalio/cli release.
