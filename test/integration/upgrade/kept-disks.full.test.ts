@@ -10,7 +10,7 @@ import {
 } from '../../../core/compute-node/names.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { releaseOf, releasesSince } from '../../replay/releases.ts';
+import { type Release, releaseOf, releasesSince } from '../../replay/releases.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
@@ -22,7 +22,9 @@ import { awaitRebuilds, expectRuns, exportHistories, runIdsOf, waitForStatus } f
 
 const RUNNING = { phase: 'Running' };
 
-/** As the node agents until 0.8.0, which reported the expiry of a deleted VM's disk. */
+/** Until 0.8.0, the node-local disk of a deleted VM had an expiry, which the node agent reported. */
+const hasExpiry = (release: Release) => !releasesSince('0.9.0').includes(release);
+
 async function reportDisks({ client }: ControlPlane, disks: NodeDisks, expiresAt?: string) {
   const { metadata } = await client.get(pods, { namespace: SYSTEM_NAMESPACE, name: 'agent-node-1' });
   const report = {
@@ -51,52 +53,61 @@ async function restoreInPlace(plane: ControlPlane, holdfast: ControlPlane['holdf
 }
 
 /** Returns the ID of the node-local disk that `web` leaves. */
-async function deleteVm(plane: ControlPlane, disks: NodeDisks) {
+async function deleteVm(plane: ControlPlane, disks: NodeDisks, release: Release) {
   await plane.createVm('web');
   const { instanceId } = (await plane.whenStatus('web', RUNNING)).placement!;
   disks.add(instanceId, { namespace: 'default', name: 'web' });
   await reportDisks(plane, disks);
   await plane.deleteVms('web');
-  await reportDisks(plane, disks, readlinkSync(join(disks.root, instanceId, 'expires-at')));
-  await expect.poll(() => plane.get('computedisk', instanceId)).toHaveProperty('spec.expiresAt');
+  const expiresAt = hasExpiry(release) ? readlinkSync(join(disks.root, instanceId, 'expires-at')) : undefined;
+  await reportDisks(plane, disks, expiresAt);
+  const readDisk = () => plane.get('computedisk', instanceId);
+  if (hasExpiry(release)) await expect.poll(readDisk).toHaveProperty('spec.expiresAt');
+  else await expect.poll(readDisk).toHaveProperty('spec.state', 'Retained');
   return instanceId;
 }
 
-test.each(releasesSince('0.5.0'))('a restore of $version is undone, and an expiring disk is kept', async (release) => {
-  const disks = new NodeDisks();
-  onTestFinished(() => disks.remove());
-  const plane = await startControlPlane({ agents: { runCleanup: (pod) => disks.run(pod) === undefined } });
-  onTestFinished(() => plane.stop());
-  const { temporal } = plane;
-  const released = await switchToRelease(plane, release);
-  const [earlier, disk] = await Promise.all([restoreInPlace(plane, released.holdfast), deleteVm(plane, disks)]);
-  await exportHistories(release, plane.stack, {
-    'compute-node-continued-for-restore': earlier.run,
-    'compute-node-open-restored': earlier.run.workflowId,
-    'compute-node-deleted': await waitForStatus(temporal, plane.workflow('web').workflowId, 'COMPLETED'),
-    'backup-completed': await waitForStatus(temporal, backupIdOf('monday'), 'COMPLETED'),
-  });
-  const runIds = await runIdsOf(temporal, [earlier.run.workflowId]);
+test.each(releasesSince('0.5.0'))(
+  'a restore of $version is undone, and a deleted VM keeps its disk',
+  async (release) => {
+    const disks = new NodeDisks();
+    onTestFinished(() => disks.remove());
+    const plane = await startControlPlane({ agents: { runCleanup: (pod) => disks.run(pod) === undefined } });
+    onTestFinished(() => plane.stop());
+    const { temporal } = plane;
+    const released = await switchToRelease(plane, release);
+    const [earlier, disk] = await Promise.all([
+      restoreInPlace(plane, released.holdfast),
+      deleteVm(plane, disks, release),
+    ]);
+    await exportHistories(release, plane.stack, {
+      'compute-node-continued-for-restore': earlier.run,
+      'compute-node-open-restored': earlier.run.workflowId,
+      'compute-node-deleted': await waitForStatus(temporal, plane.workflow('web').workflowId, 'COMPLETED'),
+      'backup-completed': await waitForStatus(temporal, backupIdOf('monday'), 'COMPLETED'),
+    });
+    const runIds = await runIdsOf(temporal, [earlier.run.workflowId]);
 
-  await plane.holdfast('install');
-  await released.controller.stop();
-  await reportDisks(plane, disks, '2020-01-01T00:00:00Z');
-  await awaitRebuilds(temporal, () => plane.startController());
+    await plane.holdfast('install');
+    await released.controller.stop();
+    if (hasExpiry(release)) await reportDisks(plane, disks, '2020-01-01T00:00:00Z');
+    await awaitRebuilds(temporal, () => plane.startController());
 
-  await plane.holdfast('vm', 'restart', 'db');
-  await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
-  await plane.holdfast('vm', 'undo-restore', 'db');
-  await plane.whenStatus('db', { ...RUNNING, placement: { instanceId: earlier.instanceId } });
-  await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
+    await plane.holdfast('vm', 'restart', 'db');
+    await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
+    await plane.holdfast('vm', 'undo-restore', 'db');
+    await plane.whenStatus('db', { ...RUNNING, placement: { instanceId: earlier.instanceId } });
+    await expectRuns(release, temporal, [earlier.run.workflowId], runIds);
 
-  await expect
-    .poll(() => plane.get('computedisk', disk))
-    .toMatchObject({ metadata: { finalizers: [DISK_FINALIZER] }, spec: { state: 'Retained', sizeMiB: 1 } });
-  expect(await plane.holdfast('get', 'disks')).not.toContain('erased');
-  await plane.createVm('back', { image: undefined, root: { disk } });
-  await plane.whenStatus('back', { ...RUNNING, placement: { diskId: disk } });
-  expect(disks.listDirectories()).toEqual([disk]);
-});
+    await expect
+      .poll(() => plane.get('computedisk', disk))
+      .toMatchObject({ metadata: { finalizers: [DISK_FINALIZER] }, spec: { state: 'Retained', sizeMiB: 1 } });
+    expect(await plane.holdfast('get', 'disks')).not.toContain('erased');
+    await plane.createVm('back', { image: undefined, root: { disk } });
+    await plane.whenStatus('back', { ...RUNNING, placement: { diskId: disk } });
+    expect(disks.listDirectories()).toEqual([disk]);
+  },
+);
 
 const DELETE = { deletionPolicy: 'Delete' };
 /** Each VM's name, the kubectl command and the spec that create it, and its policy after the upgrade. */
