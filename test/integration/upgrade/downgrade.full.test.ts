@@ -65,7 +65,7 @@ const fleet: Scenario = async (plane) => {
   const claimed = await plane.get('pod', pod);
   await plane.kubectl('label', 'pods', '--selector=app=match,holdfast.dev/state=free', 'early=true');
   return async (holdfast) => {
-    // Both free pods still ask for annotations that the release's policy may refuse.
+    // This checkout has offered these pods, and the release's admission policy must accept their claim.
     await matchmaker.claim('match', 'by-checkout', '--selector=early');
     await waitForCounts({ free: 2, claimed: 2 });
     await holdfast('claim', 'gamedeployment/match', '--id=second');
