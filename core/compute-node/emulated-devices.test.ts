@@ -86,12 +86,3 @@ test.each([
   const recorded = computeNodeSpecSchema.parse(withoutChange(vm).spec);
   expect(listChangedFields({ ...vm, spec: recorded }, placement)).toEqual([]);
 });
-
-test('only a Windows guest avoids a node whose agent is of 0.8.0', () => {
-  const clusters = [clusterInventory('a', { nodes: [{ ...nodeInventory('n1'), protocol: 1 }] })];
-  expect(place(placementInput(computeNode('vm'), { clusters }))).toHaveProperty('allocation');
-  expect(place(placementInput(computeNode('vm', WINDOWS), { clusters }))).toMatchObject({
-    reason: 'NoCapacity',
-    message: expect.stringContaining('spec.guestOS'),
-  });
-});

@@ -220,7 +220,6 @@ export class ClusterCache {
         isSchedulable: isNodeReady(node) && !isCordoned(node),
         allocatable: allocatableOf(node),
         otherPods,
-        protocol: runtime.protocol,
         numaNodes: runtime.numaNodes,
         accelerator: runtime.accelerator,
         cpuVendor: runtime.cpuVendor,

@@ -2,11 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { AGENT_OUTDATED, ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { findCopyObstacle } from '../../../core/compute-node/backup/active-copy.ts';
 import { findObstacle } from '../../../core/compute-node/migration/eligibility.ts';
-import {
-  DEFINITION_ANNOTATION,
-  NODE_REPORT_ANNOTATION,
-  POWER_STATUS_ANNOTATION,
-} from '../../../core/compute-node/names.ts';
+import { NODE_REPORT_ANNOTATION, POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
 import { planVm } from '../../../core/compute-node/plan.ts';
 import { applyCommand } from '../../../core/compute-node/power.ts';
@@ -15,21 +11,11 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { LONG_AGO, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { readFailedNodeAgent, readNodeRuntime, readPowerStatus } from './reports.ts';
 
-const VM_AGENT_07 = { canTransfer: true, canSnapshot: true, canProbe: true, hasGuestAgentPort: true };
-const NODE_AGENT_07 = {
-  disks: [],
-  hasRestic: true,
-  knowsTemporaryKeys: true,
-  probesTapGuests: true,
-  sharesDataDisks: true,
-  hasGuestHardware: true,
-};
-
 /** What the agents of each release add to the fields that all of them report. */
 const AGENTS = {
   '0.2': { vm: {}, node: {} },
-  '0.7': { vm: VM_AGENT_07, node: NODE_AGENT_07 },
-  '0.8': { vm: { ...VM_AGENT_07, canSkipFreeze: true }, node: { ...NODE_AGENT_07, hardwareVersion: 1 } },
+  '0.8': { vm: { canTransfer: true, canSkipFreeze: true }, node: { disks: [], hardwareVersion: 1 } },
+  '0.9': { vm: { protocol: 2, canTransfer: true }, node: { protocol: 2, hardwareVersion: 1 } },
   current: { vm: ANNOUNCEMENTS.vmAgent, node: ANNOUNCEMENTS.nodeAgent },
   'a later release': { vm: { protocol: 3 }, node: { protocol: 3 } },
 };
@@ -57,27 +43,17 @@ function observe(vmAgent: Release, nodeAgent: Release, agentImage = 'agent:1') {
   return { vm: { ...vm, status: { ...vm.status, conditions: status.conditions } }, instance: observed, status, step };
 }
 
-test.for(['0.8', 'current', 'a later release'] as const)('the agents of %s get all work', (release) => {
+test.for(['0.9', 'current', 'a later release'] as const)('the agents of %s get all work', (release) => {
   const { vm, instance, status } = observe(release, release);
   expect(findCondition(status.conditions, 'AgentOutdated')).toBeUndefined();
   expect([findObstacle(vm, instance), findCopyObstacle(vm, instance, 'Source')]).toEqual([undefined, undefined]);
 });
 
-test.for([
-  ['0.8', 'AgentOutdated'],
-  ['current', undefined],
-] as const)('a Windows guest whose agent is %s has the obstacle %s', ([release, reason]) => {
-  const { vm, instance } = observe(release, release);
-  instance.pod!.metadata.annotations![DEFINITION_ANNOTATION] = JSON.stringify({ guestOS: 'Windows' });
-  expect(findObstacle(vm, instance)?.reason).toBe(reason);
-  expect(findCondition(planVm(vm, instance, OPTIONS).status.conditions, 'AgentOutdated')?.reason).toBe(reason);
-});
-
 describe.for<[Release, Release]>([
   ['0.2', '0.2'],
-  ['0.7', '0.7'],
-  ['0.7', 'current'],
-  ['current', '0.7'],
+  ['0.8', '0.8'],
+  ['0.8', 'current'],
+  ['current', '0.8'],
 ])('with a VM agent of %s and a node agent of %s', ([vmAgent, nodeAgent]) => {
   test('the guest keeps running, and the status says what to do', () => {
     const { status, step } = observe(vmAgent, nodeAgent);
@@ -103,7 +79,7 @@ describe.for<[Release, Release]>([
 
 test('an outdated VM agent gets the image of a new node agent, but no pod gets that of an outdated one', () => {
   expect(observe('0.2', 'current', 'agent:2').step).toBe('upgradeVmPod');
-  const { vm, instance, step } = observe('current', '0.7', 'agent:0');
+  const { vm, instance, step } = observe('current', '0.8', 'agent:0');
   expect(step).toBeUndefined();
   const lost = planVm(vm, { ...instance, pod: undefined, agent: undefined }, OPTIONS);
   expect(lost).toMatchObject({ step: undefined, status: { message: expect.stringContaining(AGENT_OUTDATED.message) } });

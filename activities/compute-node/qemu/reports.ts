@@ -1,7 +1,7 @@
 /** Parses the annotations that the agents write. An invalid one counts as absent. */
 
 import { z } from 'zod';
-import { AGENT_OUTDATED, isOutdated, protocolOf } from '../../../core/compute-node/agent-protocol.ts';
+import { AGENT_OUTDATED, isOutdated } from '../../../core/compute-node/agent-protocol.ts';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
 import { FREEZE_STATES } from '../../../core/compute-node/freeze.ts';
 import {
@@ -25,7 +25,6 @@ import {
 } from '../../../core/compute-node/protocol.ts';
 import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/transfer.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
-import { isFields } from '../../../core/util/plain-json.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import { consistencySchema, guestAddressesSchema, sshKeysStatusSchema } from '../../../crds/compute/guest-agent.ts';
 import { transferProgressSchema } from '../../../crds/compute/migration.ts';
@@ -64,13 +63,11 @@ const cdromSchema = z.object({
   failure: z.object({ reason, message: shortText }).optional(),
 });
 
-const withProtocol =
-  (sender: Parameters<typeof protocolOf>[0]) =>
-  (report: unknown): unknown =>
-    isFields(report) ? { ...report, protocol: protocolOf(sender, report) } : report;
+/** An agent without a number is outdated, but its guest and its disks must still be read. */
+const protocol = count.default(0);
 
-const powerStatusFields = z.object({
-  protocol: count,
+const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
+  protocol,
   state: z.enum(AGENT_STATES),
   reason: reason.optional(),
   message: z.string().optional(),
@@ -105,8 +102,6 @@ const powerStatusFields = z.object({
   isRootIso: z.boolean().optional(),
 });
 
-const powerStatusSchema: z.ZodType<PowerStatus> = z.preprocess(withProtocol('vmAgent'), powerStatusFields);
-
 /** The owner's fields end up in other objects. An invalid owner counts as absent, so that the node stays usable. */
 function readOwner(value: unknown): DiskOwner | undefined {
   try {
@@ -130,8 +125,8 @@ const cpuSupportSchema = z.object({
   models: z.record(z.string(), z.string().regex(/^[0-9a-f]{1,256}$/)),
 });
 
-const nodeReportFields = z.object({
-  protocol: count,
+const nodeReportSchema: z.ZodType<NodeReport> = z.object({
+  protocol,
   accelerator: z.enum(['kvm', 'tcg']),
   numaNodes: z.array(z.object({ id: count, cpus: z.array(count), memoryMiB: count })),
   cpuVendor: z.string().max(128).optional(),
@@ -144,8 +139,6 @@ const nodeReportFields = z.object({
   disks: z.array(localDiskSchema).default([]),
   isShortOfSpace: z.boolean().optional(),
 });
-
-const nodeReportSchema: z.ZodType<NodeReport> = z.preprocess(withProtocol('nodeAgent'), nodeReportFields);
 
 export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {
   try {

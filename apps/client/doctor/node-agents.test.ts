@@ -19,10 +19,7 @@ test('an agent that is still starting is no failure', () => {
 });
 
 test('names the nodes whose agent is outdated', () => {
-  const agents = [
-    agent('a', READY, { protocol: undefined }),
-    agent('b', READY, { protocol: undefined, hardwareVersion: 1 }),
-  ];
+  const agents = [agent('a', READY, { protocol: undefined }), agent('b', READY)];
   expect(judgeNodeAgents(agents)).toMatchObject([
     { message: expect.stringMatching(/^No VM can be placed on a: .* older than/) },
   ]);

@@ -1,5 +1,5 @@
 /** Lists the nodes that failed the node agent's check, or whose VMs can fill the kubelet's file system. */
-import { AGENT_OUTDATED, isOutdated, protocolOf } from '../../../core/compute-node/agent-protocol.ts';
+import { AGENT_OUTDATED, isOutdated } from '../../../core/compute-node/agent-protocol.ts';
 import { keyOf } from '../../../core/compute-node/disks/compute-disks.ts';
 import { describeFullNode, FREE_SPACE } from '../../../core/compute-node/disks/full-node.ts';
 import {
@@ -51,7 +51,7 @@ export function judgeNodeAgents(agents: readonly Pod[], disks: readonly ComputeD
 }
 
 const explainOutdated = (pod: Pod): string | undefined =>
-  isReady(pod) && isOutdated(protocolOf('nodeAgent', reportOf(pod))) ? AGENT_OUTDATED.message : undefined;
+  isReady(pod) && isOutdated(reportOf(pod).protocol ?? 0) ? AGENT_OUTDATED.message : undefined;
 
 /** Only nodes that have a disk count, because a cluster whose VMs all use claims needs no further file system. */
 function judgeFileSystems(agents: readonly Pod[]): Finding[] {

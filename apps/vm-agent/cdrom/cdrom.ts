@@ -1,7 +1,6 @@
 /** Keeps the CD's file, and the drive of a running guest, as the definition wants them. It also decides who waits for the file. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { CdromReport, PowerRequest, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { isBlank, readBootLayout } from '../disk/boot-layout.ts';
@@ -56,7 +55,6 @@ export class Cdrom {
         isAwaited,
         awaitedUntil,
         failure,
-        ...ANNOUNCEMENTS.cdrom,
       }
     );
   }

@@ -1,5 +1,4 @@
 /** The `List` task: compares the repository's snapshots with those that the cluster knows. */
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
 import { type Listing, type ListTask, MAX_REPORT_BYTES } from '../../../core/compute-node/restic/protocol.ts';
 import { RECORD_FILE } from '../../../core/compute-node/restic/record.ts';
 import type { TaskContext } from './context.ts';
@@ -37,7 +36,6 @@ export async function list(task: ListTask, repositoryId: string, context: TaskCo
     missing: task.known.filter((id) => !ids.has(id) && !forgotten.has(id)),
     forgotten: [...forgotten],
     damaged: outcome?.damaged?.filter((id) => ids.has(id) && ours.has(id)),
-    ...ANNOUNCEMENTS.listing,
     maintenanceError: outcome?.error,
   };
   const unknown = [...new Set([...firstOfEachVm(own), ...own])].filter(({ id }) => !known.has(id));

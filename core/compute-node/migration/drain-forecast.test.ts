@@ -78,7 +78,7 @@ test.each<[object, RegExp]>([
 test.each([
   ['RestartRequired', /cannot migrate live.*from the agent/],
   ['NoDirectIo', /cannot migrate live.*from the agent/],
-  ['AgentOutdated', /older than Holdfast 0.8/],
+  ['AgentOutdated', /older than Holdfast 0.9/],
   ['NetworkMode', /^$/],
 ])('of LiveMigratable with the reason %s, it takes only what the spec does not tell', (reason, pattern) => {
   const { vm } = settled({ ...PORTABLE, ...LIVE });

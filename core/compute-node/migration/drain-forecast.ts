@@ -30,7 +30,7 @@ const PINNED: DrainBlocker = {
 };
 
 const OLD_AGENT: DrainBlocker = {
-  problem: 'would block a drain, because an agent older than Holdfast 0.8 cannot migrate',
+  problem: 'would block a drain, because an agent older than Holdfast 0.9 cannot migrate',
   fix: 'Upgrade the VM images, and follow the condition RestartRequired if the VM has it.',
 };
 

@@ -3,7 +3,6 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
-import { WINDOWS_PROTOCOL } from '../agent-protocol.ts';
 import { DISK_REJECTIONS } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
 import { wantedNodeOf } from '../restore/overrides.ts';
@@ -67,7 +66,6 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
   if (node.bridgeError !== undefined && usesTap(vm.spec.network)) return 'bridge';
-  if (vm.spec.guestOS === 'Windows' && node.protocol < WINDOWS_PROTOCOL) return 'guestOS';
   return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
 

@@ -13,7 +13,6 @@ const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
   unschedulable: 'not ready or cordoned',
   taint: 'had a taint that is not in spec.placement.tolerations',
   bridge: 'passed the node check only for spec.network.mode User',
-  guestOS: 'had VM images older than Holdfast 0.9, which spec.guestOS needs',
   cpuModel: 'could not run spec.cpuModel',
   otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
   migrations: 'had too many moves under way',

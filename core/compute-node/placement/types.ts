@@ -19,8 +19,6 @@ export type NodeCpu = Partial<Pick<NodeReport, 'accelerator' | 'cpuVendor' | 'cp
 /** A node whose node agent has reported. */
 export interface NodeInventory extends NodeCpu {
   name: string;
-  /** Of the node agent, whose image the VM's pod gets. */
-  protocol: number;
   labels: Record<string, string>;
   taints: Taint[];
   /** Ready and not cordoned. */

@@ -6,7 +6,7 @@ import type { RepositoryObservation, ResticNode } from './observation.ts';
 
 export const NO_NODE: Cause = {
   reason: 'NodeAgentNotReady',
-  message: 'No schedulable node has a ready node agent of Holdfast 0.8 or later',
+  message: 'No schedulable node has a ready node agent of Holdfast 0.9 or later',
 };
 
 /** Limits the size of the pod's affinity. */

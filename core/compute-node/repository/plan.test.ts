@@ -451,9 +451,9 @@ describe('turns', () => {
       expect(sim.kill().status.task).toMatchObject({ kind: 'Unlock', isExclusive: true, removesData: false });
       expect(sim.task?.maintenance).toMatchObject({
         endedHostPrefix: 'holdfast-uid-',
-        ownRetention: { rules: [] },
         prune: false,
       });
+      expect(sim.task?.maintenance?.ownRetention).toBeUndefined();
       expect(sim.succeed().run(10 * MINUTE_MS).status).toMatchObject({ phase: 'Ready', task: undefined });
       sim.backups.pop();
     }

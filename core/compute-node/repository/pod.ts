@@ -49,7 +49,7 @@ function describeMaintenance(
   return {
     endedHostPrefix: findEndedHosts(repository, observation),
     forget: prune ? listToForget(observation) : [],
-    ownRetention: prune ? describeRetention(repository, observation) : { rules: [], clusterUids: [], foreign: [] },
+    ownRetention: prune ? describeRetention(repository, observation) : undefined,
     protect: prune ? listProtected(withoutForeign(repository, observation)) : [],
     prune,
     verify: kind === 'Verify',

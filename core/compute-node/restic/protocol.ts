@@ -126,7 +126,7 @@ export interface Maintenance {
   endedHostPrefix?: string;
   /** Snapshots that a user has asked to remove. */
   forget: string[];
-  /** Always sent, because a pod of 0.8.0 needs it. A controller of 0.8.0 sends it only to prune. */
+  /** Absent unless the task prunes. */
   ownRetention?: OwnRetention;
   /** Snapshots that retention must keep. */
   protect: string[];

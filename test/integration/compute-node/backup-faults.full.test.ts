@@ -64,11 +64,11 @@ afterAll(() => plane?.stop());
 test('no restic pod runs on an outdated node, and one with a workload identity gets no keys', async () => {
   const stringData = Object.fromEntries(REQUIRED_KEYS.map((key) => [key, 'unused']));
   await plane.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'offsite' }, stringData });
-  await changeNodeReports({ protocol: undefined, hardwareVersion: undefined });
+  await changeNodeReports({ protocol: undefined });
   await plane.apply({ ...offsite(), spec: { ...offsite().spec, workloadIdentity: true } });
   await expect
     .poll(readRepository)
-    .toMatchObject({ reason: 'NodeAgentNotReady', message: containing('Holdfast 0.8 or later') });
+    .toMatchObject({ reason: 'NodeAgentNotReady', message: containing('Holdfast 0.9 or later') });
   await changeNodeReports(ANNOUNCEMENTS.nodeAgent);
   await expect.poll(readRepository).toMatchObject({ task: { stage: 'Running' } });
   const pod = await eventually(

@@ -35,7 +35,6 @@ describeWith(RESTIC_PREREQUISITES, 'retention', () => {
     expect(first).toMatchObject({
       total: 5,
       forgotten: [released],
-      knowsOwnRetention: true,
       maintenanceError: undefined,
     });
     expect(first.added.map(({ record }) => record.vm.clusterUid)).toEqual(['west', 'west']);

@@ -1,5 +1,5 @@
 /** The image of the VM agent and the node agent: Node, the compiled vm-agent folder and the programs that it runs. */
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../../apps/vm-agent/network/packages.ts';
@@ -49,8 +49,6 @@ export const vmAgentImage: ImageDefinition = {
     const compile = ['node_modules/.bin/tsc', '-p', 'apps/vm-agent/tsconfig.build.json', '--outDir', code];
     await run(process.execPath, compile, { cwd: CHECKOUT, signal });
     for (const file of SCRIPTS) cpSync(join(CHECKOUT, file), join(code, file));
-    // The node agent's DaemonSet of 0.8.0 runs the check only if it finds its script below this path.
-    symlinkSync('apps/vm-agent', join(code, 'vm-agent'));
     writeFileSync(join(code, 'package.json'), '{"type":"module"}\n');
     writeFileSync(join(root, AGENT_COMMAND), ENTRYPOINT_SCRIPT, { mode: 0o755 });
   },

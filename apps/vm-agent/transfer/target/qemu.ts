@@ -1,7 +1,6 @@
 /** The QMP commands of the target. Each function can be repeated after it was cut short. */
 
 import { randomInt } from 'node:crypto';
-import { ANNOUNCEMENTS } from '../../../../core/compute-node/agent-protocol.ts';
 import { AGENT_PORT, RESERVED_PORTS } from '../../../../core/compute-node/pod-network.ts';
 import { messageOf, VmError } from '../../failure.ts';
 import { configDrivePath } from '../../qemu/arguments.ts';
@@ -54,7 +53,6 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
     await qmp.execute('block-export-add', { type: 'nbd', id: drive, name: drive, 'node-name': node, writable: true });
   }
   const endpoint: Endpoint = {
-    ...ANNOUNCEMENTS.endpoint,
     publicKey: publicKeyOf(attempt.privateKey),
     signature: sign(attempt, 'listening'),
     agentPort: context.listen.port,
