@@ -171,7 +171,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   namespaces: namespaces.optional(),
   singleNode: flag.optional(),
-  // Has no effect. Stored values may have it, and validate.yaml refuses false.
+  // Has no effect. The stored values of a release may have it.
   safeDefaults: flag.nullable().optional(),
   allPods: z.strictObject({ labels, annotations: labels, limits: quantities, minRequests: quantities }).optional(),
   metricsMode: z.enum(METRICS_MODES).optional(),

@@ -6,12 +6,6 @@
   {{- end }}
 {{- end }}
 
-{{- /* The chart of 0.8.0 could leave Temporal open, and remembered that choice. Closing it needs the owner's consent. */}}
-{{- $remembered := lookup "v1" "ConfigMap" .Release.Namespace "holdfast-defaults" | dig "data" "safeDefaults" "" }}
-{{- if and (include "holdfast.hasController" .) (not .Values.safeDefaults) (has "false" (list (toString .Values.safeDefaults) $remembered)) }}
-  {{- fail "this installation has safeDefaults=false, which no longer exists: the trial Temporal always demands client certificates, and drains wait for players. To accept that, set safeDefaults=true for this upgrade. Then give your own clients of the trial Temporal a certificate: see docs/installing.md#a-certificate-for-a-pipeline" }}
-{{- end }}
-
 {{- /* Otherwise the controller would lose its permissions for the Agones SDK, and the fleet would get no new pods. */}}
 {{- if and (include "holdfast.hasController" .) (not (kindIs "bool" (.Values.agonesSdk).enabled)) (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "gamedeployments.tkex.tencent.com") }}
   {{- range (lookup "tkex.tencent.com/v1alpha1" "GameDeployment" "" "").items }}

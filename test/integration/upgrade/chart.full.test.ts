@@ -100,18 +100,12 @@ test('values can be reused with a new one, and Temporal does not restart', async
   expect((await cluster.get('statefulset/holdfast-temporal', SYSTEM)).metadata.generation).toBe(1);
 });
 
-test('an open Temporal is closed only with consent, and keeps its volume', async () => {
+test('an open Temporal is closed whatever the stored values say, and keeps its volume', async () => {
   const cluster = await startCluster();
   await installRelease(cluster, { safeDefaults: false });
   const read = () => cluster.get('statefulset/holdfast-temporal', SYSTEM);
   const before = await read();
-  // First the stored value, then only the ConfigMap that remembers it.
-  for (const flag of ['--reset-then-reuse-values', '--reset-values'])
-    await expect(upgrade(cluster, {}, flag)).rejects.toThrow('set safeDefaults=true for this upgrade');
-  expect(await read()).toEqual(before);
-
-  await upgrade(cluster, { safeDefaults: true }, '--reset-then-reuse-values');
-  await upgrade(cluster, {}, '--reset-values');
+  await upgrade(cluster, {}, '--reset-then-reuse-values');
   const { metadata, spec } = await read();
   expect([metadata.uid, spec.volumeClaimTemplates]).toEqual([before.metadata.uid, before.spec.volumeClaimTemplates]);
   expect(spec.template.spec.containers[0].args).toEqual(
@@ -120,11 +114,10 @@ test('an open Temporal is closed only with consent, and keeps its volume', async
   expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
 });
 
-test('without lookup, the setup Job issues the certificates of Temporal, and safeDefaults=false is refused', async () => {
+test('without lookup, the setup Job issues the certificates of Temporal', async () => {
   const cluster = await startCluster();
   const objects = Object.values(await renderChart(cluster, { crds: { install: false } }));
   await cluster.apply(listOf(objects));
   await runSetupPod(cluster.stack, 'holdfast-system', objects.find(({ kind }) => kind === 'Job').spec.template.spec);
   expect((await cluster.get('secret/holdfast-temporal-server', SYSTEM)).type).toBe('kubernetes.io/tls');
-  await expect(renderChart(cluster, { safeDefaults: false })).rejects.toThrow('safeDefaults=false');
 });
