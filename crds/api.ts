@@ -184,10 +184,10 @@ export const VERSION_ANNOTATION = 'app.kubernetes.io/version';
 export const LEASE_NAME = 'holdfast';
 /** The holder sets it while it cannot reach Temporal, so that a replica that can takes over. */
 export const WITHOUT_TEMPORAL_ANNOTATION = 'holdfast.dev/without-temporal';
-/** `<cause> <holder>`, for `holdfast doctor`, whose user may have no route to Temporal. Every user can read it, so it has no error text. */
+/** A `TemporalCause`, for `holdfast doctor`, whose user may have no route to Temporal. Every user can read it, so it has no error text. */
 export const TEMPORAL_PROBLEM_ANNOTATION = 'holdfast.dev/temporal-problem';
 export type TemporalCause = 'Database' | 'OtherCluster';
-/** `<version> <holder>`. A released Lease keeps the version. */
+/** The holder's version. A released Lease keeps it. */
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 /** The objects whose statuses miss something. `core/outcome/stale-statuses.ts` has the format. */
 export const STALE_STATUSES_ANNOTATION = 'holdfast.dev/doubts';

@@ -27,9 +27,6 @@ export const MARKER_ACCOUNT = 'default';
 /** Every user may read the leader's Lease, so it names a namespace only by the UID of its `MARKER_ACCOUNT`. */
 export const servedKeyOf = ({ metadata }: KubernetesObject): string => metadata.uid?.slice(0, 8) ?? '';
 
-/** Undefined for the whole cluster. */
-export const formatServed = (keys: readonly string[] | undefined, holder: string): string | undefined =>
-  keys && `${keys.join()} ${holder}`;
-
+/** Undefined for the whole cluster. Commas separate the keys. Up to 0.9.0, the Lease's holder follows them. */
 export const parseServed = (text: string | undefined): ReadonlySet<string> | undefined =>
   text === undefined ? undefined : new Set(text.split(' ')[0]?.split(','));

@@ -1,19 +1,19 @@
 /**
  * A controller works with the CRDs and the replicas of one release back. Both carry their version, from which their
- * protocol number follows: 8 for 0.8.2, and 1000 for 1.0.0. Whatever has no version has the number 0.
+ * protocol number follows: 9 for 0.9.2, and 1000 for 1.0.0. Whatever has no version has the number 0.
  */
 import { LEADER_VERSION_ANNOTATION } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
 /** The release before this one. */
-const OLDEST_VERSION = '0.8.0';
+const OLDEST_VERSION = '0.9.0';
 
 function protocolOf(version = ''): number {
   const [, major = 0, minor = 0] = /^(\d+)\.(\d+)\./.exec(version) ?? [];
   return Number(major) * 1000 + Number(minor);
 }
 
-/** The version of a Lease's holder, or else of its last one. */
+/** The version of a Lease's holder, or else of its last one. Up to 0.9.0, the holder's name follows it. */
 export const leaderVersionOf = ({ metadata }: KubernetesObject): string | undefined =>
   metadata.annotations?.[LEADER_VERSION_ANNOTATION]?.split(' ')[0];
 

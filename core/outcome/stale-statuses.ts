@@ -24,14 +24,14 @@ export const MAX_STALE_STATUSES = 1_000;
 /** Every user may read the Lease, so it has no names. */
 export const shortUidOf = ({ metadata }: KubernetesObject): string => metadata.uid?.slice(0, 8) ?? '';
 
-/** Returns `<contradicted> <draining> <holder>`, or undefined if no status is stale. */
-export function formatStaleStatuses(staleStatuses: readonly StaleStatus[], holder: string): string | undefined {
-  if (staleStatuses.length === 0 || holder === '') return undefined;
+/** Returns `<contradicted> <draining>`, or undefined if no status is stale. */
+export function formatStaleStatuses(staleStatuses: readonly StaleStatus[]): string | undefined {
+  if (staleStatuses.length === 0) return undefined;
   const keysOf = (wanted: StaleStatus['reason']): string[] =>
     staleStatuses.filter(({ reason }) => reason === wanted).map(({ object }) => shortUidOf(object));
   const contradicted = keysOf('Contradicted');
   const draining = keysOf('Draining').slice(0, MAX_STALE_STATUSES);
-  return `${contradicted.length > MAX_STALE_STATUSES ? '*' : contradicted.join()} ${draining.join()} ${holder}`;
+  return `${contradicted.length > MAX_STALE_STATUSES ? '*' : contradicted.join()} ${draining.join()}`;
 }
 
 export function parseStaleStatuses(text = ''): PublishedStaleStatuses {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
-import { planRelease } from './planner.ts';
 
 const hook = { templateName: 'check' };
 const [IDLE, SERVING] = [{ isServing: false }, { isServing: true }];
@@ -32,13 +31,6 @@ describe('a stage that was skipped', () => {
     expect(release.finishAll().message).toContain('It is untested in stage a');
     expect(release.status.log?.map(({ message }) => message)).toContain('Stage a was skipped, untested');
     expect(release.commit('3').status.stages?.[0]?.untested).toBeUndefined();
-  });
-
-  test('is not written again if the CRD drops the field', () => {
-    const release = atPause().set('a-1', FAILED).settle();
-    release.send('skip');
-    delete release.status.stages?.[0]?.untested;
-    expect(planRelease(release.input()).isChanged).toBe(false);
   });
 
   test('is updated after all if the member recovers', () => {

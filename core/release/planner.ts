@@ -79,12 +79,8 @@ export function planDraft(draft: Draft): ReleasePlan {
   };
 }
 
-/** The CRD of 0.8.0 drops `untested`, so that field alone must cause no write. A pause's message changes with it. */
-const toComparable = ({ revisions: _, stages, ...status }: ReleaseStatus): string =>
-  canonicalJson([status, stages?.map(({ untested: _untested, ...stage }) => stage)]);
-
-const isUpToDate = (stored: ReleaseStatus, next: ReleaseStatus): boolean =>
-  stored.revisions === next.revisions && toComparable(stored) === toComparable(next);
+const isUpToDate = ({ revisions, ...stored }: ReleaseStatus, { revisions: nextRevisions, ...next }: ReleaseStatus) =>
+  revisions === nextRevisions && canonicalJson(stored) === canonicalJson(next);
 
 const findFailedOrder = ({ orders, status }: Draft): Order | undefined =>
   orders.find(({ member }) => member.id === status.commandFailure?.member);

@@ -1,5 +1,5 @@
 /** Compiles the controller as the image has it. Run from TypeScript, it would also keep the type stripper in memory. */
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../devstack/build.ts';
 import { run } from '../devstack/run.ts';
@@ -20,8 +20,7 @@ async function compile(checkout: string, log: Log, signal: AbortSignal): Promise
   // Inside the checkout, so that Node finds its packages.
   const folder = join(checkout, 'out', `bench-${process.pid}`);
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  // 0.8.0 has the script in `deploy`.
-  const script = join(checkout, existsSync(join(checkout, 'tools', 'compile.ts')) ? 'tools' : 'deploy', 'compile.ts');
+  const script = join(checkout, 'tools', 'compile.ts');
   await run(process.execPath, [script, folder], { signal });
   return join(folder, 'apps', 'cli', 'main.js');
 }

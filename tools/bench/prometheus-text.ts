@@ -14,15 +14,11 @@ export async function scrape(address: string): Promise<Sample[]> {
   return parseSamples(await response.text());
 }
 
-/** `--pairs` also measures release 0.8.0, which has no HTTPS. */
 export async function scrapeController({
   stack,
   controller,
 }: Pick<Operator, 'stack' | 'controller'>): Promise<Sample[]> {
-  const address = metricsAddressOf(controller);
-  const plain = await fetch(`http://${address}/metrics`);
-  const text = await plain.text();
-  return parseSamples(plain.ok ? text : await readMetrics(stack, address));
+  return parseSamples(await readMetrics(stack, metricsAddressOf(controller)));
 }
 
 /** Label values keep their escapes. */

@@ -6,11 +6,11 @@ import { compareRevision } from './lease.ts';
 const OWN = readVersion();
 
 test.each([
-  ['held by the same pod template', 'a', `${OWN} a`, 'abc', 'own'],
+  ['held by the same pod template', 'a', OWN, 'abc', 'own'],
   ['released by it', '', OWN, 'abc', 'own'],
-  ['held by another pod template', 'a', `${OWN} a`, 'def', 'other'],
-  ['held by a process outside the chart', 'a', `${OWN} a`, undefined, 'other'],
-  ['held by another version', 'a', '0.8.0 a', 'abc', 'other'],
+  ['held by another pod template', 'a', OWN, 'def', 'other'],
+  ['held by a process outside the chart', 'a', OWN, undefined, 'other'],
+  ['held by another version', 'a', '0.9.0 a', 'abc', 'other'],
   ['without a version', '', undefined, 'abc', 'other'],
 ])('a Lease that is %s', (_, holderIdentity, version, podRevision, expected) => {
   const annotations = {

@@ -2,7 +2,6 @@
 
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { formatServed } from '../../core/installation/confinement.ts';
 import { leaseSecondsOf, MAX_LEASE_SECONDS, requestTimeoutMsOf } from '../../core/installation/lease-times.ts';
 import { describeTooOld, leaderVersionOf } from '../../core/installation/versions.ts';
 import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
@@ -78,11 +77,11 @@ export function createLeaseLock(
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
       const annotations = {
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
-        [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ? `${temporalCause} ${holder}` : null,
-        [LEADER_VERSION_ANNOTATION]: `${readVersion()} ${holder}`.trimEnd(),
+        [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ?? null,
+        [LEADER_VERSION_ANNOTATION]: readVersion(),
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
-        [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(listStaleStatuses(), holder) ?? null,
-        [SERVED_ANNOTATION]: formatServed(listServedKeys(), holder) ?? null,
+        [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(holder === '' ? [] : listStaleStatuses()) ?? null,
+        [SERVED_ANNOTATION]: listServedKeys()?.join() ?? null,
         // A leader of 0.8.0 may have left these, where everybody can read them.
         [PLAYER_TOTALS_ANNOTATION]: null,
         [SERVER_PLAYERS_ANNOTATION]: null,

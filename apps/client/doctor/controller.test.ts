@@ -11,20 +11,20 @@ import { checkController, checkVersions, findLeader } from './controller.ts';
 
 const leaseOf = (holderIdentity: string, renewedAtMs = 0) => {
   const spec = { holderIdentity, renewTime: new Date(renewedAtMs).toISOString() };
-  const annotations = { [LEADER_VERSION_ANNOTATION]: `0.8.0 ${holderIdentity}` };
+  const annotations = { [LEADER_VERSION_ANNOTATION]: `0.9.0 ${holderIdentity}` };
   return anObject('Lease', 'operators/holdfast', { spec }, { annotations });
 };
-const CRD = anObject('CustomResourceDefinition', 'hookruns', {}, { annotations: { [VERSION_ANNOTATION]: '0.9.0' } });
+const CRD = anObject('CustomResourceDefinition', 'hookruns', {}, { annotations: { [VERSION_ANNOTATION]: '0.10.0' } });
 const SURGED = { replicas: 4, updatedReplicas: 2 };
 const STUCK = { ...SURGED, conditions: [{ type: 'Progressing', status: 'False' }] };
 
 test.each([
-  ['no upgrade', { replicas: 2, updatedReplicas: 2 }, [/^problem: .* CRDs are from 0.9.0/, /^warning: .* this CLI/]],
-  ['an upgrade', SURGED, [/^warning: .* 0.8.0 still leads .*rollout status deployment\/holdfast -n operators/]],
+  ['no upgrade', { replicas: 2, updatedReplicas: 2 }, [/^problem: .* CRDs are from 0.10.0/, /^warning: .* this CLI/]],
+  ['an upgrade', SURGED, [/^warning: .* 0.9.0 still leads .*rollout status deployment\/holdfast -n operators/]],
   ['an upgrade that is stuck', STUCK, [/^problem: The new replicas .* do not start/]],
 ])('an old leader with new CRDs and %s', (_, status, patterns) => {
   const controller = anObject('Deployment', 'operators/holdfast', { status });
-  const context = doctorContext([], { installation: { controller } });
+  const context = { ...doctorContext([], { installation: { controller } }), version: '0.10.0' };
   expect(linesOf(checkVersions(context, leaseOf('old'), [{ wanted: CRD, installed: CRD }]))).toEqual(
     patterns.map((pattern) => expect.stringMatching(pattern)),
   );
@@ -52,10 +52,10 @@ test('a leader that is more than one release old is one problem', () => {
     'Lease',
     'operators/holdfast',
     {},
-    { annotations: { [LEADER_VERSION_ANNOTATION]: '0.7.0 a' } },
+    { annotations: { [LEADER_VERSION_ANNOTATION]: '0.8.0 a' } },
   );
   expect(linesOf(checkVersions(doctorContext([]), lease, [{ wanted: CRD, installed: CRD }]))).toEqual([
-    expect.stringMatching(/^problem: The leading replicas are from Holdfast 0.7.0/),
+    expect.stringMatching(/^problem: The leading replicas are from Holdfast 0.8.0/),
   ]);
 });
 

@@ -66,6 +66,7 @@ const CAUSES: Record<TemporalCause, string> = {
 };
 
 function describeCause({ metadata }: Lease): string | undefined {
+  // Up to 0.9.0, the holder's name follows the cause.
   const published = metadata.annotations?.[TEMPORAL_PROBLEM_ANNOTATION]?.split(' ')[0];
   return Object.entries(CAUSES).find(([cause]) => published === cause)?.[1];
 }

@@ -33,7 +33,7 @@ function aLease(ageSeconds: number, annotations: object = {}, createdAtMs = 0): 
 }
 
 const withStale = (staleStatuses: StaleStatus[]) => ({
-  [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(staleStatuses, 'a'),
+  [STALE_STATUSES_ANNOTATION]: formatStaleStatuses(staleStatuses),
 });
 const contradicted = (object = LOBBY): StaleStatus => ({ reason: 'Contradicted', object });
 const NO_TEMPORAL = { [WITHOUT_TEMPORAL_ANNOTATION]: 'true' };
