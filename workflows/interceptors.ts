@@ -36,8 +36,8 @@ const markResult: WorkflowOutboundCallsInterceptor = {
 /** The SDK decodes the memo after it has created the interceptors, so each task reads it. */
 const refuseOldRun = (): WorkflowInternalsInterceptor => ({
   activate(input, next) {
-    const { workflowType, memo, priority } = workflowInfo();
-    return isOldRun(workflowType, memo, priority) ? refuseTask(OLD_RUN_CAUSE) : next(input);
+    const { workflowType, memo } = workflowInfo();
+    return isOldRun(workflowType, memo) ? refuseTask(OLD_RUN_CAUSE) : next(input);
   },
 });
 

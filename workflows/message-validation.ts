@@ -84,7 +84,7 @@ const isDeadline = (value: unknown) =>
 export function parseCommandInput(value: unknown): CommandInput | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
-  const { by, commandUid, reason, step, pod, revision, version, stage, waitingFor, unlessFailed } = value;
+  const { by, commandUid, reason, step, pod, revision, version, stage, waitingFor } = value;
   if (step !== undefined && !Number.isInteger(step))
     return `The step must be a whole number, not ${JSON.stringify(step)}`;
   if (pod !== undefined && typeof pod !== 'string') return `The pod must be a name, not ${JSON.stringify(pod)}`;
@@ -96,7 +96,6 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('version', version),
     ...textField('stage', stage),
     ...textField('waitingFor', waitingFor),
-    ...(unlessFailed ? { unlessFailed: true as const } : {}),
     ...(value.withdraw === true ? { withdraw: true as const } : {}),
     ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_NAME_LENGTH) }),
   };

@@ -1,8 +1,7 @@
 /**
- * Tells which runs a release before 0.8.0 began. This code can neither replay such a run nor read the state that it
+ * Tells which runs a release before 0.9.0 began. This code can neither replay such a run nor read the state that it
  * carries through continue-as-new, so it refuses the run's tasks, and workers/upgrade/old-runs.ts replaces it.
  */
-import type { Priority } from '@temporalio/common';
 
 /** Part of the memo of each run that a dispatcher or a workload starts. Continue-as-new passes it on. */
 export const FORMAT_MEMO = { holdfastFormat: 9 };
@@ -25,12 +24,8 @@ export const REBUILT_TYPES: readonly string[] = [
 
 export const hasFormat = (memo: Record<string, unknown> | undefined): boolean => memo?.holdfastFormat !== undefined;
 
-/**
- * 0.8.0 wrote no format, but it was the first release to give a run a fairness key, and continue-as-new never adds one.
- * The key alone would not do for later runs: on a server that drops it, they would be replaced without end.
- */
-export const isOldRun = (type: string, memo: Record<string, unknown> | undefined, priority?: Priority): boolean =>
-  REBUILT_TYPES.includes(type) && !hasFormat(memo) && !priority?.fairnessKey;
+export const isOldRun = (type: string, memo: Record<string, unknown> | undefined): boolean =>
+  REBUILT_TYPES.includes(type) && !hasFormat(memo);
 
 /** Completes a sentence about the workflow. */
-export const OLD_RUN_CAUSE = 'was started by a release before 0.8.0';
+export const OLD_RUN_CAUSE = 'was started by a release before 0.9.0';

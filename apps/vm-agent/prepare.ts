@@ -26,6 +26,6 @@ export function prepareNodeDirectory(parent: string, state: string): void {
   chmodSync(parent, 0o700);
   chownSync(state, VM_USER, VM_USER);
   chmodSync(state, 0o770);
-  // 0.8.0 marked a deleted VM's disk with this link, and would erase it after a downgrade although a VM has used it since.
+  // 0.8.0 marked a deleted VM's disk with this link, and after a `helm rollback` would erase it although a VM has used it since.
   rmSync(join(parent, 'expires-at'), { force: true });
 }

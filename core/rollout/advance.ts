@@ -11,15 +11,7 @@ import { requestHookRun } from './hook-step.ts';
 import { addNote } from './notes.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
 import { endReturn, isAwaitingConfirmation, logGateWait } from './release-gate.ts';
-import {
-  currentStep,
-  isHalted,
-  isVersion11,
-  type RolloutState,
-  type StepHook,
-  type StepPart,
-  sendsAllowances,
-} from './state.ts';
+import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart, sendsAllowances } from './state.ts';
 import { addStepEvent, forgetStepEvents } from './step-events.ts';
 import { addNotice, closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
@@ -71,7 +63,7 @@ export function enterPart(state: RolloutState, stepIndex: number, part: StepPart
 export function leavePart(state: RolloutState, nowMs: number): void {
   const next = state.beforeEdit ? 'partition' : NEXT_PART[state.part];
   if (next) enterPart(state, state.stepIndex, next, nowMs);
-  else if (state.part === 'pause' && hasCheck(state) && !isVersion11(state)) beginCheck(state, nowMs);
+  else if (state.part === 'pause' && hasCheck(state)) beginCheck(state, nowMs);
   else {
     addStepEvent(state, state, 'ended', nowMs);
     enterPart(state, state.stepIndex + 1, 'partition', nowMs);
@@ -105,9 +97,7 @@ function passPart(state: RolloutState, nowMs: number): boolean {
   if (state.allowance.isTimed && state.blocked?.reason === 'CanaryLost')
     return repeatStep(state, 'the canary lost its pods', nowMs);
   if (!isPartDone(state, step, nowMs)) return false;
-  // In version 11, `leavePart` begins no check, because commands bypassed it.
-  if (state.part === 'pause' && hasCheck(state)) beginCheck(state, nowMs);
-  else leavePart(state, nowMs);
+  leavePart(state, nowMs);
   return true;
 }
 
@@ -140,7 +130,7 @@ function isPartDone(state: RolloutState, step: Step, nowMs: number): boolean {
       return step.pause === undefined || isPauseDone(state, step.pause, nowMs);
     case 'check':
       // `applyEvidence` ends it.
-      return isVersion11(state) && state.reached !== undefined;
+      return false;
   }
 }
 

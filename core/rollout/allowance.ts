@@ -3,14 +3,7 @@
 import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
-import {
-  isAwaitingAdmission,
-  isMemberReturn,
-  isPaused,
-  isPausedOutsideStep,
-  isVersion11,
-  type RolloutState,
-} from './state.ts';
+import { isAwaitingAdmission, isMemberReturn, isPaused, isPausedOutsideStep, type RolloutState } from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Allowance, Step } from './types.ts';
@@ -131,7 +124,7 @@ export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
  */
 export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {
   if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
-  else if (!isVersion11(state)) state.sequence = Math.max(state.sequence, nowMs);
+  else state.sequence = Math.max(state.sequence, nowMs);
 }
 
 /**

@@ -1,13 +1,7 @@
 /** Reducers for the activities that create and read the background hook's HookRun. Each returns a new state. */
 
 import { advance } from './advance.ts';
-import {
-  endBackgroundHook,
-  failBackgroundHook,
-  isReadyToComplete,
-  noteBackgroundResult,
-  recordBackgroundResult,
-} from './background-hook.ts';
+import { failBackgroundHook, noteBackgroundResult, recordBackgroundResult } from './background-hook.ts';
 import type { Finished } from './messages.ts';
 import { copyState, type RolloutState } from './state.ts';
 
@@ -45,10 +39,9 @@ export function applyBackgroundRun(
   return draft;
 }
 
-/** `isFinal`, in version 11: all pods were available before the HookRun was read, so without a failure the rollout may complete. */
 export function applyBackgroundCheck(
   state: RolloutState,
-  { hookRun, isFinal }: { hookRun: string; isFinal: boolean },
+  { hookRun }: { hookRun: string },
   status: RunStatus,
   nowMs: number,
 ): RolloutState {
@@ -57,10 +50,6 @@ export function applyBackgroundCheck(
   if (draft.background?.hookRun === hookRun) {
     delete draft.background.call;
     recordBackgroundResult(draft, status, nowMs);
-    if (isFinal && isReadyToComplete(draft)) {
-      if (draft.background.status === 'running') noteBackgroundResult(draft, { ...status, phase: 'Running' });
-      endBackgroundHook(draft, 'done', nowMs);
-    }
   }
   advance(draft, nowMs);
   return draft;

@@ -11,7 +11,6 @@ import {
   isAwaitingAdmission,
   isHalted,
   isPastSteps,
-  isVersion11,
   type RolloutState,
   skipsSteps,
 } from './state.ts';
@@ -70,7 +69,7 @@ export const isReadyToComplete = (state: RolloutState): boolean =>
 export function isBackgroundCheckDue(state: RolloutState): boolean {
   const { background } = state;
   if (background?.status !== 'running' || background.call) return false;
-  return background.checkedStep !== state.stepIndex || (isVersion11(state) && isReadyToComplete(state));
+  return background.checkedStep !== state.stepIndex;
 }
 
 /** Adds the first attempt, and keeps the step log entry of the current one open across edits of the steps. */

@@ -9,7 +9,6 @@ import {
   isoSeconds,
   isPastSteps,
   isPaused,
-  isVersion11,
   type RolloutState,
 } from './state.ts';
 import { kindOf, targetOf } from './target.ts';
@@ -30,17 +29,12 @@ export function findRejection(
   if (message.pod !== undefined) return findPodRejection(state, command);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
-  if (isVersion11(state) && wasGuarded(state, command, message) && hasFailure(state)) return 'A hook has failed';
   return REJECTION_CHECKS[command](state, nowMs, message);
 }
 
-/** Version 11 let `resume` pass a failure, unless its sender ruled that out. */
-const wasGuarded = ({ hold }: RolloutState, command: RolloutCommand, message: CommandInput): boolean =>
-  command === 'resume' && message.revision !== undefined ? !hold : message.unlessFailed === true;
-
 /** Returns why `resume` is rejected, if a failure is the cause. Ending a `pause` command leaves the failure as it is. */
 export function findResumeFailure(state: RolloutState): string | undefined {
-  if (isVersion11(state) || state.hold || !hasFailure(state)) return undefined;
+  if (state.hold || !hasFailure(state)) return undefined;
   // The rollout's own message does not mention the hooks of pods, and may suggest `resume`.
   const cause = hasFailedLifecycleHook(state) ? state.blocked?.message : describeRollout(state);
   return `A resume does not pass a failure: use retry or skip. ${cause}`;

@@ -13,7 +13,7 @@ import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
-import { copyState, currentStep, isMemberReturn, isVersion11, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
 import { addStepEvent } from './step-events.ts';
 import {
   addNotice,
@@ -75,8 +75,6 @@ function resume(draft: RolloutState, message: CommandInput, nowMs: number): stri
     releaseHold(draft, draft.hold, message, nowMs);
     return `Resumed at step ${draft.stepIndex}`;
   }
-  // Only version 11 gets here with a failure.
-  if (draft.background?.failure) return continueWithoutBackgroundHook(draft, 'resumed', message, nowMs);
   const step = draft.stepIndex;
   closeEntry(draft, pauseEntry(draft), 'resumed', nowMs, message);
   leavePart(draft, nowMs);
@@ -93,19 +91,11 @@ function releaseHold(
   closeEntry(draft, holdEntry(hold), 'resumed', nowMs, message);
 }
 
-function continueWithoutBackgroundHook(
-  draft: RolloutState,
-  outcome: 'resumed' | 'skipped',
-  message: CommandInput,
-  nowMs: number,
-): string {
-  endBackgroundHook(draft, outcome, nowMs, message);
-  return `Continuing without background hook ${backgroundHookOf(draft)?.templateName}`;
-}
-
 function skip(draft: RolloutState, message: CommandInput, nowMs: number): string {
-  if (message.pod === undefined && draft.background?.failure)
-    return continueWithoutBackgroundHook(draft, 'skipped', message, nowMs);
+  if (message.pod === undefined && draft.background?.failure) {
+    endBackgroundHook(draft, 'skipped', nowMs, message);
+    return `Continuing without background hook ${backgroundHookOf(draft)?.templateName}`;
+  }
   if (message.pod === undefined && draft.crash) {
     closeEntry(draft, CRASH_ENTRY, 'skipped', nowMs, message);
     delete draft.crash;
@@ -118,7 +108,7 @@ function skip(draft: RolloutState, message: CommandInput, nowMs: number): string
   }
   if (message.pod !== undefined || draft.part === 'partition') return forward(draft, 'skip', message);
   // The user means the hook that failed, not the step's hook or check, which waits for that pod.
-  const waitsForPods = isHookWaitingForPods(draft) || (draft.part === 'check' && !isVersion11(draft));
+  const waitsForPods = isHookWaitingForPods(draft) || draft.part === 'check';
   if (waitsForPods && hasFailedLifecycleHook(draft)) return forward(draft, 'skip', message);
   const step = draft.stepIndex;
   const part = draft.part;

@@ -75,8 +75,8 @@ describe('an allowance that one workflow task scheduled, and the next sent befor
     return applied.state;
   };
   /** The state from which the task is retried. The workload already has its sequence number, and ignores it from now on. */
-  const scheduled = (next: Step, start = {}) =>
-    reach(new RolloutScenario([{ partition: 1 }, next, { partition: 0 }], start).state, SCENARIO_START_MS);
+  const scheduled = (next: Step) =>
+    reach(new RolloutScenario([{ partition: 1 }, next, { partition: 0 }]).state, SCENARIO_START_MS);
 
   const cases: { what: string; next: Step; receive: (state: RolloutState) => RolloutState }[] = [
     { what: 'a command that changes it', next: { pause: {} }, receive: resume },
@@ -91,10 +91,5 @@ describe('an allowance that one workflow task scheduled, and the next sent befor
       sequence: RETRY_MS,
       allowance: { paused: false },
     });
-  });
-
-  test.each(cases)('keeps its number in a history of version 11, after $what', ({ next, receive }) => {
-    const state = scheduled(next, { rulesVersion: 11 });
-    expect(receive(state).sequence).toBe(state.sequence);
   });
 });

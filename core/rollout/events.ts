@@ -12,9 +12,9 @@ import { endBackgroundHook, recordBackgroundResult } from './background-hook.ts'
 import { abortAtDeadline } from './exit-steps.ts';
 import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './hook-step.ts';
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
-import { addNote, noteLastPods, noteNewPods, notePodChanges } from './notes.ts';
+import { addNote, noteNewPods, notePodChanges } from './notes.ts';
 import { forgetRecoveredFailures, resetClock } from './progress-deadline.ts';
-import { copyState, isVersion11, type RolloutState } from './state.ts';
+import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
 import type { RolloutResult } from './types.ts';
 
@@ -51,7 +51,7 @@ function resendIfSequenceUnknown(
 ): boolean {
   const { number, sequence, sentSequence } = draft;
   // The workload would ignore the allowance that is waiting to be sent, and never answer it again.
-  const isUnsent = message.sequence === sequence && sequence > sentSequence && !isVersion11(draft);
+  const isUnsent = message.sequence === sequence && sequence > sentSequence;
   if (message.number !== number || (message.sequence <= sequence && !isUnsent)) return false;
   draft.sequence = Math.max(message.sequence + 1, nowMs);
   draft.allowanceSequence = draft.sequence;
@@ -174,7 +174,7 @@ function findOutcome(
 }
 
 function closeEarly(draft: RolloutState, outcome: RolloutResult['outcome'], reason: string, nowMs: number): void {
-  noteLastPods(draft);
+  noteNewPods(draft);
   addNote(draft, `ended as ${outcome}: ${reason}`);
   closeAllEntries(draft, 'superseded', nowMs, { reason });
   dropHook(draft);

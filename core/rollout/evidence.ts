@@ -4,7 +4,7 @@
  */
 import { needsCanary } from './allowance.ts';
 import { isReadyToComplete } from './background-hook.ts';
-import { currentStep, isHalted, isVersion11, type RolloutState } from './state.ts';
+import { currentStep, isHalted, type RolloutState } from './state.ts';
 import { changesCanary } from './step-parts.ts';
 
 const MIN_READ_INTERVAL_MS = 1_000;
@@ -25,11 +25,11 @@ export function hasCheck(state: RolloutState): boolean {
   const step = currentStep(state);
   if (state.allowance.traffic && (step?.hook ?? step?.pause)) return true;
   const next = state.steps[state.stepIndex + 1];
-  return !isVersion11(state) && needsCanary(state) && (next === undefined || changesCanary(next));
+  return needsCanary(state) && (next === undefined || changesCanary(next));
 }
 
 export function needsEvidence(state: RolloutState): boolean {
-  if (isVersion11(state) || isHalted(state) || state.background?.call === 'create') return false;
+  if (isHalted(state) || state.background?.call === 'create') return false;
   return state.part === 'check' || (isReadyToComplete(state) && state.background?.status === 'running');
 }
 

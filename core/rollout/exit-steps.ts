@@ -3,7 +3,7 @@
 import { quote } from '../audit/text.ts';
 import { endBackgroundHook } from './background-hook.ts';
 import { dropHook } from './hook-step.ts';
-import { addNote, noteLastPods } from './notes.ts';
+import { addNote, noteNewPods } from './notes.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import type { RolloutState } from './state.ts';
 import { closeAllEntries, openEntry } from './step-log.ts';
@@ -16,7 +16,7 @@ export function leaveSteps(
   message: CommandInput,
   nowMs: number,
 ): void {
-  noteLastPods(draft);
+  noteNewPods(draft);
   closeAllEntries(draft, outcome, nowMs, message);
   dropHook(draft);
   endBackgroundHook(draft, outcome, nowMs);

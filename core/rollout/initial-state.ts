@@ -12,7 +12,7 @@ import { nonDefaultNamespace } from './command-text.ts';
 import { limitMsOf } from './progress-deadline.ts';
 import { openGate } from './release-gate.ts';
 import { ROLLBACK_ENTRY, type RollbackRequest } from './rollback-request.ts';
-import { currentStep, isVersion11, type RolloutStart, type RolloutState, skipsSteps } from './state.ts';
+import { currentStep, type RolloutStart, type RolloutState, skipsSteps } from './state.ts';
 import { closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { changesCanary } from './step-parts.ts';
 import type { BackgroundRunView, ResumePoint, RolloutView, SkipReason, Step } from './types.ts';
@@ -160,7 +160,7 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
   } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step?.hook) {
     enterPart(state, state.stepIndex, 'hook', nowMs);
     restoreHookFailure(state, at);
-  } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step && !at.hookRun && !isVersion11(state)) {
+  } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step && !at.hookRun) {
     const message = 'a canary pod crashed before the previous workflow run was lost';
     state.crash = { message, atMs: nowMs, endedAtMs: nowMs };
   } else if (at.paused && step?.pause && (at.pausedBy === 'PausedByCanaryPauseStep' || isOnlyPause(step))) {

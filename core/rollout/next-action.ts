@@ -2,12 +2,12 @@
 
 import { quote } from '../audit/text.ts';
 import { findSplitStep, needsCanary } from './allowance.ts';
-import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
+import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue } from './background-hook.ts';
 import { type EvidenceRequest, findNextRead } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isPausedOutsideStep, isVersion11, type RolloutState, sendsAllowances } from './state.ts';
+import { currentStep, isPausedOutsideStep, type RolloutState, sendsAllowances } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -25,7 +25,7 @@ export type RolloutAction =
       isBeforeCanary: boolean;
     }
   | { act: 'create-background-run'; attempt: number; hook: BackgroundHook }
-  | { act: 'check-background-run'; hookRun: string; isFinal: boolean }
+  | { act: 'check-background-run'; hookRun: string }
   | { act: 'read-evidence'; request: EvidenceRequest }
   | { act: 'close'; result: RolloutResult }
   /** Wait for a message, the step timer or `retry`. */
@@ -65,7 +65,7 @@ function backgroundAction(state: RolloutState): RolloutAction | undefined {
   const { attempt, hookRun } = state.background;
   if (isBackgroundRunDue(state)) return { act: 'create-background-run', attempt, hook };
   if (hookRun === undefined || !isBackgroundCheckDue(state)) return undefined;
-  return { act: 'check-background-run', hookRun, isFinal: isVersion11(state) && isReadyToComplete(state) };
+  return { act: 'check-background-run', hookRun };
 }
 
 function createHookRunAction(state: RolloutState): RolloutAction | undefined {

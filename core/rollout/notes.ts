@@ -4,13 +4,11 @@ import { quote } from '../audit/text.ts';
 import { itemsOf } from '../util/plain-json.ts';
 import type { Finished } from './messages.ts';
 import { describePodChange, isPodChange, mergePodChanges, type PodChange } from './pod-changes.ts';
-import { isVersion11, type PendingNote, type RolloutState } from './state.ts';
-import { targetOf } from './target.ts';
+import type { PendingNote, RolloutState } from './state.ts';
 
 /** The workflow takes the notes after each task, so only a flood of signals reaches this limit. */
 const MAX_PENDING_NOTES = 200;
 const MAX_MEASURED = 40;
-const MAX_MEASURED_IN_VERSION_11 = 10;
 /** How the sentences of `describeMeasured` begin. Any client can send `finished`, and must not write a command's note with it. */
 const MEASURED = /^(metric `|other metrics: )/;
 
@@ -31,22 +29,17 @@ export const hasNotesToWrite = ({ notes = [], steps, closed }: RolloutState): bo
 
 /** `changes` come from a game workload, which knows its moves. */
 export function notePodChanges(state: RolloutState, changes: unknown): void {
-  // During an upgrade, a worker of 0.8.0 may have dropped the verbs that it did not know.
-  for (const pods of mergePodChanges(itemsOf(changes).filter(isPodChange)))
-    if (!isVersion11(state) || ['updated', 'created', 'deleted'].includes(pods.verb)) addNote(state, { pods });
+  for (const pods of mergePodChanges(itemsOf(changes).filter(isPodChange))) addNote(state, { pods });
 }
 
-/** Has the pods listed: for their images, and for the new pods of a Deployment. Call it before the allowance changes. */
+/**
+ * Has the pods listed: for their images, and for the new pods of a Deployment. Call it before the allowance changes. A step
+ * that is cut short needs it even after it has reached its pods, because one may have been replaced and pulled its tag again.
+ */
 export function noteNewPods(state: RolloutState): void {
-  if (isVersion11(state) && targetOf(state).reportsPods) return;
   const { revision } = state.allowance;
   const step = revision === state.toRevision && !state.aborted ? state.stepIndex : 'return';
   addNote(state, { newPods: { step, revision } });
-}
-
-/** Call when a step is cut short. Even after it has reached its pods, one may have been replaced and pulled its tag again. */
-export function noteLastPods(state: RolloutState): void {
-  if (!state.reached || !isVersion11(state)) noteNewPods(state);
 }
 
 export function describePods({ steps }: Pick<RolloutState, 'steps'>, pods: PodChange): string {
@@ -67,6 +60,5 @@ export function noteHookResult(
   // The message of a failure repeats what was measured.
   const cause = sentences.length === 0 && typeof message === 'string' && message !== '' ? `: ${quote(message)}` : '';
   addNote(state, `${subject} hook ${quote(template ?? '')} ${outcome}${cause}`);
-  const limit = isVersion11(state) ? MAX_MEASURED_IN_VERSION_11 : MAX_MEASURED;
-  for (const sentence of sentences.slice(0, limit)) addNote(state, sentence);
+  for (const sentence of sentences.slice(0, MAX_MEASURED)) addNote(state, sentence);
 }

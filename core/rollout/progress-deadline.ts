@@ -3,19 +3,14 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { factsOf } from '../reasons.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
-import { currentStep, isHalted, isRollback, isVersion11, type RolloutState } from './state.ts';
+import { currentStep, isHalted, isRollback, type RolloutState } from './state.ts';
 import { changesCanary } from './step-parts.ts';
 
 function waitsForPods(state: RolloutState): boolean {
   if (isHalted(state) || state.pause || state.reached) return false;
   if (state.part === 'hook') return isHookWaitingForPods(state);
   const step = currentStep(state);
-  return (
-    step === undefined ||
-    state.part === 'pause' ||
-    changesCanary(step) ||
-    (state.part === 'check' && !isVersion11(state))
-  );
+  return step === undefined || state.part === 'pause' || changesCanary(step) || state.part === 'check';
 }
 
 /**

@@ -56,10 +56,3 @@ test('a refused annotation does not end the pause that follows a retry', () => {
   rollout.send('retry');
   expect(rollout.reach(2).finishHook('Successful').revise(annotation).position).toBe('0 pause paused');
 });
-
-test('version 11 replays a resume that passed a failure, and one that was told not to', () => {
-  const rollout = atHook({ rulesVersion: 11 }).finishHook('Failed');
-  expect(rollout.send('resume', { unlessFailed: true })).toMatch(/^rejected/);
-  expect(rollout.send('resume', { revision: 'lobby-new' })).toMatch(/^rejected/);
-  expect(rollout.send('resume')).toMatch(/^Resumed step 0/);
-});

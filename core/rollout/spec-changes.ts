@@ -17,7 +17,7 @@ import type { Revise } from './messages.ts';
 import { addNote } from './notes.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { followReleaseLabel } from './release-gate.ts';
-import { copyState, isVersion11, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { targetOf } from './target.ts';
 import type { Safeguards, Step } from './types.ts';
@@ -89,7 +89,7 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, 
   const next = stepIndex < steps.length ? `at step ${stepIndex}` : 'with the remaining pods';
   addNote(draft, `the steps were edited, and the rollout goes on ${next}`);
   if (!isSameStep && !draft.aborted) abandonStep(draft, nowMs);
-  const isJudging = draft.part !== 'partition' && needsCanary(draft) && !isVersion11(draft);
+  const isJudging = draft.part !== 'partition' && needsCanary(draft);
   draft.steps = steps;
   if (draft.aborted) draft.stepIndex = stepIndex;
   if (draft.aborted || isSameStep) return;

@@ -26,9 +26,6 @@ import type {
 /** The rollout workflow version, stored in each run as `rulesVersion`. */
 export const ROLLOUT_VERSION = 12;
 
-/** True only while a worker replays what 0.8.0 decided: an open run moves to the current version at its next task. */
-export const isVersion11 = ({ rulesVersion }: Pick<RolloutState, 'rulesVersion'>): boolean => rulesVersion < 12;
-
 /** The parts of a step, in execution order. `hasCheck` says which steps have `check`. After the last step there is only `partition`. */
 export type StepPart = 'partition' | 'hook' | 'pause' | 'check';
 

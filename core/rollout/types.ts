@@ -86,8 +86,6 @@ export interface CommandInput {
   stage?: string;
   /** For a Release: rejects the command unless this is the reason of its `Ready` condition. */
   waitingFor?: string;
-  /** Has no effect, except in a replay of rollout version 11. */
-  unlessFailed?: true;
   /** For `admit`: takes the admission back. */
   withdraw?: true;
   /** From a rollout to its workload. */

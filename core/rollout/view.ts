@@ -12,7 +12,6 @@ import {
   failureOutsideStep,
   isAwaitingAdmission,
   isoSeconds,
-  isVersion11,
   type RolloutState,
 } from './state.ts';
 import { describeSplit } from './step-parts.ts';
@@ -40,8 +39,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
     ...(state.skipReason ? { skipReason: state.skipReason } : {}),
     ...(release ? { release } : {}),
-    // A replay of version 11 must not see a change of the view, which would send a signal.
-    ...(state.stepEvents?.length && !isVersion11(state) ? { stepEvents: state.stepEvents } : {}),
+    ...(state.stepEvents?.length ? { stepEvents: state.stepEvents } : {}),
     ...(state.crash ? { hasCrashed: true } : {}),
     ...(abortsAtDeadline(state) ? { abortsAtDeadline: true } : {}),
     ...(blocked ? { blocked } : {}),
@@ -53,9 +51,9 @@ export function viewOf(state: RolloutState): RolloutView {
   };
 }
 
-/** A rebuild knows only the view. Version 11 did not have this field, and a replay must not see it change. */
+/** A rebuild knows only the view. */
 const hidesPauseCommand = (state: RolloutState, pause: RolloutView['pause']): boolean =>
-  pause?.reason === 'PausedByStepBasedHook' && state.hold !== undefined && !state.hold.isLoss && !isVersion11(state);
+  pause?.reason === 'PausedByStepBasedHook' && state.hold !== undefined && !state.hold.isLoss;
 
 const backgroundViewOf = ({ attempt, status, hookRun }: BackgroundRun): BackgroundRunView => ({
   attempt,
@@ -81,7 +79,7 @@ export function phaseOf(state: RolloutState): RolloutPhase {
 /** A step's hook can fail during a `pause` command. The step reacts only afterwards, but the user must know at once. */
 function findOverridingFailure(state: RolloutState): ReturnType<typeof failureOutsideStep> {
   const { hold, hook } = state;
-  if (hold === undefined || hook?.status !== 'failed' || isVersion11(state)) return failureOutsideStep(state);
+  if (hold === undefined || hook?.status !== 'failed') return failureOutsideStep(state);
   return failureOutsideStep(state) ?? { atMs: hold.startedAtMs, message: hook.message ?? 'its hook did not succeed' };
 }
 

@@ -1,6 +1,6 @@
 /**
  * A rollout that did not ship and a hook that did not pass end as Failed, so that Temporal's list does not show them as
- * successes. Unlike a run that was lost, they have a result. In 0.8.0 they were Completed.
+ * successes. Unlike a run that was lost, they have a result.
  */
 import { fieldsOf, itemsOf } from './plain-json.ts';
 

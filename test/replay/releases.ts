@@ -63,7 +63,7 @@ export function releaseOf(version: string): Release {
 }
 
 /** Their open runs go on. Those of the earlier releases are rebuilt. */
-export const REPLAYED_RELEASES = RELEASES.slice(RELEASES.indexOf(releaseOf('0.8.0')));
+export const REPLAYED_RELEASES = RELEASES.slice(RELEASES.indexOf(releaseOf('0.9.0')));
 
 export const isReplayed = (release: Release): boolean => REPLAYED_RELEASES.includes(release);
 

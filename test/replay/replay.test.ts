@@ -1,4 +1,4 @@
-/** Replays the histories that releases since 0.8.0 recorded. An upgrade must not break a running workflow. */
+/** Replays the histories that releases since 0.9.0 recorded. An upgrade must not break a running workflow. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import {
@@ -75,24 +75,21 @@ test.each(REPLAYED_RELEASES)('$version has an open and a closed run of each type
 });
 
 test('fails for a history that this code could not have produced', async () => {
-  const foreign = read('eb3f13c5/rollout-finished.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
+  const foreign = read('7d9b1790/rollout-finished.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
   const [result] = await replay([foreign]);
   expect(result?.error?.message).toMatch(/[Nn]ondeterminism/);
 });
 
-test('refuses a run without a fairness key, unless its memo has the format', async () => {
-  const withoutKey = read('eb3f13c5/workload-settled.json').replace(/"fairnessKey":"[^"]*"/, '');
-  const withFormat = JSON.parse(withoutKey);
-  const { fields } = withFormat.events[0].workflowExecutionStartedEventAttributes.memo;
-  fields.holdfastFormat = fields.holdfastRules;
-  const [old] = await replay([withoutKey]);
+test('refuses a run whose memo lacks the format', async () => {
+  const history = JSON.parse(read('7d9b1790/workload-settled.json'));
+  delete history.events[0].workflowExecutionStartedEventAttributes.memo.fields.holdfastFormat;
+  const [old] = await replay([JSON.stringify(history)]);
   expect(old?.error?.message).toContain(OLD_RUN_CAUSE);
-  expect(await replay([JSON.stringify(withFormat)])).toMatchObject([{ error: undefined }]);
 });
 
 test('gives up a replay that would outlast its task, except that of a rollout', async () => {
   const hurried = (file: string) => read(file).replace('"workflowTaskTimeout":"10s"', '"workflowTaskTimeout":"0.001s"');
-  const [workload] = await replay([hurried('eb3f13c5/workload-continued.json')]);
+  const [workload] = await replay([hurried('7d9b1790/workload-continued.json')]);
   expect(workload?.error?.message).toContain('would outlast its workflow task');
-  expect(await replay([hurried('eb3f13c5/rollout-continued.json')])).toMatchObject([{ error: undefined }]);
+  expect(await replay([hurried('7d9b1790/rollout-continued.json')])).toMatchObject([{ error: undefined }]);
 });

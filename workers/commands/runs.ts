@@ -60,8 +60,8 @@ export function createRuns(ports: RebuildPorts & { nowMs(): number }): Runs {
       if (description?.status.name === 'TERMINATED' && ports.nowMs() < Number(description.closeTime) + RESTART_MS)
         throw new Error(`${workflowId} was terminated, and has not been restarted yet`);
       if (description?.status.name !== 'RUNNING') return undefined;
-      const { runId, type, memo = {}, priority, raw } = description;
-      if (isOldRun(type, memo, priority)) throw new Error(`${workflowId} is about to be rebuilt`);
+      const { runId, type, memo = {}, raw } = description;
+      if (isOldRun(type, memo)) throw new Error(`${workflowId} is about to be rebuilt`);
       return { workflowId, runId, firstRunId: raw.workflowExecutionInfo?.firstRunId || runId, memo };
     },
     rebuildIfBehind: (key, which) => rebuildIfBehind(ports, key, which),

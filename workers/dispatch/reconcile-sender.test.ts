@@ -135,7 +135,7 @@ describe('a HookRun that a canary step waits for', () => {
     expect(temporal.calls).toEqual([
       {
         ...{ start: 'hookRun', workflowId: key },
-        args: [{ namespace: 'default', name: 'run', uid: '', failsWithHook: true, step }],
+        args: [{ namespace: 'default', name: 'run', uid: '', step }],
         signalArgs: [{ uid: '', reason: 'deleted' }],
       },
     ]);

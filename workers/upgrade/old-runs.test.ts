@@ -7,20 +7,15 @@ interface OpenRun {
   type: string;
   workflowId: string;
   memo?: object;
-  priority?: object;
 }
 
 function createScan(runs: OpenRun[], fail = () => {}) {
   const calls: string[] = [];
   const workflow = {
     async *list() {
-      yield* runs.map(({ priority: _, ...listed }) => ({ ...listed, runId: 'run' }));
+      yield* runs.map((run) => ({ ...run, runId: 'run' }));
     },
     getHandle: (id: string) => ({
-      describe: async () => {
-        calls.push(`describe ${id}`);
-        return runs.find(({ workflowId }) => workflowId === id);
-      },
       terminate: async () => {
         fail();
         calls.push(`terminate ${id}`);
@@ -35,10 +30,9 @@ function createScan(runs: OpenRun[], fail = () => {}) {
 const VM = { type: 'computeNode', workflowId: 'computenode/a/db' };
 
 test.each<[string, OpenRun, string[]]>([
-  ['without a format or a fairness key', VM, ['describe', 'terminate']],
-  ['with an empty fairness key', { ...VM, priority: { fairnessKey: '' } }, ['describe', 'terminate']],
-  ['of 0.8.0', { ...VM, priority: { fairnessKey: 'a' } }, ['describe']],
-  ['of this release, on a server that drops the key', { ...VM, memo: FORMAT_MEMO }, []],
+  ['without a format', VM, ['terminate']],
+  ['with another memo', { ...VM, memo: { uid: 'a' } }, ['terminate']],
+  ['with the format', { ...VM, memo: FORMAT_MEMO }, []],
 ])('a run %s', async (_, run, want) => {
   const { scan, calls } = createScan([run]);
   expect(await scan.find()).toEqual(want.includes('terminate') ? [VM.workflowId] : []);
@@ -52,7 +46,7 @@ test("replaces a rollout before its object's workflow", async () => {
     { type: 'rollout', workflowId: rollout },
   ]);
   expect(await scan.find()).toEqual([web, web]);
-  expect(calls.filter((call) => call.startsWith('terminate'))).toEqual([`terminate ${rollout}`, `terminate ${web}`]);
+  expect(calls).toEqual([`terminate ${rollout}`, `terminate ${web}`]);
 });
 
 test('is repeated after a failure, and not after a success', async () => {

@@ -3,7 +3,7 @@ import { currentUpdateInfo, proxyLocalActivities, workflowInfo } from '@temporal
 import type { SenderActivities } from '../../activities/commands/verify-sender.ts';
 import { describeCommand, type SentCommand, toSentCommand, type Verification } from '../../core/audit/sender.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
-import { markNotes, writeNote } from './notes.ts';
+import { writeNote } from './notes.ts';
 
 const { verifySender } = proxyLocalActivities<SenderActivities>(LOCAL_ACTIVITY_OPTIONS);
 
@@ -13,12 +13,6 @@ export const receiveCommand = (verb: string, payload: unknown): SentCommand =>
 
 /** Takes a string as the reason. */
 export const toReason = (payload: unknown): unknown => (typeof payload === 'string' ? { reason: payload } : payload);
-
-/** `toReason` for the handlers in which recorded histories have the marker of notes. */
-export function withStringAsReason(payload: unknown): unknown {
-  if (typeof payload === 'string') markNotes();
-  return toReason(payload);
-}
 
 /**
  * Call it from the workflow's main loop, after the command has taken effect, because it may wait for the API server.

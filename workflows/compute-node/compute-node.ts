@@ -9,7 +9,7 @@ import { quote } from '../../core/audit/text.ts';
 import { type Noted, noteDeletion, noteFacts } from '../../core/compute-node/audit/notes.ts';
 import { continued, describeVerb, refused } from '../../core/compute-node/audit/sentences.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { markNotes, writeNote } from '../audit/notes.ts';
+import { writeNote } from '../audit/notes.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from './step-loop.ts';
 import { VM_SUMMARIES } from './summaries.ts';
@@ -35,15 +35,11 @@ export async function computeNode(key: VmKey, carried?: Noted): Promise<VmProgre
     }
   };
   const { continuedFromExecutionRunId: earlierRun } = workflowInfo();
-  if (earlierRun !== undefined) {
-    markNotes();
-    writeNote(continued(earlierRun, carried?.facts));
-  }
+  if (earlierRun !== undefined) writeNote(continued(earlierRun, carried?.facts));
   const result = await runSteps<VmProgress>(key, {
     async run(step) {
       const name = step ?? 'syncVm';
       const progress = await activities[name].executeWithOptions({ summary: VM_SUMMARIES[name] }, [key]);
-      markNotes();
       takeNotes(progress);
       return progress;
     },
@@ -65,7 +61,6 @@ async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void>
     const verb = typeof command === 'string' ? `invalid signal ${quote(sent.verb, 64)}` : command.name;
     const summary = `Check and store the command: ${verb}`;
     const result = await activities.recordVmCommand.executeWithOptions({ summary }, [key, command]);
-    markNotes();
     // Before the response, because a Command that is marked as rejected no longer proves its sender.
     await noteCommand(sent, typeof command === 'string' ? verb : describeVerb(command));
     if (!result.accepted) writeNote(refused(verb, result.message));

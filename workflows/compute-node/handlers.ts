@@ -11,7 +11,7 @@ import {
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { truncateText } from '../../core/util/truncate.ts';
-import { receiveCommand, toReason, withStringAsReason } from '../audit/commands.ts';
+import { receiveCommand, toReason } from '../audit/commands.ts';
 import { commandUpdate } from './messages.ts';
 
 type Name = VmCommand['name'];
@@ -28,7 +28,7 @@ export function receiveCommands(): QueuedCommand[] {
   const queue: QueuedCommand[] = [];
   let atMs = 0;
   const parse = (name: Name, payload: unknown): VmCommand | string => {
-    const input = parseInput(name, withStringAsReason(payload));
+    const input = parseInput(name, toReason(payload));
     atMs = Math.max(atMs + 1, Date.now());
     return typeof input === 'string' ? `${name}: ${input}` : ({ ...input, name, atMs } as VmCommand);
   };

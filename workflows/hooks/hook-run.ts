@@ -26,7 +26,7 @@ import type {
 } from '../../activities/hooks/types.ts';
 import { quote } from '../../core/audit/text.ts';
 import type { Finished, Wake } from '../../core/rollout/messages.ts';
-import { markNotes, writeNote } from '../audit/notes.ts';
+import { writeNote } from '../audit/notes.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
@@ -83,8 +83,8 @@ export async function hookRun({ isLongWait, ...input }: HookRunInput): Promise<H
 }
 
 /** A hook that was terminated or deleted has judged nothing. Most background hooks end that way. */
-function close({ name, failsWithHook }: HookRunInput, end: HookRunGone | FinishedHookRun): typeof end {
-  if (!failsWithHook || end.phase === 'Gone' || !['Failed', 'Error', 'Inconclusive'].includes(end.phase)) return end;
+function close({ name }: HookRunInput, end: HookRunGone | FinishedHookRun): typeof end {
+  if (end.phase === 'Gone' || !['Failed', 'Error', 'Inconclusive'].includes(end.phase)) return end;
   return failWithResult(`HookRun ${name} is ${end.phase}: ${end.message}`, end);
 }
 
@@ -149,7 +149,6 @@ class HookRunner {
   noteEnd(end: HookRunGone | FinishedHookRun): void {
     if (this.#isNoted) return;
     this.#isNoted = true;
-    markNotes();
     const notes =
       end.phase === 'Gone'
         ? listDeletionNotes(this.#input, this.#measured, Date.now())

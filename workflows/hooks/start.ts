@@ -16,8 +16,6 @@ export interface HookRunInput {
   generation?: number;
   /** The first attempt already does without frequent heartbeats. Holds only until the HookRun changes. */
   isLongWait?: true;
-  /** Whether a hook that does not pass fails the run. Absent in the runs that 0.8.0 started. */
-  failsWithHook?: true;
   /** The history length that triggers continue-as-new. Only tests set it. */
   maxHistoryEvents?: number;
 }
@@ -29,7 +27,7 @@ export function hookRunStart(input: HookRunInput) {
   return {
     workflowId: hookRunId(namespace, name),
     taskQueue: WORKFLOW_QUEUE,
-    args: [{ ...input, failsWithHook: true }] as [HookRunInput],
+    args: [input] as [HookRunInput],
     staticSummary: `HookRun ${namespace}/${name}`,
   };
 }

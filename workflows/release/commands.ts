@@ -10,8 +10,7 @@ import type { ReleaseActivities } from '../../activities/release/types.ts';
 import type { SentCommand } from '../../core/audit/sender.ts';
 import type { ReleaseCommand } from '../../core/release/commands.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
-import { receiveCommand, withStringAsReason } from '../audit/commands.ts';
-import { markNotes } from '../audit/notes.ts';
+import { receiveCommand, toReason } from '../audit/commands.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { parseCommandInput } from '../message-validation.ts';
 import { commandSignal, commandUpdate, rejectionFailure } from '../messages.ts';
@@ -64,8 +63,7 @@ export function registerCommands(commands: QueuedCommand[]): void {
 
 function enqueue(queue: Queue, verb: RolloutCommand, message: unknown): Promise<CommandResult> {
   const sent = receiveCommand(verb, message);
-  const input = parseCommandInput(withStringAsReason(message));
-  if (typeof input === 'string') markNotes();
+  const input = parseCommandInput(toReason(message));
   return new Promise((resolve) => {
     if (typeof input === 'string') return void queue.commands.push({ command: input, sent, resolve });
     queue.lastAtMs = Math.max(queue.lastAtMs + 1, Date.now());

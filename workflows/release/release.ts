@@ -20,7 +20,7 @@ import { quote } from '../../core/audit/text.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Wait } from '../../core/rollout/next-action.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { markNotes, writeNote } from '../audit/notes.ts';
+import { writeNote } from '../audit/notes.ts';
 import { wake } from '../messages.ts';
 import { RELEASE_QUEUE } from '../queues.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute } from '../search-attributes.ts';
@@ -93,7 +93,6 @@ class ReleaseLoop {
         typeof command === 'string'
           ? { rejection: command }
           : await activities.applyReleaseCommand.executeWithOptions({ summary }, [this.#key, command]);
-      markNotes();
       // Before the response, because a Command that is marked as rejected no longer proves its sender.
       await noteOutcome(sent, result);
       next.resolve(result);
@@ -107,7 +106,6 @@ class ReleaseLoop {
     const isNewlyDeleted = report === null && !this.#isDeleted;
     this.#isDeleted = report === null;
     const notes = isNewlyDeleted ? ['the Release was deleted'] : (report?.notes ?? []);
-    if (notes.length > 0) markNotes();
     for (const note of notes) writeNote(note);
     return report;
   }

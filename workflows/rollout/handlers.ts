@@ -25,7 +25,7 @@ import { applyCrashed } from '../../core/rollout/evidence-events.ts';
 import { applyMemberCommand, type MemberVerb } from '../../core/rollout/member-commands.ts';
 import { withCommandNote } from '../../core/rollout/notes.ts';
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
-import { ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
+import type { RolloutState } from '../../core/rollout/state.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import { receiveCommand, toReason } from '../audit/commands.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
@@ -58,7 +58,6 @@ import {
 } from '../messages.ts';
 import type { RolloutContext } from './context.ts';
 import { reportOf, rolloutState } from './query.ts';
-import { upgradeVersion } from './version.ts';
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses the rollout; {by?, reason?, revision?, step?}',
@@ -113,7 +112,7 @@ function registerUpdate(context: RolloutContext, command: RolloutCommand | Membe
   setHandler(commandUpdate(command), (message) => onCommandUpdate(context, command, message), {
     description,
     validator: (message?: CommandInput) => {
-      evaluateCommand({ state: { ...context.state, rulesVersion: ROLLOUT_VERSION } }, command, toReason(message));
+      evaluateCommand(context, command, toReason(message));
     },
   });
 }
@@ -140,7 +139,6 @@ function registerInternalSignals(context: RolloutContext): void {
 
 /** A signal has no response, so a rejection goes to an event and the current details. */
 function onCommandSignal(context: RolloutContext, command: RolloutCommand, message: unknown): void {
-  upgradeVersion(context);
   try {
     context.state = evaluateCommand(context, command, toReason(message)).state;
   } catch (error) {
@@ -151,7 +149,6 @@ function onCommandSignal(context: RolloutContext, command: RolloutCommand, messa
 }
 
 function onCommandUpdate(context: RolloutContext, command: RolloutCommand | MemberVerb, message: unknown): string {
-  upgradeVersion(context);
   const { state, response } = evaluateCommand(context, command, toReason(message));
   context.state = state;
   context.hasUnsentUpdate = true;
@@ -183,7 +180,6 @@ function applyIfValid<T>(
   isValid: (value: unknown) => value is T,
   apply: Apply<T>,
 ): void {
-  upgradeVersion(context);
   if (isValid(message)) context.state = apply(context.state, message, Date.now());
   else ignoreMessage(context, `a malformed message ${name} was ignored`);
 }

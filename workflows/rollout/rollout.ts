@@ -17,7 +17,7 @@ import { applyTick } from '../../core/rollout/events.ts';
 import { createRolloutState, restoreRolloutState } from '../../core/rollout/initial-state.ts';
 import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
 import { addNote, hasNotesToWrite } from '../../core/rollout/notes.ts';
-import { isVersion11, ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
+import { ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import { describeUnshipped } from '../../core/rollout/view.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
@@ -37,7 +37,6 @@ import type { RolloutContext } from './context.ts';
 import { registerHandlers, turnCancelIntoAbort } from './handlers.ts';
 import { writeNotes } from './notes.ts';
 import type { RolloutArgs } from './start.ts';
-import { upgradeVersion } from './version.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
@@ -67,7 +66,6 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
   const timers: Timers = { step: new StepTimer(), retry: new StepTimer() };
   const display = new RolloutDisplay();
   for (;;) {
-    upgradeVersion(context);
     if (shouldContinueAsNew(context))
       await continueAsNew<typeof rollout>({ ...args, carried: { ...context.state, messages: 0 } });
     context.state = applyTick(context.state, Date.now());
@@ -105,7 +103,7 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
         break;
       case 'close':
         await closeRollout(args, action.result);
-        if (action.result.outcome === 'Completed' || isVersion11(context.state)) return action.result;
+        if (action.result.outcome === 'Completed') return action.result;
         return failWithResult(describeUnshipped(context.state), action.result);
     }
   }

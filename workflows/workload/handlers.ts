@@ -12,7 +12,7 @@ import {
 import { memoryOf, recordSequence } from '../../core/workload/memory.ts';
 import { addWorkloadNotice } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
-import { receiveCommand, toReason, withStringAsReason } from '../audit/commands.ts';
+import { receiveCommand, toReason } from '../audit/commands.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { answerMemoryQuery } from '../memory.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
@@ -76,7 +76,7 @@ function requireValidCommand(context: WorkloadContext, command: HookCommand, mes
 }
 
 function onCommandSignal(context: WorkloadContext, command: HookCommand, message: unknown): void {
-  const input = validateCommand(context, command, withStringAsReason(message));
+  const input = validateCommand(context, command, toReason(message));
   if (typeof input === 'string') ignoreMessage(context, `signal ${command} was rejected: ${input}`);
   else applyHookCommand(context, command, input, message);
 }

@@ -31,7 +31,7 @@ import {
   resetBackoffs,
 } from '../../core/workload/state-updates.ts';
 import { noteCommand } from '../audit/commands.ts';
-import { markNotes, writeNote } from '../audit/notes.ts';
+import { writeNote } from '../audit/notes.ts';
 import { FORMAT_MEMO } from '../old-formats.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
 import type { WorkloadContext } from './context.ts';
@@ -124,7 +124,6 @@ class Reconciler {
   async #noteCommands(): Promise<void> {
     const { commands } = this.#context;
     for (let next = commands.shift(); next !== undefined; next = commands.shift()) {
-      markNotes();
       // Only the run that got the update can verify its sender.
       if (next.isForwarded) writeNote(`${next.verb} of lifecycle hooks, forwarded by the rollout`);
       else await noteCommand(next, `${next.verb} of lifecycle hooks`);

@@ -46,7 +46,7 @@ test.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'])(
   },
 );
 
-test.each(['0.6.0', '0.7.0'])('a rollout of %s has its notes, which name the sender', async (release) => {
+test.each(['0.6.0', '0.7.0', '0.8.0'])('a rollout of %s has its notes, which name the sender', async (release) => {
   const messages = await audit(closedRun(release, 'rollout'));
   expect(messages.filter((message) => message.includes('`chaos`'))).toEqual([expect.stringMatching(/^resume by /)]);
   expect(messages.at(-1)).toMatch(/^ended as Completed/);
@@ -72,6 +72,12 @@ test('the other workflows of 0.5.0 have their start, their commands and their ou
       "ended",
     ]
   `);
+});
+
+test('a Release of 0.8.0 has its notes from its marker on', async () => {
+  const messages = await audit(closedRun('0.8.0', 'release'));
+  expect(messages.filter((message) => message.includes('`admin`'))).toEqual(['resume by `admin` (verified)']);
+  expect(messages.at(-1)).toBe('the Release was deleted');
 });
 
 test('a run that the upgrade has terminated is followed by its successor', async () => {

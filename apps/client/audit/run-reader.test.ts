@@ -49,6 +49,12 @@ test('in a run that was open at the upgrade, only the earlier commands lack note
   ]);
 });
 
+test('a run with the format memo has notes from its start', () => {
+  const memo = { fields: { holdfastFormat: { data: Buffer.from('9') } } };
+  const history = [started('', '', { memo }), signal('stop', 'cli', { by: 'ana' }), task];
+  expect(messages(history, { type: 'computeNode' })).toEqual(['started', 'signal stop from client `cli`']);
+});
+
 test('a new rollout has notes without a marker, and a run with a marker but no note keeps its outcome', () => {
   const input = { payloads: [{ data: Buffer.from('{"start":{"rulesVersion":10}}') }] };
   const history = [started('', '', { input }), signal('resume', 'cli', 'fine'), task];

@@ -79,10 +79,6 @@ test('an edited step that runs again has not been acted on', () => {
   expect(summarize(rollout)[0]).toBe('current');
 });
 
-test('the view of version 11 has no events, because its histories lack their signals', () => {
-  expect(atSecondPause({ rulesVersion: 11 }).state.view).not.toHaveProperty('stepEvents');
-});
-
 test('the events fit the status, whatever is sent', () => {
   const rollout = atHook();
   for (let count = 0; count < 40; count += 1)

@@ -85,7 +85,6 @@ webhooks:
       - name: pod-has-no-override
         expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
   # An Eviction has only the pod's name, so the leader adds a match condition with the namespaces that have servers.
-  # The chart of 0.8.0 has another name for this webhook, so a rollback keeps no stale list.
   - name: game-pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun

@@ -2,11 +2,12 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { isAborted } from '../../../core/reasons.ts';
 import { hookRunId } from '../../../workflows/ids.ts';
+import { rolloutState } from '../../../workflows/rollout/query.ts';
 import { assertRestartedOnce, assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/canary.ts';
 import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import type { WorkloadVariant } from '../../chaos/manifests.ts';
 import type { ChaosWorkload } from '../../chaos/workload.ts';
-import { isReplayed, RELEASES } from '../../replay/releases.ts';
+import { isReplayed, RELEASES, releaseOf } from '../../replay/releases.ts';
 import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOut } from './release.ts';
@@ -62,16 +63,22 @@ async function stopInWave({ proxy }: Operator, workload: ChaosWorkload) {
   await isHeld.promise;
 }
 
+/** A hook with this metric runs until `letPass` is called. */
+function serveMetric({ target }: ChaosFixture) {
+  let players = 50;
+  target.respond('/players', () => ({ value: players }));
+  const web = { url: `${target.origin}/players`, jsonPath: '{$.age}' };
+  const metric = { count: 900, interval: '1s', failureLimit: 900, successfulLimit: 1, provider: { web } };
+  return { metric, letPass: () => (players = 0) };
+}
+
 // The release gate too starts this one from every release.
 test.each(RELEASES)('rollouts of $version finish with each step and restart done once', async (release) => {
   const checkout = await checkOut(release);
   const fixture = await ChaosFixture.open(checkout);
   onTestFinished(() => fixture.close());
   const oldOperator = await fixture.startOperator(checkout);
-  let players = 50;
-  fixture.target.respond('/players', () => ({ value: players }));
-  const web = { url: `${fixture.target.origin}/players`, jsonPath: '{$.age}' };
-  const metric = { count: 900, interval: '1s', failureLimit: 900, successfulLimit: 1, provider: { web } };
+  const { metric, letPass } = serveMetric(fixture);
 
   const [finishedRuns, settled, midWave, paused, continued, stepHook, podHook, aborted] = await Promise.all([
     runToDeletion(fixture),
@@ -117,7 +124,7 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
   await fixture.stopOperator(oldOperator);
   await fixture.install();
   await awaitRebuilds(fixture.client, () => fixture.startOperator());
-  players = 0;
+  letPass();
 
   await Promise.all([
     runCanary(settled),
@@ -136,5 +143,60 @@ test.each(RELEASES)('rollouts of $version finish with each step and restart done
   expect((await aborted.read()).status).toSatisfy(isAborted);
   await aborted.waitForPods(1);
   await expectRuns(release, fixture.client, rolloutIds, runIds);
+  await fixture.assertInvariants();
+});
+
+test('rollouts that 0.8.0 began and 0.9.0 continued are rebuilt with their pauses and their abort', async () => {
+  const [first, second] = [await checkOut(releaseOf('0.8.0')), await checkOut(releaseOf('0.9.0'))];
+  const fixture = await ChaosFixture.open(first);
+  onTestFinished(() => fixture.close());
+  const firstOperator = await fixture.startOperator(first);
+  const { metric, letPass } = serveMetric(fixture);
+  const [{ workload: paused }, { workload: held }, aborted] = await Promise.all([
+    startCanary(fixture, 'paused'),
+    startCanary(fixture, 'held', { metric }),
+    abortCanary(fixture),
+  ]);
+  await Promise.all([paused.waitForPause(1), resumeWhenPaused(held)]);
+  await held.waitFor('is at its hook', ({ status }) => status?.currentStepIndex === HOOK_STEP);
+  const workloads = [paused, held, aborted];
+  const rolloutIds = workloads.map(({ rolloutId }) => rolloutId);
+  const runIds = await runIdsOf(fixture.client, rolloutIds);
+
+  await fixture.stopOperator(firstOperator);
+  await fixture.install(second);
+  const secondOperator = await fixture.startOperator(second);
+  const { workflow } = fixture.client;
+  await workflow.getHandle(held.rolloutId).executeUpdate('pause');
+  await held.waitFor('is paused by a command', ({ status }) => JSON.stringify(status).includes('PausedByUser'));
+  // The next run of a workload has the format, so only its rollout is rebuilt.
+  for (const { workloadId } of [held, aborted]) await forceContinueAsNew(workflow.getHandle(workloadId), 'wake');
+  const keptIds = [held.workloadId, aborted.workloadId];
+  const keptRunIds = await runIdsOf(fixture.client, keptIds);
+  expect(await runIdsOf(fixture.client, rolloutIds)).toEqual(runIds);
+
+  await fixture.stopOperator(secondOperator);
+  await fixture.install();
+  await awaitRebuilds(fixture.client, () => fixture.startOperator());
+
+  await expectRuns(releaseOf('0.8.0'), fixture.client, rolloutIds, runIds);
+  await expectRuns(releaseOf('0.9.0'), fixture.client, keptIds, keptRunIds);
+  const readView = async ({ rolloutId }: ChaosWorkload) =>
+    (await workflow.getHandle(rolloutId).query(rolloutState)).view;
+  await expect
+    .poll(() => Promise.all(workloads.map(readView)))
+    .toMatchObject([
+      { stepIndex: 1, pause: { reason: 'PausedByCanaryPauseStep' } },
+      { stepIndex: HOOK_STEP, pause: { reason: 'PausedByUser' } },
+      { phase: 'Aborted' },
+    ]);
+  letPass();
+  await Promise.all([resumeWhenPaused(paused), workflow.getHandle(held.rolloutId).executeUpdate('resume')]);
+  for (const workload of [paused, held]) {
+    expect(await workload.result()).toMatchObject({ outcome: 'Completed' });
+    await assertRestartedOnce(workload);
+  }
+  expect((await aborted.read()).status).toSatisfy(isAborted);
+  await aborted.waitForPods(1);
   await fixture.assertInvariants();
 });

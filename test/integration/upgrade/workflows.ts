@@ -17,14 +17,14 @@ export const runIdsOf = (client: Client, workflowIds: readonly string[]) =>
 /** The others close when they have no work, and so need no successor. */
 const LONG_LIVED = ['workload', 'rollout', 'release', 'computeNode'];
 
-/** Runs `upgrade`, and waits until the controller has rebuilt each run that a release before 0.8.0 has left open. */
+/** Runs `upgrade`, and waits until the controller has rebuilt each run that a release before 0.9.0 has left open. */
 export async function awaitRebuilds({ workflow }: Client, upgrade: () => Promise<unknown>): Promise<void> {
   const open = await listRuns({ workflow }, REBUILT_TYPES, RUNNING);
   await upgrade();
   for (const { workflowId } of open)
     await eventually(`${workflowId} is no old run`, () => workflow.getHandle(workflowId).describe(), {
-      until: ({ type, memo, priority, status }) =>
-        !isOldRun(type, memo, priority) ||
+      until: ({ type, memo, status }) =>
+        !isOldRun(type, memo) ||
         hasResult({ status, memo }) ||
         (status.name !== 'RUNNING' && !LONG_LIVED.includes(type)),
     });

@@ -4,7 +4,6 @@
  */
 import { getExternalWorkflowHandle, isCancellation, proxyActivities } from '@temporalio/workflow';
 import type { BackupActivities, BackupKey, BackupProgress } from '../../../activities/compute-node/backup/types.ts';
-import { markNotes } from '../../audit/notes.ts';
 import { computeNodeId } from '../../ids.ts';
 import { wake } from '../../messages.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from '../step-loop.ts';
@@ -20,10 +19,7 @@ export function computeNodeBackup(key: BackupKey): Promise<BackupProgress> {
     async run(step) {
       const name = step ?? 'syncBackup';
       const progress = await activities[name].executeWithOptions({ summary: BACKUP_SUMMARIES[name] }, [key]);
-      if (source !== undefined && progress.source === undefined) {
-        markNotes();
-        await wakeVm(key, source);
-      }
+      if (source !== undefined && progress.source === undefined) await wakeVm(key, source);
       source = progress.source;
       return progress;
     },
