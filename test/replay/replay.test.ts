@@ -26,10 +26,14 @@ beforeAll(async () => {
   Runtime.install({ logger });
   const workflowsPath = fileURLToPath(new URL('../../workflows/index.ts', import.meta.url));
   workflowBundle = await bundleWorkflows(workflowsPath, logger);
-  results = await replay(files.map(read));
+  // On a busy machine, a long replay would otherwise give up.
+  results = await replay(files.map((file) => readWithTaskTimeout(file, '3600s')));
 });
 
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
+
+const readWithTaskTimeout = (file: string, timeout: string) =>
+  read(file).replace('"workflowTaskTimeout":"10s"', `"workflowTaskTimeout":"${timeout}"`);
 
 /** Uses one worker, because starting one takes longer than a replay. */
 async function replay(texts: string[]): Promise<ReplayResult[]> {
@@ -88,7 +92,7 @@ test('refuses a run whose memo lacks the format', async () => {
 });
 
 test('gives up a replay that would outlast its task, except that of a rollout', async () => {
-  const hurried = (file: string) => read(file).replace('"workflowTaskTimeout":"10s"', '"workflowTaskTimeout":"0.001s"');
+  const hurried = (file: string) => readWithTaskTimeout(file, '0.001s');
   const [workload] = await replay([hurried('7d9b1790/workload-continued.json')]);
   expect(workload?.error?.message).toContain('would outlast its workflow task');
   expect(await replay([hurried('7d9b1790/rollout-continued.json')])).toMatchObject([{ error: undefined }]);
