@@ -2,11 +2,13 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Claim } from '../../apps/client/claims/describe.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
+import type { HeldOrdinal } from '../../crds/held-ordinals.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Server } from '../../examples/arena/matchmaker.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
-import { Player } from '../../tools/devstack/arena/client.ts';
-import { publishGameServer } from '../../tools/devstack/arena/image.ts';
+import { Player, readGameStatus } from '../../tools/devstack/arena/client.ts';
+import { gameImage, publishGameServer } from '../../tools/devstack/arena/image.ts';
+import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
 import { publishCachedImages } from '../../tools/devstack/images/cached.ts';
 import { startDevstack } from '../../tools/devstack/stack.ts';
 import type { GuestVm } from '../../tools/devstack/vm/guest-vm.ts';
@@ -40,6 +42,9 @@ import { bootVm, expectDataToSurvive } from './vm/fixture.ts';
 
 const VALUES = { ...CHART_IMAGE_VALUES, agonesSdk: { enabled: true }, vm: { enabled: true, ...VM_VALUES } };
 const ROLLOUT = 'gamedeployment/default/arena/rollout';
+const ZONES = 'gamestatefulset/zone';
+const FLEET = `gamedeployment/${fleetOf('gRPC')}`;
+const DELETING = { status: { conditions: expect.arrayContaining([expect.objectContaining({ reason: 'Deleting' })]) } };
 
 const isReleased = ({ spec }: Pod) => spec.containers[0]?.image?.startsWith('release/') === true;
 
@@ -56,8 +61,7 @@ async function readTemporal(cluster: ChartFixture) {
 async function startSdkMatch(cluster: ChartFixture, data: string): Promise<Game> {
   await cluster.apply(readGuideFleet('gRPC'));
   const metadata = JSON.stringify({ annotations: { data } });
-  const claim = () =>
-    cluster.holdfast('claim', `gd/${fleetOf('gRPC')}`, `--id=${data}`, `--data=${metadata}`, '-o', 'json');
+  const claim = () => cluster.holdfast('claim', FLEET, `--id=${data}`, `--data=${metadata}`, '-o', 'json');
   const { pod, addresses, ports }: Claim = JSON.parse(await eventually('the fleet gives a server', claim));
   const { address: host } = addresses.find(({ type }) => type === 'InternalIP')!;
   const game = await join(cluster.stack, { pod, host, port: ports.players! } as Server);
@@ -65,9 +69,41 @@ async function startSdkMatch(cluster: ChartFixture, data: string): Promise<Game>
   return game;
 }
 
+/** Waits until the three zones answer with these versions. */
+async function waitForZones(cluster: ChartFixture, versions: number[]): Promise<void> {
+  const readVersion = async ({ status }: Pod) => (await readGameStatus(cluster.stack, status!.podIP!)).version;
+  const read = async () => Promise.all((await podsOf(cluster, 'zone')).map(readVersion));
+  await eventually(`the zones run ${versions}`, read, { until: (found) => found.join() === versions.join() });
+  await cluster.holdfast('status', ZONES);
+}
+
+/** Updates zone 0, while the zones 1 and 2 are held. Returns the revisions that those keep. */
+async function startHeldZones(cluster: ChartFixture): Promise<HeldOrdinal[]> {
+  const updateStrategy = { type: 'InplaceUpdate', heldOrdinals: [1, 2] };
+  const spec = { replicas: 3, serviceName: 'zone', updateStrategy };
+  await cluster.apply({ ...gameWorkload('zone', { spec }), kind: 'GameStatefulSet' });
+  await waitForZones(cluster, [1, 1, 1]);
+  await cluster.setImage(ZONES, gameImage(2));
+  await waitForZones(cluster, [2, 1, 1]);
+  const { status } = await cluster.get(ZONES);
+  expect(status.heldReplicas).toBe(2);
+  return status.heldOrdinals;
+}
+
+/** Changes the spec but no pod, and returns the status that the running controller writes for it. */
+async function readFreshStatus({ get, kubectl }: ChartFixture, workload: string) {
+  const { revisionHistoryLimit = 10 } = (await get(workload)).spec;
+  const patch = { spec: { revisionHistoryLimit: revisionHistoryLimit + 1 } };
+  await kubectl('patch', workload, '--type=merge', `--patch=${JSON.stringify(patch)}`);
+  const { status } = await eventually(`${workload} is reconciled`, () => get(workload), {
+    until: ({ metadata, status }) => status.observedGeneration === metadata.generation,
+  });
+  return status;
+}
+
 /** Changes if the pod of a game is replaced, or if any of its containers restarts. */
 async function listContainers(cluster: ChartFixture): Promise<string[]> {
-  const pods = await Promise.all(['arena', 'plain', fleetOf('gRPC')].map((app) => podsOf(cluster, app)));
+  const pods = await Promise.all(['arena', 'zone', 'plain', fleetOf('gRPC')].map((app) => podsOf(cluster, app)));
   return pods
     .flat()
     .flatMap(({ metadata, status }) =>
@@ -85,6 +121,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
   let vm: GuestVm;
   let bootId: string;
   let guarded: Awaited<ReturnType<typeof startWaitingGuard>>;
+  let held: HeldOrdinal[];
   let match: Game;
   let containers: string[];
 
@@ -117,8 +154,9 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     await Promise.all([installRelease(cluster, VALUES), publishGameServer(stack, 1), publishGameServer(stack, 2)]);
     // No node takes these pods, so that losing them costs the kubelet nothing.
     await cluster.apply(aManifest('lobby', { spec: { replicas: 1 }, podSpec: { nodeSelector: { pool: 'none' } } }));
-    [original, guarded, match, vm] = await Promise.all([
+    [original, held, guarded, match, vm] = await Promise.all([
       startPausedCanary(cluster),
+      startHeldZones(cluster),
       startWaitingGuard(cluster),
       startSdkMatch(cluster, 'before'),
       bootVm(cluster, 'db'),
@@ -174,10 +212,14 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     expect(await readLeader()).not.toContain(`${LATEST_RELEASE.version} `);
   });
 
-  test('it keeps a paused canary, a waiting guard, a claimed pod with the Agones SDK and a running VM', async () => {
+  test('it keeps a paused canary, held zones, a waiting guard, a claimed Agones SDK pod and a running VM', async () => {
     await waitForAgentImage(VM_IMAGES.agent);
     expect(await vm.waitForBoot()).toBe(bootId);
-    await cluster.waitFor(ARENA, 'Paused');
+    expect(await readFreshStatus(cluster, ARENA)).toMatchObject({
+      updatedReplicas: 1,
+      conditions: expect.arrayContaining([expect.objectContaining({ type: 'Paused', status: 'True' })]),
+    });
+    expect(await readFreshStatus(cluster, ZONES)).toMatchObject({ heldOrdinals: held, heldReplicas: 2 });
 
     // Only the new controller can have counted a second player.
     const players = [guarded.player, await Player.connect(cluster.stack, guarded.pod.status!.podIP!)];
@@ -193,7 +235,22 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     match = await startSdkMatch(cluster, 'after');
   });
 
-  test('helm rollback keeps a guest running and a canary paused', async () => {
+  test('a held zone keeps its version in a new pod, and one that leaves the list is updated in place', async () => {
+    const readUids = async () => (await podsOf(cluster, 'zone')).map(({ metadata }) => metadata.uid);
+    const [first, lost, last] = await readUids();
+    await cluster.kubectl('delete', 'pod/zone-1', '--wait=false');
+    await expect.poll(readUids).toEqual([first, expect.not.stringMatching(lost!), last]);
+    await waitForZones(cluster, [2, 1, 1]);
+    const uids = await readUids();
+
+    await cluster.kubectl('patch', ZONES, '--type=merge', '--patch={"spec":{"updateStrategy":{"heldOrdinals":[1]}}}');
+    await waitForZones(cluster, [2, 1, 2]);
+    expect(await readUids()).toEqual(uids);
+  });
+
+  test('helm rollback keeps a guest running, a canary paused, a zone held and a deleted fleet waiting', async () => {
+    await cluster.kubectl('delete', FLEET, '--wait=false');
+    await expect.poll(() => cluster.get(FLEET)).toMatchObject(DELETING);
     const before = { bootId, matches: await readMatches(cluster) };
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
     await waitForControllers('release/');
@@ -206,9 +263,15 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     await waitForAgentImage('release/vm-agent');
     await cluster.waitFor(ARENA, 'Paused');
     expect({ bootId: await vm.waitForBoot(), matches: await readMatches(cluster) }).toEqual(before);
+    expect(await readFreshStatus(cluster, ZONES)).toMatchObject({ heldOrdinals: held.slice(0, 1), heldReplicas: 1 });
+    await waitForZones(cluster, [2, 1, 2]);
+    expect(await cluster.get(FLEET)).toMatchObject(DELETING);
+    expect(await match.call('get')).toMatchObject({ state: 'Allocated', annotations: { data: 'after' } });
   });
 
-  test('the release then finishes the canary, and restarts the VM', async () => {
+  test('the release then finishes the deletion and the canary, and restarts the VM', async () => {
+    await match.call('shutdown');
+    await expect.poll(() => cluster.kubectl('get', FLEET, '--ignore-not-found')).toBe('');
     await cluster.holdfast('resume', ARENA, '--via=kubernetes');
     await cluster.waitFor(ARENA, 'Ready');
     expect(await readMatches(cluster)).toEqual(

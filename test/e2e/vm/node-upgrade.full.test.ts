@@ -53,7 +53,7 @@ describeWith(VM_PREREQUISITES, 'a node with VMs that have the default settings',
     await bootOnOldNode(cluster, { db: {} });
   });
 
-  test(`the upgrade has made a VM of ${LATEST_RELEASE.version} retain its disk`, async () => {
+  test(`a VM of ${LATEST_RELEASE.version} still retains its disk after the upgrade`, async () => {
     expect((await user.get('computenode/released')).spec.deletionPolicy).toBe('Retain');
   });
 
