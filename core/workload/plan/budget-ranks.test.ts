@@ -1,61 +1,84 @@
 import { expect, it } from 'vitest';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { DRAINED, UPDATED } from '../../../test/support/fixtures/hooked-pods.ts';
 import { aPod, iso, NOW, planInput } from '../../../test/support/fixtures/pods.ts';
-import { IN_PLACE_STATE_ANNOTATION, MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../../well-known-keys.ts';
-import { Budget, HEALTHS, healthOf } from './budget.ts';
+import {
+  GATE_WAITING_REASON,
+  IN_PLACE_STATE_ANNOTATION,
+  MOVE_ANNOTATION,
+  READINESS_GATE,
+  UPDATED_ANNOTATION,
+} from '../../well-known-keys.ts';
+import { Budget, HEALTHS, type Health, healthOf } from './budget.ts';
 import { buildPodViews } from './pod-view.ts';
 
 const TARGET = 'r2';
 const MIN_READY_SECONDS = 30;
-const UNCONFIRMED_PATCH = JSON.stringify({
-  revision: TARGET,
-  updateTimestamp: iso(NOW),
-  podGeneration: 2,
-  lastContainerStatuses: { game: { imageID: 'sha256:r2', containerID: 'containerd://lobby-a-0' } },
+
+const unconfirmedPatch = (revision: string) => ({
+  [IN_PLACE_STATE_ANNOTATION]: JSON.stringify({
+    revision,
+    updateTimestamp: iso(NOW),
+    podGeneration: 2,
+    lastContainerStatuses: { game: { imageID: `sha256:${revision}`, containerID: 'containerd://lobby-a-0' } },
+  }),
 });
 
 /** From worst to best. */
-const BUILDERS = {
-  broken: () => aPod('r1').notReady(60_000),
-  starting: () => aPod(TARGET).notReady(1_000),
-  unready: () => aPod('r1').notReady(1_000),
-  patched: () => aPod(TARGET, 'lobby-a').annotated({ [IN_PLACE_STATE_ANNOTATION]: UNCONFIRMED_PATCH }),
-  untried: () => aPod(TARGET).readyFor(1_000),
-  unproven: () => aPod('r1').readyFor(1_000),
-  reopening: () => aPod(TARGET).annotated({ [UPDATED_ANNOTATION]: JSON.stringify(UPDATED) }),
-  available: () => aPod('r1'),
+const BUILDERS: Record<Health, (revision: string) => ReturnType<typeof aPod>> = {
+  broken: (revision) => aPod(revision).notReady(60_000),
+  unready: (revision) => aPod(revision).notReady(1_000),
+  absent: (revision) =>
+    aPod(revision).notReady(60_000).condition({ type: READINESS_GATE, status: 'False', reason: GATE_WAITING_REASON }),
+  patched: (revision) => aPod(revision, 'lobby-a').annotated(unconfirmedPatch(revision)),
+  unproven: (revision) => aPod(revision).readyFor(1_000),
+  reopening: (revision) => aPod(revision).annotated({ [UPDATED_ANNOTATION]: JSON.stringify(UPDATED) }),
+  available: (revision) => aPod(revision),
 };
 
+const viewOf = (pod: Pod) =>
+  buildPodViews(
+    planInput({ pods: [pod], nodes: { 'node-1': { ready: true }, lost: { ready: false } } }),
+    MIN_READY_SECONDS,
+  )[0]!;
+
+/** One pod of each rank, from worst to best. An available pod's revision does not matter. */
 const RANKED = Object.entries(BUILDERS)
-  .flatMap(([health, build]) => [
-    {
-      health,
-      title: `marked ${health}`,
-      pod: build()
-        .annotated({ [MOVE_ANNOTATION]: JSON.stringify(DRAINED) })
-        .build(),
-    },
-    { health, title: health, pod: build().build() },
-  ])
-  .map(({ pod, ...rest }, rank) => ({
-    ...rest,
-    rank,
-    view: buildPodViews(planInput({ pods: [pod] }), MIN_READY_SECONDS)[0]!,
-  }));
+  .flatMap(([health, build]) =>
+    (['reopening', 'available'].includes(health) ? [TARGET] : [TARGET, 'r1']).flatMap((revision) => [
+      {
+        health,
+        title: `marked ${health} ${revision}`,
+        view: viewOf(
+          build(revision)
+            .annotated({ [MOVE_ANNOTATION]: JSON.stringify(DRAINED) })
+            .build(),
+        ),
+      },
+      { health, title: `${health} ${revision}`, view: viewOf(build(revision).build()) },
+    ]),
+  )
+  .map((each, rank) => ({ ...each, rank, isCounted: true }));
+
+const find = (title: string) => RANKED.find((each) => each.title === title)!;
+const withUnresolvedWrite = ({ title, view, ...rest }: (typeof RANKED)[number]) => ({
+  ...rest,
+  title: `${title} with an unresolved write`,
+  view: { ...view, unresolved: { act: 'delete', pod: view.name, outcome: 'unknown' } as const },
+  isCounted: false,
+});
 
 const PODS = [
   ...RANKED,
-  ...RANKED.map((each) => ({
-    ...each,
-    title: `${each.title} with an unresolved write`,
-    view: { ...each.view, unresolved: { act: 'delete', pod: each.view.name, outcome: 'unknown' } as const },
-  })),
+  ...['patched r2', 'unproven r1', 'marked available r2', 'available r2'].map(find).map(withUnresolvedWrite),
+  { ...find('available r2'), title: 'available r1', view: viewOf(aPod('r1').build()) },
+  { ...find('unready r1'), title: 'lost', view: viewOf(aPod('r1').notReady().node('lost').build()), isCounted: false },
 ];
 
 type Ranked = (typeof PODS)[number];
 
 const countAtLeast = (pods: Ranked[], rank: number): number =>
-  pods.filter((each) => each.rank >= rank && each.view.unresolved === undefined).length;
+  pods.filter((each) => each.rank >= rank && each.isCounted).length;
 
 /** Asks for each of three pods in turn, in every combination and with every limit. Returns the cases that `holds` rejects. */
 function findFailures(holds: (pods: Ranked[], granted: boolean[], minAvailable: number) => boolean): string[] {
@@ -73,7 +96,8 @@ function findFailures(holds: (pods: Ranked[], granted: boolean[], minAvailable: 
 }
 
 it('has a pod of each health', () => {
-  expect(RANKED.map(({ view }) => healthOf(view, TARGET))).toEqual(HEALTHS.flatMap((health) => [health, health]));
+  expect(Object.keys(BUILDERS)).toEqual(HEALTHS);
+  expect(PODS.map(({ view }) => healthOf(view))).toEqual(PODS.map(({ health }) => health));
 });
 
 it('lets a pod go exactly if it is broken, or enough others that stay are at least as healthy', () => {

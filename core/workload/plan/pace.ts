@@ -36,8 +36,8 @@ export const countPodsInFlight = (views: readonly PodView[], nowMs: number): num
   views.filter((view) => isInFlight(view, nowMs)).length;
 
 /**
- * The minimum time from this plan to the next one. It follows the pods in flight and not `replicas`: with a small
- * budget, or after a lone failure, nothing else keeps the cluster busy in the meantime. `planMs` is how long this plan took.
+ * The minimum time from this plan to the next one. It grows with `planMs`, the time that this plan took, and with
+ * the pods in flight. Those matter and not `replicas`: with a small budget, nothing else keeps the cluster busy in the meantime.
  */
 export function getPlanIntervalMs(
   { moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>,

@@ -36,7 +36,7 @@ it.each<[string, State, State]>([
   expect(keyOf(after)).not.toBe(keyOf(before));
 });
 
-it('a warning about some pods is no decision, because a sample of the pods may lack them', () => {
+it('a warning about some pods is no decision', () => {
   const waiting = [{ reason: 'HostPortReplaced', conditions: ['Degraded'], summary: '' }];
   expect(decisionsOf({ waiting })).toEqual(decisionsOf({}));
 });

@@ -53,9 +53,9 @@ function countPausedSurgeDeletes(
 
 /** Counts the stuck updated pods to delete in place of old pods that the budget keeps in service. */
 function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candidates, fromOld: number): number {
-  const { free } = snapshot.budget;
-  const deletable = old.filter(({ isServing, mark }) => !isServing || mark !== undefined).length + Math.max(0, free);
-  const kept = fromOld - deletable;
+  if (fromOld === 0) return 0;
+  const serving = old.filter(({ mayServe }) => mayServe);
+  const kept = fromOld - (old.length - serving.length) - snapshot.budget.countAllowed(serving);
   return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, snapshot.input.nowMs)).length);
 }
 
