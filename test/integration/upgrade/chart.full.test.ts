@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findList, formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
 import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
-import { releaseOf } from '../../replay/releases.ts';
+import { LATEST_RELEASE, releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
 import { runSetupPod } from '../install/setup-pod.ts';
@@ -22,7 +22,7 @@ async function startCluster(): Promise<Commands & { stack: Devstack }> {
   return { ...cluster, stack };
 }
 
-async function installRelease({ helm }: Commands, values: object, version = '0.8.0'): Promise<void> {
+async function installRelease({ helm }: Commands, values: object, version = LATEST_RELEASE.version): Promise<void> {
   const chart = join(await checkOut(releaseOf(version)), 'deploy/chart');
   await helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE, ...values });
 }
@@ -40,7 +40,7 @@ test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
   'an upgrade with %s and its rollback leave Temporal alone',
   async (flag) => {
     const cluster = await startCluster();
-    await installRelease(cluster, flag === '--reset-then-reuse-values' ? { safeDefaults: true } : {});
+    await installRelease(cluster, {});
     const before = await readTemporal(cluster);
     await upgrade(cluster, {}, flag);
     expect(await readTemporal(cluster)).toEqual(before);
@@ -50,28 +50,22 @@ test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
 );
 
 test.each(['true', 'false'])(
-  "with --server-side=%s, an upgrade keeps the leader's list of namespaces, and a rollback to 0.8.0 drops it",
+  "with --server-side=%s, an upgrade and a rollback keep the leader's list of namespaces",
   async (isServerSide) => {
     const cluster = await startCluster();
     const flag = `--server-side=${isServerSide}`;
-    const chart = join(await checkOut(releaseOf('0.8.0')), 'deploy/chart');
-    await cluster.helm(['install', 'holdfast', chart, SYSTEM, flag], {
-      image: IMAGE,
-      admission: { failurePolicy: 'Ignore' },
-    });
-    const read = async () => (await cluster.get(WEBHOOKS)).webhooks;
-    const before = await read();
-    await upgrade(cluster, {}, '--reuse-values');
+    const chart = join(await checkOut(LATEST_RELEASE), 'deploy/chart');
+    await cluster.helm(['install', 'holdfast', chart, SYSTEM, flag], { image: IMAGE });
+    const readLists = async () =>
+      (await cluster.get(WEBHOOKS)).webhooks.flatMap((webhook: object) => findList(webhook) ?? []);
     const expression = formatList(new Set(['games']));
     const webhooks = [{ name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, expression }] }];
     await cluster.kubectl('patch', WEBHOOKS, '--field-manager=holdfast', `--patch=${JSON.stringify({ webhooks })}`);
 
     await upgrade(cluster, { admission: { podRemoval: { exemptUsers: ['ana'] } } }, '--reuse-values');
-    expect((await read()).flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
-    await cluster.helm(['rollback', 'holdfast', '2', SYSTEM]);
-    expect((await read()).flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
+    expect(await readLists()).toEqual([expression]);
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
-    expect(await read()).toEqual(before);
+    expect(await readLists()).toEqual([expression]);
   },
 );
 
@@ -102,7 +96,7 @@ test('values can be reused with a new one, and Temporal does not restart', async
 
 test('an open Temporal is closed whatever the stored values say, and keeps its volume', async () => {
   const cluster = await startCluster();
-  await installRelease(cluster, { safeDefaults: false });
+  await installRelease(cluster, { safeDefaults: false }, '0.8.0');
   const read = () => cluster.get('statefulset/holdfast-temporal', SYSTEM);
   const before = await read();
   await upgrade(cluster, {}, '--reset-then-reuse-values');
