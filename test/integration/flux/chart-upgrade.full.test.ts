@@ -23,9 +23,9 @@ test('an upgrade keeps the pod of Temporal, and leaves no drift', async () => {
   const readTemporalPod = async () => (await app.get('statefulset/holdfast-temporal')).spec.template;
 
   const earlier = await app.commit(readChartFiles(await checkOut(LATEST_RELEASE), 'chart'));
-  await app.apply(
-    aHelmRelease({ values: { image: IMAGE }, install: noWait, upgrade: noWait, driftDetection: { mode: 'enabled' } }),
-  );
+  // A new default image of Temporal restarts it on purpose, so both charts get the same.
+  const values = { image: IMAGE, trialTemporal: { image: { tag: '1.7.0' } } };
+  await app.apply(aHelmRelease({ values, install: noWait, upgrade: noWait, driftDetection: { mode: 'enabled' } }));
   await app.untilReady('helmrelease', earlier);
   const before = await readTemporalPod();
 

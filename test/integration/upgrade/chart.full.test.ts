@@ -13,6 +13,8 @@ import { checkOut } from './release.ts';
 
 const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 const SYSTEM = '--namespace=holdfast-system';
+/** A new default image of Temporal restarts it on purpose, so both charts get the same. */
+const IMAGES = { image: IMAGE, trialTemporal: { image: { tag: '1.7.0' } } };
 
 async function startCluster(): Promise<Commands & { stack: Devstack }> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
@@ -24,11 +26,11 @@ async function startCluster(): Promise<Commands & { stack: Devstack }> {
 
 async function installRelease({ helm }: Commands, values: object, version = LATEST_RELEASE.version): Promise<void> {
   const chart = join(await checkOut(releaseOf(version)), 'deploy/chart');
-  await helm(['install', 'holdfast', chart, SYSTEM], { image: IMAGE, ...values });
+  await helm(['install', 'holdfast', chart, SYSTEM], { ...IMAGES, ...values });
 }
 
 const upgrade = ({ helm }: Commands, values: object, flag: string) =>
-  helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), flag, SYSTEM], { image: IMAGE, ...values });
+  helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), flag, SYSTEM], { ...IMAGES, ...values });
 
 async function readTemporal({ get }: Commands) {
   const { metadata, spec } = await get('statefulset/holdfast-temporal', SYSTEM);
