@@ -112,7 +112,10 @@ export const PLAYERS_LABEL = 'holdfast.dev/players';
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
 /** "true" on a pod with the label `silent`, unless its last answer may have had a player. */
 export const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
-/** On a pod that keeps the label `starting` until its update ends: its game has answered, and may have done so until this time. */
+/**
+ * The pod's game has answered, and may have done so until this time. It records what the label does not: an answer under
+ * `starting`, which stays until an update ends, or a player who was counted after a restart.
+ */
 export const ANSWERS_UNTIL_ANNOTATION = 'holdfast.dev/answers-until';
 /** On a pod: the names of its template's containers and native sidecars, separated by commas. */
 export const TEMPLATE_CONTAINERS_ANNOTATION = 'holdfast.dev/template-containers';

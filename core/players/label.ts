@@ -12,6 +12,7 @@ import {
 } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { runningContainers } from '../pods/containers.ts';
 import { startedAtMs } from '../pods/game-containers.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
@@ -30,6 +31,13 @@ const UNRECORDED_MS = 5_000;
 export const playersSinceMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[PLAYERS_SINCE_ANNOTATION]) || 0;
 
+const recordedUntilMs = ({ metadata }: Pod): number =>
+  parseTimestampMs(metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION]) || 0;
+
+/** Whether the pod records an answer from after the last start of these containers. */
+export const hasAnsweredSinceStart = (pod: Pod, containers: readonly string[]): boolean =>
+  Math.max(playersSinceMs(pod), recordedUntilMs(pod) - SILENT_AFTER_MS) >= startedAtMs(pod, containers);
+
 /** When the pod was last patched by an update, or else created. */
 export const changedAtMs = (pod: Pod): number =>
   parseTimestampMs(imagePatchOf(pod)?.updateTimestamp ?? pod.metadata.creationTimestamp) || 0;
@@ -39,7 +47,7 @@ export const changedAtMs = (pod: Pod): number =>
  * later answers are recorded in an annotation.
  */
 export function getAnswersUntilMs(pod: Pod, games: readonly string[]): number {
-  const recordedMs = parseTimestampMs(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION]) || 0;
+  const recordedMs = recordedUntilMs(pod);
   const patch = imagePatchOf(pod);
   // Only the patch of a container sets the label. One that delivers files must not make a hung game wait again.
   if (patch === undefined || isDelivering(patch.delivery)) return recordedMs;
@@ -85,7 +93,7 @@ export function nextPlayerState(
   return AFTER_MISSED_QUERY.find(([applies]) => applies(result))?.[1] ?? current;
 }
 
-/** Returns the merge patch, or undefined if the pod has that state. `lastCount` may be newer than the label. */
+/** Returns the merge patch, or undefined if the pod records that state. `lastCount` may be newer than the label. */
 export function buildPlayerStatePatch(
   pod: Pod,
   state: PlayerState | undefined,
@@ -93,7 +101,10 @@ export function buildPlayerStatePatch(
   lastCount?: number,
 ): object | undefined {
   const current = playerStateOf(pod);
-  if (state === current) return undefined;
+  // Whoever sees that restart later must not take this player for one of the process before.
+  const containers = runningContainers(pod.spec).map(({ name }) => name);
+  const isAfterRestart = state === 'occupied' && !hasAnsweredSinceStart(pod, containers);
+  if (state === current && !isAfterRestart) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so only the start or the end of a game's answers renews it.
   const isNewPeriod = since === null || state === 'silent' || isUnanswered(state) !== isUnanswered(current);
@@ -104,6 +115,7 @@ export function buildPlayerStatePatch(
     ...(isNewPeriod && { [PLAYERS_SINCE_ANNOTATION]: since }),
     ...(isAnnotated && { [WAS_EMPTY_ANNOTATION]: isAfterEmpty ? 'true' : null }),
     ...(pod.metadata.annotations?.[ANSWERS_UNTIL_ANNOTATION] && { [ANSWERS_UNTIL_ANNOTATION]: null }),
+    ...(isAfterRestart && !isNewPeriod && { [ANSWERS_UNTIL_ANNOTATION]: formatRfc3339(nowMs + SILENT_AFTER_MS) }),
   };
   const annotations = Object.keys(changes).length > 0 && { annotations: changes };
   return { metadata: { ...preconditions(pod), labels: { [PLAYERS_LABEL]: state ?? null }, ...annotations } };

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { QueryPlayers } from '../../activities/players/types.ts';
+import { buildPlayerStatePatch } from '../../core/players/label.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
@@ -89,14 +90,19 @@ test('a game that has crashed must answer again', async () => {
   expect([await after(0), await after(2, 0)]).toEqual(['starting', 'empty']);
 });
 
-test('a player whom a last check has counted after that restart is kept', async () => {
-  const { cluster, after } = start('empty', 0);
-  await after(1, 0);
+test.each([
+  ['starting', undefined],
+  ['empty', 0],
+  ['occupied', 3],
+] as const)('a player whom a last check has counted after that restart is kept (%s before)', async (label, players) => {
+  const { cluster, after } = start(label, players);
+  await after(1, players);
   await after(0);
   cluster.touch('lobby-0', (pod) => {
     restart(pod);
-    Object.assign(pod.metadata.labels!, { 'holdfast.dev/players': 'occupied' });
-    pod.metadata.annotations = { 'holdfast.dev/players-since': iso(Date.now()) };
+    const { metadata } = buildPlayerStatePatch(pod, 'occupied', Date.now()) as Pod;
+    Object.assign(pod.metadata.labels!, metadata.labels);
+    pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations };
   });
   expect([await after(1), await after(45)]).toEqual(['occupied', 'silent']);
 });

@@ -14,21 +14,15 @@ import { explainQueryFailure } from '../../core/paths/findings.ts';
 import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/interval.ts';
 import {
   buildAnswerPatch,
-  buildPlayerStatePatch,
   changedAtMs,
+  hasAnsweredSinceStart,
   isOnProbation,
   type MissedQuery,
   nextPlayerState,
-  playersSinceMs,
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
-import {
-  classifyContainers,
-  findQueriedContainer,
-  listProcesses,
-  startedAtMs,
-} from '../../core/pods/game-containers.ts';
+import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { isOccupiedOrSilent, type PlayerState, playerStateOf, wasEmpty } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, isActive, isReady } from '../../core/pods/predicates.ts';
@@ -152,7 +146,7 @@ export class PlayerPoller {
     // A last check may have counted a player since the last answer here.
     if (current === 'occupied' && server.players === 0) server.players = undefined;
     // It may also have done so in a new process, before the leader has seen the restart.
-    if (current === 'occupied' && playersSinceMs(pod) >= startedAtMs(pod, possible)) server.isRestarted = false;
+    if (current === 'occupied' && hasAnsweredSinceStart(pod, possible)) server.isRestarted = false;
     const answer = await askServer(this.#ports, pod, workload);
     if ('players' in answer && !answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
     const isWatched = isOnProbation(pod, workload, nowMs());
@@ -186,7 +180,7 @@ export class PlayerPoller {
   }
 
   async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, lastCount?: number): Promise<undefined> {
-    if (buildPlayerStatePatch(pod, state, this.#ports.nowMs()) !== undefined)
+    if (state !== playerStateOf(pod))
       await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { lastCount, signal }));
   }
 
