@@ -181,7 +181,9 @@ class WaveLoop {
     recordWave(this.#state, observation, results);
     addMovedPods(this.#moved, moves, results);
     addMovedPods(this.#withoutEvent, moves, results);
-    this.#pods = addPodChanges(this.#pods, findAppliedMoves(moves, results), this.#request.status.view);
+    const applied = findAppliedMoves(moves, results);
+    this.#pacer.recordWave(applied);
+    this.#pods = addPodChanges(this.#pods, applied, this.#request.status.view);
     this.#state.events.push(...rejectionEvents(moves, results));
     this.#moveCount += moves.length;
     this.#hasUnreportedWave = true;
@@ -212,7 +214,10 @@ class WaveLoop {
     const isKnown = !this.#isRetry(plan) || !isDeepStrictEqual(workload.status?.sequences, request.sequences);
     const next =
       isHandled && isKnown
-        ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, request)
+        ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, {
+            ...request,
+            isOnlyForDecisions: true,
+          })
         : undefined;
     return this.#decisions.compare(workload.status, next);
   };

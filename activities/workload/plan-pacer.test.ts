@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { Plan } from '../../core/workload/plan/types.ts';
+import type { Move, Plan } from '../../core/workload/plan/types.ts';
 import { LargeRollout, type LargeRolloutOptions, TICK_MS } from '../../test/support/fixtures/large-rollout.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
@@ -66,6 +66,52 @@ describe('PlanPacer', () => {
     const { due } = startWaiting(0, canceled.signal);
     canceled.abort(new Error('canceled'));
     await expect(due).rejects.toThrow('canceled');
+  });
+});
+
+describe('after a wave that starts the only pod in flight among 3,000', () => {
+  const CREATE = { act: 'create', pod: 'lobby-a' } as Move;
+
+  async function startWaiting(applied = [CREATE], podsInFlight = 0) {
+    const fixture = new PodActivityFixture();
+    const pacer = new PlanPacer(fixture.ports);
+    pacer.recordPlan(fixture.workload, { moves: [CREATE], podsInFlight, podCount: 3_000 } as Plan, 0);
+    pacer.recordWave(applied);
+    const onDue = vi.fn<() => void>();
+    void pacer.waitUntilDue(new AbortController().signal).then(onDue);
+    fixture.adopt(aPod('r2', 'lobby-a').notReady(0).build());
+    await vi.advanceTimersByTimeAsync(0);
+    return { fixture, onDue };
+  }
+
+  it.each<[string, (fixture: PodActivityFixture) => unknown]>([
+    [
+      'the pod is ready',
+      ({ cluster }) => cluster.touch('lobby-a', (pod) => Object.assign(pod, { status: aPod('r2').build().status })),
+    ],
+    [
+      'the pod has failed',
+      ({ cluster }) => cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { phase: 'Failed' })),
+    ],
+    [
+      'the workload is edited',
+      ({ cluster, workload }) =>
+        cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, replicas: 9 } }),
+    ],
+    ['750 ms have passed', () => vi.advanceTimersByTime(750)],
+  ])('the next plan waits until %s', async (_, change) => {
+    const { fixture, onDue } = await startWaiting();
+    expect(onDue).not.toHaveBeenCalled();
+    change(fixture);
+    await vi.advanceTimersByTimeAsync(0);
+    expect(onDue).toHaveBeenCalled();
+  });
+
+  it.each([
+    ['the write has failed', [], 0],
+    ['other pods are in flight', [CREATE], 2],
+  ])('the next plan does not wait if %s', async (_, applied, podsInFlight) => {
+    expect((await startWaiting(applied, podsInFlight)).onDue).toHaveBeenCalled();
   });
 });
 

@@ -8,6 +8,7 @@ import type { EventNote } from '../../core/util/events.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
+import type { StatusInput } from '../../core/workload/status/assessment.ts';
 import { computeStatusEvents, mergeEvents } from '../../core/workload/status/events.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
@@ -117,7 +118,11 @@ async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request:
   await truncateHistory(ports, workload, revisions, live, signal);
 }
 
-export function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportRequest): GameWorkloadStatus {
+export function buildStatus(
+  input: ObservedState['input'],
+  plan: Plan,
+  request: ReportRequest & Pick<StatusInput, 'isOnlyForDecisions'>,
+): GameWorkloadStatus {
   return computeStatus({ ...request, planInput: input, plan, invalid: request.context.invalid });
 }
 

@@ -45,8 +45,10 @@ function hasNeverConnected(pod: Pod, nowMs: number): boolean {
  * own claim is written. So it has one of these to write, and a match may be running. A restarted sidecar may have lost Ready.
  */
 export function hasUnwrittenCall(pod: Pod): boolean {
-  const [startMs, sidecar] = [findLastStartMs(pod), containerStatusOf(pod, SDK_CONTAINER)];
-  if (startMs === undefined || sidecar?.ready !== false || sidecar.restartCount > 0) return false;
+  const startMs = findLastStartMs(pod);
+  if (startMs === undefined) return false;
+  const sidecar = containerStatusOf(pod, SDK_CONTAINER);
+  if (sidecar?.ready !== false || sidecar.restartCount > 0) return false;
   const others = pod.status?.containerStatuses ?? [];
   const isRetired = pod.metadata.labels?.[STATE_LABEL] === 'retired';
   // The condition of a pod that was never ready has not changed since before its containers started.

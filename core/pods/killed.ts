@@ -38,6 +38,12 @@ export const isStillStopping = (pod: Pod, graceSeconds = pod.metadata.deletionGr
   graceSeconds >= MIN_OBSERVED_GRACE_SECONDS &&
   listServerContainers(pod).some((name) => containerStatusOf(pod, name)?.state?.running !== undefined);
 
+/** Without this, `findKill` finds nothing. It is much cheaper. */
+export const hasSigkillExit = ({ status }: Pod): boolean =>
+  [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(
+    ({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.exitCode === SIGKILL_EXIT_CODE,
+  );
+
 /** The kill by the pod's deletion, or else by its last update. */
 export function findKill(pod: Pod): Kill | undefined {
   const { name, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;

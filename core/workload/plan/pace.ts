@@ -3,8 +3,10 @@
  * rollout's cost grow with the square of its size (docs/adr/0046).
  */
 
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
-import { deletionRequestedAtMs } from '../../pods/predicates.ts';
+import { canOpenReadinessGate, inPlaceStageOf } from '../../pods/in-place/state.ts';
+import { deletionRequestedAtMs, isActive, isReady } from '../../pods/predicates.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import type { Plan } from './types.ts';
 import { WAVE_SIZE } from './wave.ts';
@@ -48,6 +50,31 @@ export function getPlanIntervalMs(
   const forPods = podsInFlight < MIN_PODS_IN_FLIGHT ? 0 : podsInFlight * INTERVAL_PER_POD_MS;
   const forPlan = Math.min(INTERVAL_FOR_PLAN.maxMs, planMs * INTERVAL_FOR_PLAN.factor);
   return Math.min(MAX_PLAN_INTERVAL_MS, Math.max(forPods, forPlan));
+}
+
+/** Bounds how long anything else goes unnoticed meanwhile: 25 ms among 100 pods, and a second among 4,000. */
+const WAIT_FOR_START = { perPodMs: 0.25, maxMs: 1_000 };
+
+/**
+ * For how long the next plan waits for the pod that this one starts or restarts. If no other pod is in flight, a plan
+ * before the end of that start would read all pods, and find nothing to do.
+ */
+export function getStartWaitMs({
+  moves,
+  podsInFlight,
+  podCount,
+}: Pick<Plan, 'moves' | 'podsInFlight' | 'podCount'>): number {
+  const [move] = moves;
+  const isOnlyStart =
+    moves.length === 1 && podsInFlight <= 1 && (move?.act === 'create' || move?.act === 'patch-images');
+  return isOnlyStart ? Math.min(WAIT_FOR_START.maxMs, podCount * WAIT_FOR_START.perPodMs) : 0;
+}
+
+/** Whether only the kubelet has work to do for the pod. */
+export function awaitsKubelet(pod: Pod, nowMs: number): boolean {
+  const { stage } = inPlaceStageOf(pod, nowMs);
+  const isStarting = stage === 'restarting' || (stage === 'none' && !isReady(pod));
+  return isStarting && isActive(pod) && !canOpenReadinessGate(pod, nowMs);
 }
 
 /** Pods that change together send their events within this time. */

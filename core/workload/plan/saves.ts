@@ -24,7 +24,7 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   const deleted = views.filter(({ isTerminating, pod }) => isTerminating && pod.metadata.deletionGracePeriodSeconds);
   const stopped = [
     ...deleted.filter((view) => view.revision !== revision),
-    ...views.filter((view) => view.isActive && view.revision === revision),
+    ...views.filter((view) => view.hasSigkillExit && view.isActive && view.revision === revision),
   ].filter(({ pod, isActive }) => savesToVolume(pod) && (!isActive || imagePatchOf(pod)?.revision === revision));
   const [seen] = stopped.flatMap(({ pod }) => findKill(pod) ?? []);
   // A planned delete may never have been sent.

@@ -45,11 +45,12 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const conditions = isConfigChanging(workload) ? withConfigChanging(computed, workload, nowMs) : computed;
   // Only the leader removes these conditions.
   conditions.push(...listLeaderConditions(workload));
+  const listed = input.isOnlyForDecisions ? [] : input.planInput.pods;
   const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetFieldsOf(input),
-    images: listImages(input.planInput.pods.filter(isActive)),
+    images: listImages(listed.filter(isActive)),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
@@ -65,7 +66,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     prewarm: assessPrewarm(input.planInput).status,
     sequences: input.sequences ?? previous.sequences,
     consumedResume: mergeConsumedResumes(input),
-    ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
+    ...hookConditions(listed, input.planInput.hookRuns, previous),
   });
   const previousRevisions = [...readStableHistory(input.planInput).previous];
   // An emptied list stays, because a missing one is derived from the rollouts' summaries.
