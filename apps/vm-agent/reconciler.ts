@@ -1,7 +1,7 @@
 /** One step of the agent's loop: observe, decide, save, act. */
 
 import { existsSync } from 'node:fs';
-import { ANNOUNCEMENTS } from '../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../core/compute-node/agent-protocol.ts';
 import { isGuestFault } from '../../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import { usesTap } from '../../core/compute-node/pod-network.ts';
@@ -275,7 +275,7 @@ export class Reconciler {
     const previous = this.#status;
     const { rootSizeGiB, growthError, dataDiskGrowthError, dataDiskAwaitingBoot } = this.#machine.growthStatus;
     this.#status = {
-      ...ANNOUNCEMENTS.vmAgent,
+      protocol: PROTOCOL,
       state,
       reason,
       message: message?.slice(0, MAX_MESSAGE_LENGTH),

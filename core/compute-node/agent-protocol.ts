@@ -8,12 +8,9 @@ import type { Cause } from '../cause.ts';
 import type { Instance } from './observation.ts';
 
 /** Raise it in a release whose controller asks for something that the agents before it would ignore. */
-const PROTOCOL = 2;
+export const PROTOCOL = 2;
 /** That of 0.9.0. The agents before it report no number, which counts as 0. */
 const OLDEST_PROTOCOL = 2;
-
-/** What each agent adds to its report. */
-export const ANNOUNCEMENTS = { vmAgent: { protocol: PROTOCOL }, nodeAgent: { protocol: PROTOCOL } } as const;
 
 export const isOutdated = (protocol: number): boolean => protocol < OLDEST_PROTOCOL;
 

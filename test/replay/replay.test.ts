@@ -39,7 +39,7 @@ const readWithTaskTimeout = (file: string, timeout: string) =>
 async function replay(texts: string[]): Promise<ReplayResult[]> {
   const histories = texts.map((text) => ({ workflowId: 'replayed', history: JSON.parse(text) as unknown }));
   const replayed: ReplayResult[] = [];
-  const options = { workflowBundle, sinks: NO_OP_SINKS };
+  const options = { workflowBundle, sinks: NO_OP_SINKS, enableStackTraceQueries: false };
   for await (const result of Worker.runReplayHistories(options, histories)) replayed.push(result);
   return replayed;
 }

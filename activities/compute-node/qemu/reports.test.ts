@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { AGENT_OUTDATED, ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { AGENT_OUTDATED, PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { findCopyObstacle } from '../../../core/compute-node/backup/active-copy.ts';
 import { findObstacle } from '../../../core/compute-node/migration/eligibility.ts';
 import { NODE_REPORT_ANNOTATION, POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
@@ -16,7 +16,7 @@ const AGENTS = {
   '0.2': { vm: {}, node: {} },
   '0.8': { vm: { canTransfer: true, canSkipFreeze: true }, node: { disks: [], hardwareVersion: 1 } },
   '0.9': { vm: { protocol: 2, canTransfer: true }, node: { protocol: 2, hardwareVersion: 1 } },
-  current: { vm: ANNOUNCEMENTS.vmAgent, node: ANNOUNCEMENTS.nodeAgent },
+  current: { vm: { protocol: PROTOCOL }, node: { protocol: PROTOCOL } },
   'a later release': { vm: { protocol: 3 }, node: { protocol: 3 } },
 };
 type Release = keyof typeof AGENTS;

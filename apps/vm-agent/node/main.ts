@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { DISK_ROOT, NODE_REPORT_ANNOTATION } from '../../../core/compute-node/names.ts';
 import {
   CHECK_DIRECTORY,
@@ -38,7 +38,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
   const agent = new NodeAgent({
     plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
     readReport: () => ({
-      ...ANNOUNCEMENTS.nodeAgent,
+      protocol: PROTOCOL,
       accelerator,
       numaNodes: readSharedTopology(),
       disks: listDisks(),

@@ -1,7 +1,7 @@
 /** What backups say about a missing StorageClass and a dead node, and how their pods get an identity. The agents are simulated. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { NODE_REPORT_ANNOTATION, RESTIC_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
@@ -69,7 +69,7 @@ test('no restic pod runs on an outdated node, and one with a workload identity g
   await expect
     .poll(readRepository)
     .toMatchObject({ reason: 'NodeAgentNotReady', message: containing('Holdfast 0.9 or later') });
-  await changeNodeReports(ANNOUNCEMENTS.nodeAgent);
+  await changeNodeReports({ protocol: PROTOCOL });
   await expect.poll(readRepository).toMatchObject({ task: { stage: 'Running' } });
   const pod = await eventually(
     'the repository is being listed',

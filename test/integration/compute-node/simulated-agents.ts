@@ -1,6 +1,6 @@
 /** Stands in for the node agents, the VM agents and the cleanup pods on kwok's nodes, where no container runs. */
 
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { DISCARDED_LABEL } from '../../../core/compute-node/disks/discarded-claim.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import {
@@ -22,7 +22,7 @@ import { BEHAVIOR_LABEL, simulateSnapshot, simulateTransfer } from './simulated-
 const REPORT: NodeReport = {
   accelerator: 'tcg',
   disks: [],
-  ...ANNOUNCEMENTS.nodeAgent,
+  protocol: PROTOCOL,
   isShortOfSpace: false,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },
@@ -114,7 +114,7 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     restart: request.restart && { sequence: request.restart.sequence, result: 'Completed' },
     bootCount: (bootCounts.get(disk) ?? 0) + (boots ? 1 : 0),
     crashCount: 0,
-    ...ANNOUNCEMENTS.vmAgent,
+    protocol: PROTOCOL,
     transfer,
     snapshot,
     ...(lacksDisk && { state: 'failed', reason: DISK_MISSING }),

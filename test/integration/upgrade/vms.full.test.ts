@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { readAnnotation } from '../../../core/compute-node/observation.ts';
@@ -112,7 +112,7 @@ const vmWithCd: Scenario = async (installation) => {
     await waitForNewAgent(installation, vm);
     await expect
       .poll(async () => readAnnotation(await vm.pod(), POWER_STATUS_ANNOTATION))
-      .toMatchObject({ protocol: ANNOUNCEMENTS.vmAgent.protocol, cdrom: { isInserted: true } });
+      .toMatchObject({ protocol: PROTOCOL, cdrom: { isInserted: true } });
     expect({ bootId: await vm.waitForBoot(), downloads }).toEqual({ bootId, downloads: 1 });
     await vm.delete();
   };

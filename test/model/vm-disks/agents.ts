@@ -1,5 +1,5 @@
 /** What runs on a node: the node agent, the agents of VMs, and the pods that erase a disk. */
-import { ANNOUNCEMENTS } from '../../../core/compute-node/agent-protocol.ts';
+import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
 import { isMover } from '../../../core/compute-node/disks/mover.ts';
 import * as names from '../../../core/compute-node/names.ts';
@@ -45,7 +45,7 @@ export function reportNode(cluster: Cluster, machine: Machine) {
       }),
     );
   const numaNodes = [{ id: 0, cpus: [0, 1, 2, 3], memoryMiB: 32_768 }];
-  const report: NodeReport = { accelerator: 'tcg', numaNodes, ...ANNOUNCEMENTS.nodeAgent, isShortOfSpace, disks };
+  const report: NodeReport = { accelerator: 'tcg', numaNodes, protocol: PROTOCOL, isShortOfSpace, disks };
   const pod = cluster.api.get(pods, { namespace: names.SYSTEM_NAMESPACE, name });
   annotate(cluster, pod, names.NODE_REPORT_ANNOTATION, report);
 }
@@ -120,7 +120,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     crashCount: 0,
     rootSizeGiB: 1,
     cdrom: cdrom && { isInserted },
-    ...ANNOUNCEMENTS.vmAgent,
+    protocol: PROTOCOL,
     transfer: request.transfer && volume.transfer,
     snapshot: request.snapshot && simulateSnapshot(request.snapshot),
   } satisfies PowerStatus);
@@ -134,7 +134,7 @@ export function runBackupAgent(cluster: Cluster, pod: Pod) {
   const before = readAnnotation<PowerStatus>(pod, names.POWER_STATUS_ANNOTATION);
   annotate(cluster, pod, names.POWER_STATUS_ANNOTATION, {
     ...{ state: 'stopped', since: pod.metadata.creationTimestamp!, sequence, bootCount: 0, crashCount: 0 },
-    ...ANNOUNCEMENTS.vmAgent,
+    protocol: PROTOCOL,
     transfer: request && simulateTransfer(request, before?.transfer),
   } satisfies PowerStatus);
 }
