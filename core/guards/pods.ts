@@ -13,6 +13,7 @@
  */
 
 import {
+  ANSWERS_UNTIL_ANNOTATION,
   COUNTDOWN_ANNOTATION,
   DRAINS_ANNOTATION,
   EVICTION_REFUSED_ANNOTATION,
@@ -154,6 +155,7 @@ export function planUnguard(pod: Pod, isDependency = false): object | undefined 
     { ...remove(HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
     remove(
       WAKE_ANNOTATION,
+      ANSWERS_UNTIL_ANNOTATION,
       WAS_EMPTY_ANNOTATION,
       PLAYERS_SINCE_ANNOTATION,
       EVICTION_REFUSED_ANNOTATION,

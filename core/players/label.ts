@@ -12,7 +12,7 @@ import {
 } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { runningContainers } from '../pods/containers.ts';
+import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { startedAtMs } from '../pods/game-containers.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
@@ -102,8 +102,10 @@ export function buildPlayerStatePatch(
 ): object | undefined {
   const current = playerStateOf(pod);
   // Whoever sees that restart later must not take this player for one of the process before.
-  const containers = runningContainers(pod.spec).map(({ name }) => name);
-  const isAfterRestart = state === 'occupied' && !hasAnsweredSinceStart(pod, containers);
+  const restarted = runningContainers(pod.spec).flatMap(({ name }) =>
+    containerStatusOf(pod, name)?.restartCount ? name : [],
+  );
+  const isAfterRestart = state === 'occupied' && !hasAnsweredSinceStart(pod, restarted);
   if (state === current && !isAfterRestart) return undefined;
   const since = state === undefined ? null : formatRfc3339(nowMs);
   // `minReadySeconds` counts from this time, so only the start or the end of a game's answers renews it.

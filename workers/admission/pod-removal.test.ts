@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { ownerReference } from '../../core/pods/new-pod.ts';
-import { PLAYERS_LABEL, PLAYERS_SINCE_ANNOTATION, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import { PLAYERS_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
@@ -141,8 +141,7 @@ describe('a request that anybody could have sent', () => {
   function setUp(spec: object, labels: Record<string, string> = {}, players = 0) {
     const workload = aWorkload(spec);
     const pod = aPod('r1', 'a').build();
-    const annotations = PLAYERS_LABEL in labels ? { [PLAYERS_SINCE_ANNOTATION]: iso(NOW) } : {};
-    Object.assign(pod.metadata, { ownerReferences: [ownerReference(workload)], annotations });
+    Object.assign(pod.metadata, { ownerReferences: [ownerReference(workload)], annotations: {} });
     Object.assign(pod.metadata.labels!, labels);
     Object.assign(pod.status!, { podIP: '127.0.0.1' });
     pod.spec.nodeName = 'node-1';
