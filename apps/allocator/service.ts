@@ -55,7 +55,7 @@ export class AllocatorService {
       const allocation = readAllocation(request, call.idempotencyKey, this.#config);
       const intent = allocation.givenId === undefined ? undefined : namespace.openIntent(allocation.id);
       const world = allocation.worldLabels && namespace.openIntent(allocation.worldLabels);
-      if (allocation.actions !== undefined) requireDeclared(allocation.actions, namespace.claimant.listPods());
+      if (allocation.actions !== undefined) requireDeclared(allocation, namespace.claimant.listPods());
       try {
         const grant = await namespace.claimant.claim({ ...allocation, intent, world, signal });
         return buildResponse(grant, allocation, this.#config.listName);

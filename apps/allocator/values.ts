@@ -1,7 +1,7 @@
 /** Reads what a request says about the fleet's counters and lists. The list `listName` is not one of them: it shows the claims. */
 
 import { findValuesAfter } from '../../core/claims/matches.ts';
-import type { Candidate, Preferences } from '../../core/claims/pick.ts';
+import { type Candidate, hasCandidate, type Preferences } from '../../core/claims/pick.ts';
 import {
   type Actions,
   countAvailable,
@@ -104,11 +104,14 @@ export function readActions(request: AllocationRequest, listName: string): Actio
   return Object.keys({ ...counters, ...lists }).length === 0 ? undefined : { counters, lists };
 }
 
-/** A server without the key skips the action, as during a rollout that adds it. If none has it, nothing would ever be counted. */
-export function requireDeclared(actions: Actions, pods: readonly Pod[]): void {
+/**
+ * A server without the key skips the action, as during a rollout that adds it. If none has it, nothing would ever be counted.
+ * Only offered and claimed servers are known here, so a request that no server can take may be for a fleet that is empty for now.
+ */
+export function requireDeclared(request: Preferences & { actions?: Actions }, pods: readonly Pod[]): void {
   for (const field of ['counters', 'lists'] as const)
-    for (const key of Object.keys(actions[field]))
-      if (pods.length > 0 && !pods.some((pod) => Object.hasOwn(readValues(pod)[field], key)))
+    for (const key of Object.keys(request.actions?.[field] ?? {}))
+      if (!pods.some((pod) => Object.hasOwn(readValues(pod)[field], key)) && hasCandidate(request, pods))
         throw invalid(`${field}[${quote(key)}]`, `no server has this key. Declare it in spec.fleet.${field}`);
 }
 

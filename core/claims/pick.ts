@@ -157,6 +157,10 @@ function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): 
 export const findNamedServer = (request: Preferences, pods: readonly Pod[]): Pod | undefined =>
   survey({ ...request, pods, reservedOn: () => [] }).named;
 
+/** Whether a server matches the request, and has room for it. */
+export const hasCandidate = (request: Preferences, pods: readonly Pod[]): boolean =>
+  survey({ ...request, pods, reservedOn: () => [] }).matches.length > 0;
+
 const hasRoomForData = ({ pod, reserved }: Match, claim: NewClaim): boolean =>
   !sharesPlaces(pod) || countBytes([...listClaims(pod), ...reserved, claim]) <= MAX_SHARED_CLAIM_BYTES;
 
