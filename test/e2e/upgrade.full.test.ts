@@ -132,7 +132,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
       until: (pods) => pods.length === 2 && pods.every(({ spec }) => spec.containers[0]?.image?.startsWith(repository)),
     });
   const readLeader = async (): Promise<string> =>
-    (await cluster.get('lease/holdfast', SYSTEM)).metadata.annotations['holdfast.dev/leader-version'];
+    (await cluster.get('lease/holdfast', SYSTEM)).metadata.annotations['holdfast.dev/leader-version'].split(' ')[0];
   const waitForAgentImage = (name: string) =>
     eventually(`the VM runs ${name}`, () => vm.pod(), {
       until: ({ status }) =>
@@ -209,7 +209,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     // Lost pods would wait for as long as a controller or Temporal takes to start.
     expect(atHandover.filter(isActive).filter(isReady), 'ready controllers at the handover').not.toEqual([]);
     expect(await readTemporal(cluster)).toEqual(temporal);
-    expect(await readLeader()).not.toContain(`${LATEST_RELEASE.version} `);
+    expect(await readLeader()).not.toBe(LATEST_RELEASE.version);
   });
 
   test('it keeps a paused canary, held zones, a waiting guard, a claimed Agones SDK pod and a running VM', async () => {
@@ -254,7 +254,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     const before = { bootId, matches: await readMatches(cluster) };
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
     await waitForControllers('release/');
-    await expect.poll(readLeader).toContain(`${LATEST_RELEASE.version} `);
+    await expect.poll(readLeader).toBe(LATEST_RELEASE.version);
     expect(await readTemporal(cluster)).toEqual(temporal);
     const env = await readPipelineEnvironment(cluster);
     await cluster.exec('in-cluster', ['env', ...env, 'sh', '-c', readDowngradeCommand().command]);

@@ -66,7 +66,9 @@ test('a replica refuses CRDs that are too old, but becomes ready beside such a l
 
     await holdfast('install');
     const metadata = { annotations: { [LEADER_VERSION_ANNOTATION]: '0.7.0 old' } };
-    const patch = JSON.stringify({ metadata, spec: { holderIdentity: 'old' } });
+    // The first replica may have stopped before it led, and a Lease that was never renewed belongs to no revision.
+    const renewTime = new Date().toISOString().replace('Z', '000Z');
+    const patch = JSON.stringify({ metadata, spec: { holderIdentity: 'old', renewTime } });
     await kubectl('patch', 'lease/holdfast', '--namespace=holdfast-system', '--type=merge', `--patch=${patch}`);
     const replica = await startReplica(installation, 'new', { checkout: ROOT });
     await waitForLine(replica, 'The leading replicas are from Holdfast 0.7.0');
