@@ -21,6 +21,7 @@ import {
   unknownOutcome,
   withMovesInFlight,
 } from '../../core/workload/state-updates.ts';
+import { computeStatusWithoutLists } from '../../core/workload/status/status.ts';
 import {
   addMovedPods,
   findAppliedMoves,
@@ -38,7 +39,7 @@ import { waitForObservation } from './observe.ts';
 import { findPendingEdit } from './pending-edit.ts';
 import type { ObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
-import { buildStatus, writeStatus } from './report.ts';
+import { toStatusInput, writeStatus } from './report.ts';
 import type {
   ApplyWavesRequest,
   ApplyWavesResult,
@@ -214,10 +215,7 @@ class WaveLoop {
     const isKnown = !this.#isRetry(plan) || !isDeepStrictEqual(workload.status?.sequences, request.sequences);
     const next =
       isHandled && isKnown
-        ? buildStatus({ ...input, stableRevision: request.stableRevision }, plan, {
-            ...request,
-            isOnlyForDecisions: true,
-          })
+        ? computeStatusWithoutLists(toStatusInput({ ...input, stableRevision: request.stableRevision }, plan, request))
         : undefined;
     return this.#decisions.compare(workload.status, next);
   };

@@ -8,9 +8,8 @@ import { workloadStoreOf } from './kinds.ts';
 
 export class PlanPacer {
   readonly #ports: Pick<Ports, 'stores' | 'monotonicMs' | 'nowMs'>;
-  #last: { workload: GameWorkload; nextAt: number; startWaitMs: number } | undefined;
+  #last: { workload: GameWorkload; nextAt: number; startWaitMs: number; started?: Move } | undefined;
   #checkpointMs = 0;
-  #started: Move | undefined;
 
   constructor(ports: Pick<Ports, 'stores' | 'monotonicMs' | 'nowMs'>) {
     this.#ports = ports;
@@ -26,7 +25,7 @@ export class PlanPacer {
 
   /** `applied` are the moves of the last plan that have taken effect. */
   recordWave(applied: readonly Move[]): void {
-    [this.#started] = applied;
+    if (this.#last !== undefined) [this.#last.started] = applied;
   }
 
   recordCheckpoint(costMs: number): void {
@@ -39,15 +38,14 @@ export class PlanPacer {
   }
 
   /**
-   * Resolves when the next plan is due. The time spent on a wave counts. A change of the workload itself ends the wait,
-   * so that a pause or a new template takes effect at once.
+   * Resolves when the next plan is due: after the interval, which the time spent on a wave counts toward, and after the start
+   * of the only pod in flight. A change of the workload itself ends the wait, so that a pause or a new template takes effect at once.
    * @throws the signal's reason.
    */
   async waitUntilDue(signal: AbortSignal): Promise<void> {
     if (this.#last === undefined) return;
-    const { workload, nextAt, startWaitMs } = this.#last;
-    const started = this.#started;
-    this.#started = undefined;
+    const { workload, nextAt, startWaitMs, started } = this.#last;
+    this.#last.started = undefined;
     if (started !== undefined && startWaitMs > 0) await this.#waitForStart(workload, started, startWaitMs, signal);
     const timeoutMs = nextAt - this.#ports.monotonicMs();
     if (timeoutMs > 0) await this.#waitForEdit(workload, timeoutMs, signal);

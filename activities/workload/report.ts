@@ -88,7 +88,7 @@ async function buildDraft(
   const input = { ...result.observed.input, workload, stableRevision: request.stableRevision };
   const plan = planWithBlockers({ input, blockers });
   const isKnownSpec = input.updateRevision === request.updateRevision;
-  const status = isKnownSpec ? buildStatus(input, plan, request) : null;
+  const status = isKnownSpec ? computeStatus(toStatusInput(input, plan, request)) : null;
   return {
     workload,
     status,
@@ -118,13 +118,12 @@ async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request:
   await truncateHistory(ports, workload, revisions, live, signal);
 }
 
-export function buildStatus(
-  input: ObservedState['input'],
-  plan: Plan,
-  request: ReportRequest & Pick<StatusInput, 'isOnlyForDecisions'>,
-): GameWorkloadStatus {
-  return computeStatus({ ...request, planInput: input, plan, invalid: request.context.invalid });
-}
+export const toStatusInput = (input: ObservedState['input'], plan: Plan, request: ReportRequest): StatusInput => ({
+  ...request,
+  planInput: input,
+  plan,
+  invalid: request.context.invalid,
+});
 
 /** Returns the events for the status transitions and for a new generation, or none if nothing was written. */
 async function writeDraft(

@@ -9,7 +9,9 @@ export function buildStatusKeyInput(
   { counts, blockers, trouble }: Plan,
 ): StatusKeyInput {
   const { generation = 0 } = workload.metadata;
-  const hooks = hashHookConditions(input.pods, input.hookRuns);
+  // Saves a pass over all pods: a listed pod has a mark for its move, or a HookRun.
+  const hooks =
+    counts.waiting + input.hookRuns.length === 0 ? undefined : hashHookConditions(input.pods, input.hookRuns);
   // The key has only the start of a trouble's message, and this one ends with the names of pods.
   const unseen = trouble?.reason === 'ServerSilent' ? trouble.message : undefined;
   return { generation, counts, blockers, trouble, unseen, ...(hooks === undefined ? {} : { hooks }) };

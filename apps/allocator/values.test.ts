@@ -4,7 +4,7 @@ import { aFreePod } from '../../test/support/fixtures/claims.ts';
 import { requireDeclared } from './values.ts';
 
 const actions = { counters: { rooms: { change: 1 } }, lists: {} };
-const forFleet = (isMatch) => ({ actions, selectors: [{ matches: () => isMatch }] });
+const forFleet = (isMatch: boolean) => ({ actions, selectors: [{ matches: () => isMatch }] });
 const plain = aFreePod('r1').build();
 
 test('an action is refused if the request would get a server, and none has its key', () => {

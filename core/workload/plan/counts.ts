@@ -2,6 +2,7 @@
 
 import { heldOrdinalsOf, isHeldPod } from '../../pods/held-ordinals.ts';
 import type { Counts } from '../../rollout/messages.ts';
+import { countBy } from '../../util/count-by.ts';
 import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import { listAwaitedPods } from './hooks/post-update.ts';
 import type { PodView } from './pod-view.ts';
@@ -9,7 +10,7 @@ import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
 
 export const countByRevision = (views: readonly PodView[]): Map<string, number> =>
-  new Map([...Map.groupBy(views, ({ revision }) => revision)].map(([revision, { length }]) => [revision, length]));
+  countBy(views, ({ revision }) => revision);
 
 export function countPods(snapshot: PlanSnapshot): Counts {
   const { input, limits, active, unavailable, marked, updating, terminal } = snapshot;

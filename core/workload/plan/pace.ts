@@ -7,7 +7,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { canOpenReadinessGate, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import { deletionRequestedAtMs, isActive, isReady } from '../../pods/predicates.ts';
-import { isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { isAtRest, isOnUnreachableNode, type PodView } from './pod-view.ts';
 import type { Plan } from './types.ts';
 import { WAVE_SIZE } from './wave.ts';
 
@@ -27,10 +27,12 @@ const isDraining = ({ pod }: PodView, nowMs: number): boolean =>
 
 /** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
 function isInFlight(view: PodView, nowMs: number): boolean {
-  const { isAvailable, stage, resize, mark, postUpdateMark } = view;
-  const isSettled = isAvailable && stage.stage === 'none' && (resize ?? mark ?? postUpdateMark) === undefined;
   return (
-    !isSettled && !isClaimed(view.pod) && !view.isTerminal && !isOnUnreachableNode(view) && !isDraining(view, nowMs)
+    !isAtRest(view) &&
+    !isClaimed(view.pod) &&
+    !view.isTerminal &&
+    !isOnUnreachableNode(view) &&
+    !isDraining(view, nowMs)
   );
 }
 

@@ -1,6 +1,7 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
-import { getNodeCost, getPodCost } from './deletion-cost.ts';
-import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
+import { countBy } from '../../util/count-by.ts';
+import { costSignOf, getNodeCost } from './deletion-cost.ts';
+import { longestReadyLast, toScore } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
 import type { PlanInput } from './types.ts';
 
@@ -45,15 +46,15 @@ export function sortForScaleIn(
   context: ScaleInContext,
 ): PodView[] {
   const { input, remaining, claimed } = context;
-  const unhealthyCriteria = [isUnscheduled, isPending, isNotReady, isAwaitingPostUpdateHook];
+  const sign = costSignOf(input.workload);
   // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
   const keyed = views.map(
     (view): SortKeys => ({
       view,
       priority: getPriority(view),
-      unhealthyScore: scoreByCriteria(view, unhealthyCriteria),
+      unhealthyScore: toScore(!view.isScheduled, view.isPending, !view.isReady, isAwaitingPostUpdateHook(view)),
       nodeCost: getNodeCost(input.nodes[view.pod.spec.nodeName ?? '']),
-      podCost: getPodCost(view, input.workload),
+      podCost: sign * view.deletionCost,
     }),
   );
   keyed.sort((a, b) => compareKeys(a, b) || longestReadyLast(a.view, b.view));
@@ -87,7 +88,7 @@ function orderToEmptyNodes(
 /** Returns a function that takes pods away, each from the fullest node or zone at its turn. Ties keep their order. */
 function fullestFirst({ input, remaining }: ScaleInContext, kind: 'nodes' | 'zones'): (views: PodView[]) => PodView[] {
   const domainOf = kind === 'nodes' ? nodeOf : (view: PodView) => input.nodes[nodeOf(view)]?.zone ?? '';
-  const counts = new Map([...Map.groupBy(remaining, domainOf)].map(([domain, { length }]) => [domain, length]));
+  const counts = countBy(remaining, domainOf);
   return (views) => {
     const ranked = views.map((view) => {
       const domain = domainOf(view);

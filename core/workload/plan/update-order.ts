@@ -1,8 +1,8 @@
 import { resizeOf } from '../../pods/in-place/diff.ts';
 import { conditionOf } from '../../pods/predicates.ts';
-import { getPodCost } from './deletion-cost.ts';
+import { costSignOf } from './deletion-cost.ts';
 import { yieldsToEmptyPods } from './occupied-pods.ts';
-import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
+import { longestReadyLast, toScore } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, isDown, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated } from './updates.ts';
@@ -25,26 +25,26 @@ function findUnfitCanaries(views: PodView[], snapshot: PlanSnapshot): Set<PodVie
 export function sortForUpdate(views: PodView[], snapshot: PlanSnapshot): PodView[] {
   const { stable, target, input } = snapshot;
   const unfit = findUnfitCanaries(views, snapshot);
-  const criteria = [
-    (view: PodView) => isInGracePeriodFor(view, target),
-    (view: PodView) => !unfit.has(view),
-    (view: PodView) => !yieldsToEmptyPods(view),
-    ({ mark }: PodView) => mark?.kind === 'update',
-    (view: PodView) => view.isChosenByBcs,
-    ({ stage }: PodView) => stage.stage === 'grace',
-    ({ resize }: PodView) => resize?.revision === target,
-    // Such a pod holds a slot of the budget, which the pods behind it may need.
-    isAwaitingPostUpdateHook,
-    ({ revision }: PodView) => revision !== stable,
-    isDown,
-    ...[isUnscheduled, isPending, isNotReady],
-    ({ isAvailable }: PodView) => !isAvailable,
-  ];
-  const keyed = views.map((view) => ({
-    view,
-    score: scoreByCriteria(view, criteria),
-    cost: getPodCost(view, input.workload),
-  }));
+  const score = (view: PodView): number =>
+    toScore(
+      isInGracePeriodFor(view, target),
+      !unfit.has(view),
+      !yieldsToEmptyPods(view),
+      view.mark?.kind === 'update',
+      view.isChosenByBcs,
+      view.stage.stage === 'grace',
+      view.resize?.revision === target,
+      // Such a pod holds a slot of the budget, which the pods behind it may need.
+      isAwaitingPostUpdateHook(view),
+      view.revision !== stable,
+      isDown(view),
+      !view.isScheduled,
+      view.isPending,
+      !view.isReady,
+      !view.isAvailable,
+    );
+  const sign = costSignOf(input.workload);
+  const keyed = views.map((view) => ({ view, score: score(view), cost: sign * view.deletionCost }));
   keyed.sort((a, b) => b.score - a.score || a.cost - b.cost || longestReadyLast(a.view, b.view));
   return keyed.map(({ view }) => view);
 }

@@ -23,7 +23,7 @@ import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isWaitingForDigest, withAdmissionOutcome, withInputRequirements } from './new-inputs.ts';
 import { getIgnoredPatchBlockers } from './old-formats.ts';
-import { isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { isAtRest, isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -263,23 +263,38 @@ export function planUpdates(
   const candidates: PodSelection = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
   const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
-  const decisions = candidates.now
-    .filter((view) => !isInGracePeriodFor(view, snapshot.target) || hasExitedBeforePatch(snapshot, view))
-    .map((view) => {
-      const diff = diffOf(view);
-      if (!candidates.surplus?.has(view)) return updatePod(snapshot, view, diff);
-      // A scale-in may have left this ordinal among the surge, and it may get no further pod.
-      const hookCause = isGameStatefulSet(snapshot.input.workload) ? 'ScaleIn' : undefined;
-      const isDeleted = isRestartedInPlace(snapshot, view, diff) || (hookCause && isRecreated(snapshot, diff));
-      return isDeleted ? recreate(snapshot, view, hookCause) : updatePod(snapshot, view, diff);
-    });
-  const { moves, blockers } = collectDecisions(decisions);
+  const { moves, blockers } = decideInTurn(snapshot, candidates.now, (view) => {
+    if (isInGracePeriodFor(view, snapshot.target) && !hasExitedBeforePatch(snapshot, view)) return {};
+    const diff = diffOf(view);
+    if (!candidates.surplus?.has(view)) return updatePod(snapshot, view, diff);
+    // A scale-in may have left this ordinal among the surge, and it may get no further pod.
+    const hookCause = isGameStatefulSet(snapshot.input.workload) ? 'ScaleIn' : undefined;
+    const isDeleted = isRestartedInPlace(snapshot, view, diff) || (hookCause && isRecreated(snapshot, diff));
+    return isDeleted ? recreate(snapshot, view, hookCause) : updatePod(snapshot, view, diff);
+  });
   return {
     moves: snapshot.hold.isHolding ? moves.filter(({ act }) => act === 'end-hook') : moves,
     blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
     chosen,
     idle: snapshot.hold.isLasting ? chosen : getIdleUids(candidates),
   };
+}
+
+/**
+ * Once a pod at rest only waits for the budget, so do the others of its revision. Deciding each of them would be the largest
+ * part of a plan with thousands of old pods.
+ */
+function decideInTurn({ budget }: PlanSnapshot, views: PodView[], decide: (view: PodView) => PodDecision): PartialPlan {
+  const decisions: PodDecision[] = [];
+  const waiting = new Set<string>();
+  const lacksBudget = (view: PodView): boolean => isAtRest(view) && budget.hasRefusedLike(view);
+  for (const view of views) {
+    if (waiting.has(view.revision) && lacksBudget(view)) continue;
+    const decision = decide(view);
+    if (decision.move ?? decision.blocker) decisions.push(decision);
+    else if (lacksBudget(view)) waiting.add(view.revision);
+  }
+  return collectDecisions(decisions);
 }
 
 function getIdleUids({ chosen, now }: PodSelection): Set<string> {

@@ -43,8 +43,6 @@ export interface StatusInput {
   /** The error message if `spec.updateStrategy.paused` could not be written for `holdfast.dev/write-paused`. */
   pauseTrouble?: string;
   sequences?: Sequences;
-  /** Leaves out the lists that take a pass over all pods, and are no decisions. Such a status must not be written. */
-  isOnlyForDecisions?: true;
 }
 
 export interface Finding<R extends string = ReadyReason> {

@@ -37,6 +37,13 @@ type RolloutFields = Pick<
 >;
 
 export function computeStatus(input: StatusInput): GameWorkloadStatus {
+  const { workload, pods, hookRuns } = input.planInput;
+  const lists = { images: listImages(pods.filter(isActive)), ...hookConditions(pods, hookRuns, workload.status ?? {}) };
+  return { ...computeStatusWithoutLists(input), ...omitEmptyFields(lists) };
+}
+
+/** Each of those lists takes a pass over all pods, and none is a decision. */
+export function computeStatusWithoutLists(input: StatusInput): GameWorkloadStatus {
   const { workload, updateRevision, stableRevision, nowMs } = input.planInput;
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
@@ -45,12 +52,10 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const conditions = isConfigChanging(workload) ? withConfigChanging(computed, workload, nowMs) : computed;
   // Only the leader removes these conditions.
   conditions.push(...listLeaderConditions(workload));
-  const listed = input.isOnlyForDecisions ? [] : input.planInput.pods;
   const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetFieldsOf(input),
-    images: listImages(listed.filter(isActive)),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
@@ -66,7 +71,6 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     prewarm: assessPrewarm(input.planInput).status,
     sequences: input.sequences ?? previous.sequences,
     consumedResume: mergeConsumedResumes(input),
-    ...hookConditions(listed, input.planInput.hookRuns, previous),
   });
   const previousRevisions = [...readStableHistory(input.planInput).previous];
   // An emptied list stays, because a missing one is derived from the rollouts' summaries.

@@ -1,7 +1,7 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
 import { examinePod } from '../../../outcome/pod-trouble.ts';
 import { ordinalOf } from '../../../pods/ordinals.ts';
-import { getPodCost } from '../deletion-cost.ts';
+import { costSignOf } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
 import { sortEmptyFirst, yieldsToEmptyPods } from '../occupied-pods.ts';
 import {
@@ -93,7 +93,7 @@ function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
   const keyed = movable.map((view) => ({
     view,
     rank: rank(view),
-    cost: isOrdered ? 0 : getPodCost(view, input.workload),
+    cost: isOrdered ? 0 : costSignOf(input.workload) * view.deletionCost,
   }));
   keyed.sort((a, b) => b.rank - a.rank || a.cost - b.cost);
   const queue = keyed.map(({ view }) => view);
