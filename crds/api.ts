@@ -110,13 +110,8 @@ export const LEAVING_LABEL = 'holdfast.dev/leaving';
 export const PLAYERS_LABEL = 'holdfast.dev/players';
 /** When the game began or ceased to answer. */
 export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
-/** "true" on a pod with the label `silent`, unless its last answer may have had a player. */
-export const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
-/**
- * The pod's game has answered, and may have done so until this time. It records what the label does not: an answer under
- * `starting`, which stays until an update ends, or a player who was counted after a restart.
- */
-export const ANSWERS_UNTIL_ANNOTATION = 'holdfast.dev/answers-until';
+/** The answer behind the label, and the processes that gave it. See core/pods/player-state.ts. */
+export const ANSWER_ANNOTATION = 'holdfast.dev/answer';
 /** On a pod: the names of its template's containers and native sidecars, separated by commas. */
 export const TEMPLATE_CONTAINERS_ANNOTATION = 'holdfast.dev/template-containers';
 /** On a pod: the default container that its template names. Istio sets kubectl's annotation on every pod. */

@@ -1,7 +1,7 @@
 /** The query that precedes a stop. */
 import type { Count } from '../../core/game-stop/types.ts';
 import { guardNameOf } from '../../core/guards/select.ts';
-import { buildPlayerStatePatch } from '../../core/players/label.ts';
+import { buildAnswerPatch, type Finding } from '../../core/players/label.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
@@ -27,14 +27,23 @@ export async function countPlayers(
  * Keeps a player counted even if the server falls silent before the leader's next query. Returns the pod if it was written.
  * A failure is left to that query.
  */
-export async function labelIfOccupied(ports: LabelPorts, pod: Pod, count: Count | undefined): Promise<Pod | undefined> {
-  return typeof count === 'number' && count > 0 ? await tryLabel(ports, pod, 'occupied') : undefined;
+export async function labelIfOccupied(
+  ports: LabelPorts,
+  pod: Pod,
+  workload: WorkloadOrGuard,
+  count: Count | undefined,
+): Promise<Pod | undefined> {
+  return typeof count === 'number' && count > 0 ? await tryLabel(ports, pod, workload, 'occupied') : undefined;
 }
 
 type LabelPorts = Pick<RevisionPorts, 'client'> & Pick<Ports, 'nowMs'>;
 
-export const tryLabel = (ports: LabelPorts, pod: Pod, state: PlayerState | undefined): Promise<Pod | undefined> =>
-  writeLabel(ports, pod, state, {}).catch(() => undefined);
+export const tryLabel = (
+  ports: LabelPorts,
+  pod: Pod,
+  workload: WorkloadOrGuard,
+  state: PlayerState,
+): Promise<Pod | undefined> => writeLabel(ports, pod, workload, { state }).catch(() => undefined);
 
 /**
  * The precondition is the version from before the query, so an answer never outlives a restart. But the game may give no
@@ -44,11 +53,13 @@ export const tryLabel = (ports: LabelPorts, pod: Pod, state: PlayerState | undef
 export async function writeLabel(
   { client, nowMs }: LabelPorts,
   pod: Pod,
-  state: PlayerState | undefined,
-  { lastCount, signal }: { lastCount?: number; signal?: AbortSignal },
+  workload: WorkloadOrGuard | undefined,
+  finding: Finding,
+  signal?: AbortSignal,
 ): Promise<Pod | undefined> {
+  const { state } = finding;
   const patch = async (version: Pod): Promise<Pod | undefined> => {
-    const body = buildPlayerStatePatch(version, state, nowMs(), lastCount) as PatchBody | undefined;
+    const body = buildAnswerPatch(version, workload, finding, nowMs()) as PatchBody | undefined;
     return body && (await client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal }));
   };
   try {

@@ -19,19 +19,22 @@ export function doFirstUpdatedPodsAnswer(context: CheckContext): Promise<boolean
 
 /** The label `silent` holds the next plan, until the leader gets an answer again. */
 async function askFirstUpdatedPods({ ports, tools, observed, results }: CheckContext): Promise<boolean> {
+  const { workload } = observed;
   const { allowance, stableRevision } = observed.input;
   if (allowance === null || allowance.revision === stableRevision) return true;
-  const pods = listControlled(ports.stores.pods, observed.workload);
+  const pods = listControlled(ports.stores.pods, workload);
   const hasReadyNode = ({ spec }: Pod): boolean => {
     const node = ports.stores.nodes.get({ name: spec.nodeName ?? '' });
     return node !== undefined && isNodeReady(node);
   };
   const answers = listFirstUpdatedPods(pods, allowance.revision, hasReadyNode).map(async (pod) => {
-    const count = await countPlayers(ports, pod, observed.workload);
+    const count = await countPlayers(ports, pod, workload);
     if (tools.fence.isOpen(false))
       results.recordVersion(
         'pods',
-        await (count === 'silent' ? tryLabel(ports, pod, count) : labelIfOccupied(ports, pod, count)),
+        await (count === 'silent'
+          ? tryLabel(ports, pod, workload, count)
+          : labelIfOccupied(ports, pod, workload, count)),
       );
     return count !== 'silent';
   });

@@ -82,7 +82,7 @@ export async function findCurrentPod(
 async function recordFailure({ permit }: StoppingMove, pod: Pod, count: Count, context: CheckContext): Promise<void> {
   const { ports, tools, namespace, observed, results } = context;
   if (count !== 'silent' && tools.fence.isOpen(false))
-    results.recordVersion('pods', await tryLabel(ports, pod, count > 0 ? 'occupied' : 'empty'));
+    results.recordVersion('pods', await tryLabel(ports, pod, observed.workload, count > 0 ? 'occupied' : 'empty'));
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', pod.metadata.uid, observed.input.hookRuns);
   // A hook that got no answer runs again, now that the game answers.
   const isOutdated = run?.status?.phase === 'Successful' || (run?.status?.phase === 'Error' && needsSilence(permit));

@@ -4,7 +4,7 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
-import { labelAfterPatch, mayCutOffPlayers } from '../../core/game-stop/last-check.ts';
+import { mayCutOffPlayers, withPermitRecord } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { HOOKED_ANNOTATION, recordHookedGame } from '../../core/pods/hooked-game.ts';
 import { type ImageChange, type InPlacePolicy, planNextStep } from '../../core/pods/in-place/next-step.ts';
@@ -18,7 +18,6 @@ import {
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { causeOfMark, getMoveMark, getPostUpdateMark, isWaitMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
-import { withPlayerLabel } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasLeftServices, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import {
@@ -141,7 +140,7 @@ function patchImages(move: MoveOf<'patch-images'>, context: PatchContext): BaseP
   return {
     body: (pod) => {
       const patch = buildImagePatch(pod, toImageChange(move, pod, context), nowMs());
-      return withPlayerLabel(patch as Partial<Pod>, workload, labelAfterPatch(permit, pod, 'spec' in patch));
+      return withPermitRecord(patch as Partial<Pod>, permit, { pod, workload, nowMs: nowMs() });
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.

@@ -10,7 +10,7 @@ import { findLongerGrace } from '../../core/pods/grace-period.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
-import { withPlayerLabel } from '../../core/pods/player-state.ts';
+import { withStartingGame } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
@@ -102,7 +102,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     );
     const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports, rules);
     const pod = injectSdk(loaded, workload, context.ports.agonesSdk, rules);
-    return withPlayerLabel(pod, workload, 'starting');
+    return withStartingGame(pod, workload);
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)

@@ -76,7 +76,6 @@ it.each<[string, Case]>([
   ['its probe has yet to begin', { game: { readinessProbe: { ...PROBE, initialDelaySeconds: 900 } } }],
   ['one probe may have failed', { game: { readinessProbe: { ...PROBE, failureThreshold: 1 } }, isSidecarReady: false }],
   ['it may have answered just after a patch', { annotations: patchedWith() }],
-  ['it has answered during its update', { annotations: { 'holdfast.dev/answers-until': iso(NOW - 29_000) } }],
   ['it is occupied', { label: 'occupied' }],
   ['its last answer may have had a player', { label: 'silent' }],
   ['0.8.0 has annotated it', { label: 'silent', annotations: { 'holdfast.dev/unplayed': 'true' } }],

@@ -1,11 +1,11 @@
 /** The only evidence that nobody plays on a running game that gives no count. See docs/adr/0054-player-counts.md. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { hasReachedGame } from '../hooks/unanswered.ts';
-import { getAnswersUntilMs, playersSinceMs, SILENT_AFTER_MS } from '../players/label.ts';
+import { getUnrecordedUntilMs, SILENT_AFTER_MS } from '../players/label.ts';
 import { containerStatusOf, runningContainers } from '../pods/containers.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../pods/game-containers.ts';
 import { getMoveMark } from '../pods/marks.ts';
-import { playerStateOf, wasEmpty } from '../pods/player-state.ts';
+import { playerStateOf, playersSinceMs, wasEmpty } from '../pods/player-state.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -33,7 +33,7 @@ export function getProbeFailedAtMs(stop: Pick<Stop, 'pod' | 'workload' | 'isNode
   const hasNeverPassed = unready.length === 1 && unreadyMs <= startedMs + REPORT_DELAY_MS;
   if (!hasNeverPassed && mayBeDrained(pod, stop.run)) return undefined;
   const delayMs = 1000 * Math.max(...probes.map(({ initialDelaySeconds = 0 }) => Number(initialDelaySeconds)));
-  const answeredMs = playerStateOf(pod) === 'starting' ? getAnswersUntilMs(pod, games) : 0;
+  const answeredMs = playerStateOf(pod) === 'starting' ? getUnrecordedUntilMs(pod, games) : 0;
   return Math.max(unreadyMs, startedMs + delayMs, playersSinceMs(pod), answeredMs) + SILENT_AFTER_MS;
 }
 

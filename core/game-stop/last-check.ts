@@ -1,8 +1,9 @@
 /** What follows from the last query before a stop. A host port ignores readiness, so a player can join at any time. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
-import { isOccupiedOrSilent, type PlayerState, playerStateOf } from '../pods/player-state.ts';
-import type { Count, LastCheck } from './types.ts';
+import { listAnsweringContainers } from '../players/label.ts';
+import { mayHavePlayers, recordAnswer, withMetadata, withStartingGame } from '../pods/player-state.ts';
+import type { Count, LastCheck, Stop } from './types.ts';
 
 export const needsQuery = (check: LastCheck): boolean => check !== 'none' && check !== 'stopped';
 
@@ -18,13 +19,19 @@ export const passesLastCheck = (check: LastCheck, count: Count): boolean =>
 export const mayCutOffPlayers = (check: LastCheck): boolean => isWaiver(check) || check === 'silent';
 
 /**
- * The label that a patch of an in-place update writes, if any. The answers of a process must not count for the next one,
- * but a patch that leaves the game alone must not erase its players.
+ * Adds what a patch of an in-place update records about the players. Its permit covers those who have played so far, so a
+ * later step needs a hook only for new ones. A patch that leaves the game alone must not erase its players.
  */
-export function labelAfterPatch(check: LastCheck, pod: Pod, hasRestart: boolean): PlayerState | undefined {
-  if (check === 'none' || (check === 'stopped' && isOccupiedOrSilent(playerStateOf(pod)))) return undefined;
-  if (hasRestart) return 'starting';
-  return check === 'empty' ? 'empty' : undefined;
+export function withPermitRecord<T extends Partial<Pod>>(
+  patch: T,
+  check: LastCheck,
+  { pod, workload, nowMs }: Pick<Stop, 'pod' | 'workload' | 'nowMs'>,
+): T {
+  if (check === 'none' || (check === 'stopped' && mayHavePlayers(pod))) return patch;
+  if (patch.spec !== undefined) return withStartingGame(patch, workload, pod);
+  const containers = listAnsweringContainers(pod, workload, false);
+  const record = check === 'empty' ? recordAnswer(pod, { state: 'empty' }, containers, nowMs) : undefined;
+  return record ? withMetadata(patch, record) : patch;
 }
 
 export function describePlayers(count: Count | undefined): string {

@@ -13,18 +13,12 @@
  */
 
 import {
-  ANSWERS_UNTIL_ANNOTATION,
   COUNTDOWN_ANNOTATION,
-  DRAINS_ANNOTATION,
-  EVICTION_REFUSED_ANNOTATION,
   GUARD_LABEL,
   HELD_LABEL,
-  PLAYERS_LABEL,
-  PLAYERS_SINCE_ANNOTATION,
   RESTART_REQUESTED_ANNOTATION,
   SHARED_VOLUME_LABEL,
   WAKE_ANNOTATION,
-  WAS_EMPTY_ANNOTATION,
 } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -35,7 +29,9 @@ import { removalRunName, requesterOf } from '../admission/removal-run.ts';
 import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
+import { FORGET_REFUSALS } from '../players/drain.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
+import { forgetAnswer } from '../pods/player-state.ts';
 import { hasStarted } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
@@ -150,19 +146,15 @@ export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
  * A pod that other guards depend on must not lack the label even for a moment, and keeps a request to restart it.
  */
 export function planUnguard(pod: Pod, isDependency = false): object | undefined {
+  const answer = forgetAnswer(pod);
   return toPatch(
     pod,
-    { ...remove(HELD_LABEL, SHARED_VOLUME_LABEL, PLAYERS_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
-    remove(
-      WAKE_ANNOTATION,
-      ANSWERS_UNTIL_ANNOTATION,
-      WAS_EMPTY_ANNOTATION,
-      PLAYERS_SINCE_ANNOTATION,
-      EVICTION_REFUSED_ANNOTATION,
-      DRAINS_ANNOTATION,
-      COUNTDOWN_ANNOTATION,
-      ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION]),
-    ),
+    { ...answer.labels, ...remove(HELD_LABEL, SHARED_VOLUME_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
+    {
+      ...answer.annotations,
+      ...FORGET_REFUSALS,
+      ...remove(WAKE_ANNOTATION, COUNTDOWN_ANNOTATION, ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION])),
+    },
   );
 }
 

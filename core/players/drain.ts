@@ -46,3 +46,9 @@ export function buildRefusalPatch(
   const drains = isDrain && { [DRAINS_ANNOTATION]: `${findDrainStart(pod, nowMs)}/${now}` };
   return { metadata: { uid: pod.metadata.uid, annotations: { [EVICTION_REFUSED_ANNOTATION]: now, ...drains } } };
 }
+
+/** Annotations for a patch. */
+export const FORGET_DRAINS = { [DRAINS_ANNOTATION]: null };
+export const FORGET_REFUSALS = { ...FORGET_DRAINS, [EVICTION_REFUSED_ANNOTATION]: null };
+
+export const hasDrainRecord = (pod: Pod): boolean => readDrains(pod).lastMs > 0;

@@ -1,6 +1,6 @@
-/** Reads what releases before 0.8 have left in pods and workloads that still run. */
+/** Reads what earlier releases have left in pods and workloads that still run. */
 import type { HostPortRange } from '../../crds/host-ports.ts';
-import type { Container, PodSpec } from '../../crds/kubernetes.ts';
+import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { isSidecar } from './containers.ts';
 import type { RecordedContainer } from './in-place/completion.ts';
@@ -26,3 +26,15 @@ const declares = (containers: Container[], name: string): boolean =>
 export const isUnusedSidecarPort = (spec: PodSpec, ranges: HostPortRange[], name: string): boolean =>
   declares(spec.initContainers?.filter(isSidecar) ?? [], name) &&
   ranges.some((range) => declares(spec.containers, range.name));
+
+const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
+export const OLD_ANSWER_ANNOTATIONS = [WAS_EMPTY_ANNOTATION, 'holdfast.dev/answers-until'];
+
+/** Up to 0.9.0, a label named no process, and is taken for the running one's. Any game that has answered may have had players. */
+export const readLabelOnlyAnswer = (
+  { metadata }: Pod,
+  label: string,
+): { wasEmpty: boolean; hasHadPlayers: boolean } => ({
+  wasEmpty: label === 'silent' && metadata.annotations?.[WAS_EMPTY_ANNOTATION] === 'true',
+  hasHadPlayers: label !== 'starting',
+});

@@ -1,6 +1,5 @@
 /** Pod predicates and accessors shared by the planners. */
 
-import { PLAYERS_SINCE_ANNOTATION } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -8,7 +7,7 @@ import { GATE_WAITING_REASON, INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL 
 import { isFinishedHelper, podReadyOf } from './finished-helpers.ts';
 import { LOADER_CONTAINER } from './hot-patch/loader-status.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
-import { isUnanswered, playerStateOf } from './player-state.ts';
+import { isUnanswered, playerStateOf, playersSinceOf } from './player-state.ts';
 
 /** A pod counts as broken after it has been unready for this long on a Ready node. */
 export const BROKEN_AFTER_MS = 10_000;
@@ -44,7 +43,7 @@ export function readyConditionOf(pod: Pod): Condition | undefined {
   const ready = podReadyOf(pod);
   const state = playerStateOf(pod);
   if (state === undefined || ready?.status !== 'True') return ready;
-  const since = pod.metadata.annotations?.[PLAYERS_SINCE_ANNOTATION];
+  const since = playersSinceOf(pod);
   const isLater = parseTimestampMs(since) > parseTimestampMs(ready.lastTransitionTime);
   const timed = isLater ? { ...ready, lastTransitionTime: since } : ready;
   if (!isUnanswered(state)) return timed;

@@ -6,11 +6,11 @@ import { Random } from '../../test/model/random.ts';
 import { deepFreeze } from '../../test/support/deep-freeze.ts';
 import { aWorkload, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { seeds } from '../../test/support/tier.ts';
-import { PLAYER_STATES, type PlayerState } from '../pods/player-state.ts';
+import { PLAYER_STATES, type PlayerState, withPlayerState } from '../pods/player-state.ts';
 import { newControllerRevision } from '../revisions/revisions.ts';
 import { REVISION_LABEL } from '../well-known-keys.ts';
 import { type GameWorkloadState, previewGameWorkload } from './game-workload.ts';
-import { createPod, withPlayerState } from './simulated-pods.ts';
+import { createPod } from './simulated-pods.ts';
 import type { WorkloadPreview } from './types.ts';
 
 interface Edit {

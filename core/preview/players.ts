@@ -1,12 +1,11 @@
 /** What `spec.players` adds to a preview. Nobody joins in it, and players leave only a server that waits for them. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isOccupiedOrSilent, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
+import { isOccupiedOrSilent, mayHavePlayers, playerStateOf, withPlayerState } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
 import { truncateList } from '../util/truncate.ts';
 import type { PlanInput } from '../workload/plan/types.ts';
 import { withOffer } from './claims.ts';
-import { withPlayerState } from './simulated-pods.ts';
 import type { PreviewStep, WorkloadPreview } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;

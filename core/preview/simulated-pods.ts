@@ -1,6 +1,5 @@
 /** What a pod looks like once a move has succeeded and the kubelet has caught up. No function changes its input. */
 
-import { PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
@@ -15,7 +14,7 @@ import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/res
 import { getMoveMark } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
 import { splitImage } from '../pods/pinned-images.ts';
-import { mayHavePlayers, type PlayerState, playerStateOf, withPlayerLabel } from '../pods/player-state.ts';
+import { mayHavePlayers, playerStateOf, withPlayerState, withStartingGame } from '../pods/player-state.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { canonicalQuantity } from '../util/quantity.ts';
@@ -45,12 +44,6 @@ export const withAnnotation = (pod: Pod, key: string, value: string): Pod => ({
 export function withoutAnnotations<T extends Pick<Pod, 'metadata'>>(object: T, keys: readonly string[]): T {
   const entries = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(entries) } };
-}
-
-export function withPlayerState(pod: Pod, state: PlayerState | undefined): Pod {
-  if (playerStateOf(pod) === state) return pod;
-  const { [PLAYERS_LABEL]: _, ...labels } = pod.metadata.labels ?? {};
-  return { ...pod, metadata: { ...pod.metadata, labels: { ...labels, ...(state && { [PLAYERS_LABEL]: state }) } } };
 }
 
 export const withoutPlayers = (pod: Pod): Pod => withPlayerState(pod, playerStateOf(pod) && 'empty');
@@ -103,10 +96,7 @@ export function createPod(
       ? withRevisionSdk(plain, workload, PLACEHOLDER_SDK)
       : withLoader(plain, config, { script: '' });
   const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };
-  return toReadyPod(
-    withPlayerLabel({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload, 'starting'),
-    nowMs,
-  );
+  return toReadyPod(withStartingGame({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload), nowMs);
 }
 
 export function withRevision(pod: Pod, revision: string): Pod {

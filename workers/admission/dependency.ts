@@ -8,7 +8,7 @@ import { describeForce, describeRequest } from '../../core/admission/pod-removal
 import { isQueried } from '../../core/guards/pods.ts';
 import { findGuard } from '../../core/guards/select.ts';
 import { forPlayersOnly, toGuardedStop } from '../../core/guards/stop.ts';
-import { DRAINS_ANNOTATION } from '../../crds/api.ts';
+import { FORGET_DRAINS, hasDrainRecord } from '../../core/players/drain.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -64,8 +64,8 @@ export async function judgeDependency(
 
 /** This drain has got what it waited for. That of the next node is another wait, and must not begin past its deadline. */
 async function forgetDrains({ client }: PodRemovalPorts, servers: readonly Pod[], signal: AbortSignal): Promise<void> {
-  const recorded = servers.filter(({ metadata }) => metadata.annotations?.[DRAINS_ANNOTATION] !== undefined);
-  const body = { metadata: { annotations: { [DRAINS_ANNOTATION]: null } } };
+  const recorded = servers.filter(hasDrainRecord);
+  const body = { metadata: { annotations: FORGET_DRAINS } };
   await pLimit(CONCURRENT_SERVERS).map(recorded, ({ metadata }) =>
     client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, body), { signal }).catch(ignoreLostRace),
   );

@@ -170,12 +170,12 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   if (decision.action === 'allow') {
     // A label that lags would cause the Warning that players were cut off.
     if (count === 0 && playerStateOf(pod) !== 'empty' && !isDryRun)
-      stop.pod = (await tryLabel(ports, pod, 'empty')) ?? pod;
+      stop.pod = (await tryLabel(ports, pod, workload, 'empty')) ?? pod;
     return { allowed: true, warning: decision.warning };
   }
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
-  await labelIfOccupied(ports, pod, count);
+  await labelIfOccupied(ports, pod, workload, count);
   // While the workload's own run waits for these players, an earlier result must not let the pod go without their save.
   const hasPassedEmpty = runs.removalRun?.status?.phase === 'Successful' && hasFoundEmpty(runs.removalRun);
   const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { QueryPlayers } from '../../activities/players/types.ts';
-import { buildPlayerStatePatch } from '../../core/players/label.ts';
+import { buildAnswerPatch } from '../../core/players/label.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
@@ -100,7 +100,12 @@ test.each([
   await after(0);
   cluster.touch('lobby-0', (pod) => {
     restart(pod);
-    const { metadata } = buildPlayerStatePatch(pod, 'occupied', Date.now()) as Pod;
+    const { metadata } = buildAnswerPatch(
+      pod,
+      aWorkload({ players: PLAYERS }),
+      { state: 'occupied' },
+      Date.now(),
+    ) as Pod;
     Object.assign(pod.metadata.labels!, metadata.labels);
     pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations };
   });
@@ -141,15 +146,10 @@ test.each([
   expect(await after(0, players)).toBe(then);
 });
 
-test('its answers are recorded every 30 s while the gate stays closed, from the sixth second on', async () => {
-  const { cluster, setGate, after } = startBehindGate();
-  const read = () => cluster.pod('lobby-0')!.metadata.annotations?.['holdfast.dev/answers-until'];
-  await after(4.5, 0);
-  expect(read()).toBeUndefined();
-  expect(await after(50, 0)).toBe('starting');
-  expect([cluster.requests.length, Date.parse(read()!) > Date.now()]).toEqual([2, true]);
-  setGate('True');
-  expect([await after(0, 0), read()]).toEqual(['empty', undefined]);
+test('its answer is recorded in the sixth second, although the gate stays closed', async () => {
+  const { cluster, after } = startBehindGate();
+  expect([await after(4.5, 0), await after(2, 0), await after(50, 0)]).toEqual(['starting', 'empty', 'empty']);
+  expect(cluster.requests).toHaveLength(1);
 });
 
 test('the label goes with the field, and with the owner', async () => {

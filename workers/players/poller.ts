@@ -15,23 +15,20 @@ import { nextQueryDelayMs, STARTING_INTERVAL_MS } from '../../core/players/inter
 import {
   buildAnswerPatch,
   changedAtMs,
-  hasAnsweredSinceStart,
+  type Finding,
+  getUnrecordedUntilMs,
   isOnProbation,
-  type MissedQuery,
-  nextPlayerState,
   SILENT_AFTER_MS,
 } from '../../core/players/label.ts';
 import { containerStatusOf } from '../../core/pods/containers.ts';
 import { classifyContainers, findQueriedContainer, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf, inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
-import { isOccupiedOrSilent, type PlayerState, playerStateOf, wasEmpty } from '../../core/pods/player-state.ts';
+import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, isActive, isReady } from '../../core/pods/predicates.ts';
 import { hasController } from '../../core/util/ownership.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
-import type { PatchBody } from '../../kubernetes/patches.ts';
-import { pods as podType } from '../../kubernetes/resource-types.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
@@ -129,7 +126,7 @@ export class PlayerPoller {
     if (workload?.spec?.players !== undefined) return await this.#poll(pod, workload, signal);
     this.records.forget(pod);
     // The cache may only lack the workload so far.
-    if (workload !== undefined || !hasController(pod)) await this.#label(pod, undefined, signal);
+    if (workload !== undefined || !hasController(pod)) await this.#record(pod, workload, { state: undefined }, signal);
     return undefined;
   }
 
@@ -138,39 +135,28 @@ export class PlayerPoller {
     const current = playerStateOf(pod);
     const isUpdating = current === 'starting' && isPatchPending(pod, nowMs());
     if (isUpdating && awaitsRestart(pod, workload)) return { afterMs: STARTING_INTERVAL_MS };
-    const { possible, likely } = classifyContainers(pod, workload);
-    const before = this.records.processesOf(pod);
-    const process = listProcesses(pod, likely).some((id) => before?.includes(id) ?? true) ? 'same' : 'maybeNew';
+    const { possible } = classifyContainers(pod, workload);
     const server = this.records.track(pod, listProcesses(pod, possible));
-    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
+    const record = (finding: Finding): Promise<undefined> => this.#record(pod, workload, finding, signal);
+    if (server.processes.length === 0) return await record({ state: 'starting' });
     // A last check may have counted a player since the last answer here.
     if (current === 'occupied' && server.players === 0) server.players = undefined;
-    // It may also have done so in a new process, before the leader has seen the restart.
-    if (current === 'occupied' && hasAnsweredSinceStart(pod, possible)) server.isRestarted = false;
     const answer = await askServer(this.#ports, pod, workload);
     if ('players' in answer && !answer.isToEarlierQuery) await recordQuery(this.#ports, pod, workload);
     const isWatched = isOnProbation(pod, workload, nowMs());
     const unansweredMs = this.records.recordAnswer(server, answer, pod);
-    const startingAs = current === 'starting' ? identifyProcesses(pod) : undefined;
-    const state = nextPlayerState(
-      current,
-      'players' in answer
-        ? answer.players
-        : {
-            process: server.isRestarted ? 'new' : process,
-            lastAnswer: recallLastAnswer(server, pod, startingAs, nowMs()),
-            silence: isWatched || unansweredMs >= SILENT_AFTER_MS ? 'long' : 'short',
-          },
-    );
-    // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
-    const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
-    if (state === 'empty' && (isUpdating || isGateDue)) {
-      await this.#recordAnswer(pod, possible, signal);
-      return { afterMs: STARTING_INTERVAL_MS };
-    }
-    if ('players' in answer) server.startedAs = startingAs;
-    await this.#label(pod, state, signal, server.players);
-    server.isRestarted = false;
+    let state: PlayerState | undefined;
+    if ('players' in answer) {
+      state = answer.players === 0 ? 'empty' : 'occupied';
+      // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
+      const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
+      if (state === 'empty' && (isUpdating || isGateDue) && nowMs() < getUnrecordedUntilMs(pod, possible))
+        return { afterMs: STARTING_INTERVAL_MS };
+      if (current === 'starting') server.startedAs = identifyProcesses(pod);
+    } else if (isYetToAnswer(server, pod, nowMs())) state = 'starting';
+    else if (isWatched || unansweredMs >= SILENT_AFTER_MS) state = 'silent';
+    if (state !== undefined) await record({ state, lastCount: server.players });
+    state ??= current;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
     if (!signal.aborted) this.#warn(workload, findWarning(pod, workload, answer, isOverdue));
     const mayBlock = 'problem' in answer && answer.mayBlock;
@@ -179,16 +165,15 @@ export class PlayerPoller {
     return { afterMs: nextQueryDelayMs({ isAwaited, startingMs }, nowMs(), Math.random()) };
   }
 
-  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal, lastCount?: number): Promise<undefined> {
-    if (state !== playerStateOf(pod))
-      await this.#limitPatches(() => writeLabel(this.#ports, pod, state, { lastCount, signal }));
-  }
-
-  async #recordAnswer(pod: Pod, games: string[], signal: AbortSignal): Promise<void> {
-    const { client, nowMs } = this.#ports;
-    const body = buildAnswerPatch(pod, games, nowMs()) as PatchBody | undefined;
-    if (body !== undefined)
-      await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
+  async #record(
+    pod: Pod,
+    workload: WorkloadOrGuard | undefined,
+    finding: Finding,
+    signal: AbortSignal,
+  ): Promise<undefined> {
+    // Most answers change nothing, and must not queue behind the writes of others.
+    if (buildAnswerPatch(pod, workload, finding, this.#ports.nowMs()) !== undefined)
+      await this.#limitPatches(() => writeLabel(this.#ports, pod, workload, finding, signal));
   }
 
   #warn(workload: WorkloadOrGuard, warning: Warning | undefined): void {
@@ -201,19 +186,13 @@ export class PlayerPoller {
   }
 }
 
-/** A label outlasts an answer whose write has failed. */
-function recallLastAnswer(
-  server: Server,
-  pod: Pod,
-  startingAs: string | undefined,
-  nowMs: number,
-): MissedQuery['lastAnswer'] {
-  const label = playerStateOf(pod);
+/** The pod's record outlasts an answer whose write has failed. */
+function isYetToAnswer(server: Server, pod: Pod, nowMs: number): boolean {
+  const state = playerStateOf(pod);
+  if (state !== undefined) return state === 'starting' && server.startedAs !== identifyProcesses(pod);
   // A guard may first see a game in the middle of its start.
   const mayBeStarting = isGuarded(pod) && (!isReady(pod) || nowMs < changedAtMs(pod) + SILENT_AFTER_MS);
-  if (label === undefined && server.players === undefined && mayBeStarting) return 'none';
-  if (label === 'starting' && startingAs !== server.startedAs) return 'none';
-  return isOccupiedOrSilent(label) && server.players !== 0 && !wasEmpty(pod) ? 'mayHavePlayers' : 'empty';
+  return server.players === undefined && mayBeStarting;
 }
 
 type Warning = { reason: string; message: string };

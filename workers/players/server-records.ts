@@ -18,8 +18,6 @@ export interface Server {
   unansweredSinceMs?: number;
   /** Of the last query that has failed. */
   failure?: QueryFailure;
-  /** It has taken the place of another run, and the label does not show that yet. */
-  isRestarted: boolean;
 }
 
 export class ServerRecords {
@@ -69,15 +67,11 @@ export class ServerRecords {
     return server?.players !== undefined && server.unansweredSinceMs === undefined;
   }
 
-  processesOf({ metadata }: Pod): string[] | undefined {
-    return this.#servers.get(metadata.uid)?.processes;
-  }
-
   track(pod: Pod, processes: string[]): Server {
     const { uid } = pod.metadata;
     const known = this.#servers.get(uid);
     if (known?.processes.some((id) => processes.includes(id))) return Object.assign(known, { processes });
-    const server = { processes, isRestarted: known !== undefined };
+    const server = { processes };
     this.#servers.set(uid, server);
     return server;
   }
@@ -92,7 +86,7 @@ export class ServerRecords {
     }
     const { players } = answer;
     const isNews = players !== server.players;
-    Object.assign(server, { players, unansweredSinceMs: undefined, isRestarted: false });
+    Object.assign(server, { players, unansweredSinceMs: undefined });
     if (isNews) this.#onCount?.(pod);
     return 0;
   }

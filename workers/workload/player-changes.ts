@@ -2,9 +2,9 @@
 import type { Stores } from '../../activities/ports.ts';
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { fleetOf } from '../../core/claims/claim.ts';
-import { playerStateOf } from '../../core/pods/player-state.ts';
+import { refusedAtMs } from '../../core/players/drain.ts';
+import { playerStateOf, withPlayerState } from '../../core/pods/player-state.ts';
 import { findCondition } from '../../core/util/conditions.ts';
-import { EVICTION_REFUSED_ANNOTATION, PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
@@ -15,7 +15,7 @@ import { hasUnobservedGeneration, podProjection } from './projections.ts';
 export function isRoutinePlay(stores: Stores, change: StoreChange<Pod>): boolean {
   if (!hasFilledOrEmptied(change) || hasChanged(change, projectWithoutPlayers)) return false;
   const owner = getCachedOwner(stores, change.object);
-  const isDrained = change.object.metadata.annotations?.[EVICTION_REFUSED_ANNOTATION] !== undefined;
+  const isDrained = refusedAtMs(change.object) > 0;
   return owner !== undefined && !isDrained && stopsNoServer(owner);
 }
 
@@ -32,8 +32,7 @@ function hasFilledOrEmptied(change: StoreChange<Pod>): boolean {
   return states.includes('empty') && states.includes('occupied');
 }
 
-const projectWithoutPlayers = (pod: Pod): string =>
-  podProjection({ ...pod, metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [PLAYERS_LABEL]: '' } } });
+const projectWithoutPlayers = (pod: Pod): string => podProjection(withPlayerState(pod, undefined));
 
 const waitsForStop = ({ status }: GameWorkload): boolean =>
   Boolean(status?.preDeleteHookCondition?.length || status?.preInplaceHookCondition?.length);

@@ -25,7 +25,7 @@ export const measurePlayers: MeasureProvider<object> = async (_provider, context
   const answer = await askServer({ client, stores, queryPlayers: players.query }, pod, workload);
   context.signal.throwIfAborted();
   const count = 'players' in answer ? answer.players : 'silent';
-  await labelIfOccupied(context.ports, pod, count);
+  await labelIfOccupied(context.ports, pod, workload, count);
   const { waitingSinceMs = Number.POSITIVE_INFINITY } = context.run;
   if (count !== 0 && hasWaitedTooLong(pod, workload, waitingSinceMs, nowMs())) {
     const message = `spec.players.maxWaitSeconds has passed, so the stop cuts off ${describePlayers(count)}`;

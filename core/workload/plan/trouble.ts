@@ -3,10 +3,10 @@
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
-import { playersSinceMs, SILENT_AFTER_MS } from '../../players/label.ts';
+import { SILENT_AFTER_MS } from '../../players/label.ts';
 import { describeUnseen, hasUnseenPlayers } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../../pods/game-containers.ts';
-import { playerStateOf } from '../../pods/player-state.ts';
+import { playerStateOf, playersSinceMs } from '../../pods/player-state.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';

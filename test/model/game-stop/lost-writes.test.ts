@@ -35,14 +35,19 @@ it.each([
 
 it.each([
   ['is recorded after any other change of the pod', { metadata: { labels: { team: 'red' } } }, 'occupied'],
-  ['is not recorded for the next image', { spec: { containers: [{ name: 'game', image: 'game:2' }] } }, 'empty'],
-  ['is not recorded for the next process', { status: { containerStatuses: [] } }, 'empty'],
+  ['is not recorded for the next image', { spec: { containers: [{ name: 'game', image: 'game:2' }] } }, 'starting'],
+  ['is not recorded for the next process', { status: { containerStatuses: [] } }, 'starting'],
 ])('a counted player %s', async (_, change, label) => {
   const script = new Script({});
   await script.run();
   const { pod: cached, world, holdfast } = script;
   world.api.update(cached, change);
-  await labelIfOccupied({ client: holdfast.connection.client, nowMs: () => world.api.nowMs }, cached, 1);
+  await labelIfOccupied(
+    { client: holdfast.connection.client, nowMs: () => world.api.nowMs },
+    cached,
+    holdfast.workload,
+    1,
+  );
   expect(playerStateOf(script.pod)).toBe(label);
 });
 

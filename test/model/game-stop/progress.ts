@@ -1,8 +1,8 @@
 /** The invariants about how far and how fast a rollout goes. Like those about stops, they share no rule with the planner. */
 import { isClaimed, isClaimedForPlayers } from '../../../core/claims/claim.ts';
-import { changedAtMs, playersSinceMs } from '../../../core/players/label.ts';
+import { changedAtMs } from '../../../core/players/label.ts';
 import { isPatchPending } from '../../../core/pods/in-place/state.ts';
-import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
+import { isUnanswered, playerStateOf, playersSinceMs } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';

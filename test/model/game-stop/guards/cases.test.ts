@@ -462,7 +462,8 @@ test('the deletion of a tainted pod that loses its guard spares a successor with
     if (request.verb === 'delete' && request.plural === 'pods') {
       const { metadata, spec } = cluster.pods[0]!;
       world.api.objects.delete(metadata.name);
-      const successor = { ...metadata, uid: 'successor', labels: { app: 'lobby', 'controller-revision-hash': '0' } };
+      const labels = { app: 'lobby', 'controller-revision-hash': '0' };
+      const successor = { ...metadata, uid: 'successor', labels, annotations: {} };
       world.api.update({ kind: 'Pod', metadata: successor, spec, status: { phase: 'Pending' } });
     }
     check(request);
