@@ -3,6 +3,7 @@
  * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
 
+import { countFailedAttempts } from '../../core/game-stop/hook-step.ts';
 import { findMetricResult } from '../../core/hooks/find-result.ts';
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
@@ -258,6 +259,7 @@ class MeasurementLoop {
 
   #mustWrite(nowMs: number): boolean {
     if (transitionKey(this.#status) !== transitionKey(this.#run.status)) return true;
+    if (countFailedAttempts({ ...this.#run, status: this.#status }) !== countFailedAttempts(this.#run)) return true;
     return this.#isDirty && nowMs - this.#writtenAtMs >= WRITE_INTERVAL_MS;
   }
 

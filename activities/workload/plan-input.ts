@@ -3,6 +3,7 @@
  * server (docs/write-protocol.md). Used by `observe`, by `report` and when moves are replanned.
  */
 
+import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { shouldOrphanPod } from '../../core/pods/adoption.ts';
 import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import {
@@ -246,6 +247,7 @@ function buildObservedState(
     findDeparture: ports.readers?.endpoints.findDeparture,
     findUnreadySinceMs: ports.readers?.findUnreadySinceMs,
     hookRuns,
+    listRemovalRuns: (pod) => listControlled(ports.stores.hookRuns, pod).filter(isRemovalRun),
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
     unresolved,
     issued,

@@ -57,7 +57,7 @@ test.each<[string, Partial<RemovalInput>]>([
   ["an old success of the workload's run", { workloadRun: run('Successful', 60) }],
   ['an old failure', { removalRun: run('Failed', 60) }],
   ['a success for another pod', { workloadRun: run('Successful', 0, { [POD_UID_LABEL]: 'other' }) }],
-  ['a pre-update success', { workloadRun: run('Successful', 0, { [HOOK_RUN_TYPE_LABEL]: 'pre-inplace-step' }) }],
+  ['a pre-update success', { workloadRun: run('Successful', 20, { [HOOK_RUN_TYPE_LABEL]: 'pre-inplace-step' }) }],
 ])('starts a run after %s', (_, input) => {
   expect(decide(input).action).toBe('start');
 });

@@ -2,10 +2,11 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isOpen } from '../claims/claim.ts';
-import { decideStop } from '../game-stop/decide.ts';
+import { advanceStop, type NextRun } from '../game-stop/advance.ts';
 import { hookCauseOf } from '../game-stop/hook.ts';
-import { describePlayers, listStopWarnings, needsQuery, passesLastCheck } from '../game-stop/last-check.ts';
+import { describePlayers, listStopWarnings } from '../game-stop/last-check.ts';
 import { coversOccasion, type Occasion, occasionOfMark, toOccasion } from '../game-stop/occasion.ts';
+import { readServer } from '../game-stop/server.ts';
 import type { Count, Stop, StopRun } from '../game-stop/types.ts';
 import { getHookPath } from '../hooks/lifecycle.ts';
 import { isWaitRun } from '../hooks/names.ts';
@@ -15,7 +16,7 @@ import { isPlayerGuard } from '../kinds.ts';
 import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
 import { findDrainStart, hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
-import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
+import { getMoveMark } from '../pods/marks.ts';
 import { forceCommand, overrideCommand, requestCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
@@ -45,6 +46,8 @@ export interface RemovalInput {
   workloadRun?: HookRun;
   /** The run that `removalRunName` names. */
   removalRun?: HookRun;
+  /** The hook of a removal from before the pod's revision changed. */
+  formerRun?: HookRun;
   /** The request and its user, in words. */
   cause?: string;
   /** Absent if nothing stored shows that the pod must go. Such a review may be forged, and starts no run. */
@@ -67,27 +70,36 @@ type RemovalDecision =
 /** Reasons quote no measurement or error, because the requester may not be allowed to read HookRuns. */
 export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const input = hasAbandonedRun(observed) ? { ...observed, removalRun: undefined } : observed;
-  const stop = { ...input.stop, isHookBlocked: isHookBlocked(input) };
+  const { stop, workloadRun, removalRun, requester } = input;
   const { pod, count = 'silent' } = stop;
-  const options = [...listRuns(input), undefined].map((run) => ({ run, decision: decideStop({ ...stop, run }) }));
-  for (const { decision } of options) {
-    if (decision.next !== 'stop' || (needsQuery(decision.permit) && !passesLastCheck(decision.permit, count))) continue;
-    const warning = listStopWarnings(decision.permit, pod.metadata.name, count)
+  const [runs, problem] = [listRuns(input), findHookProblem(input)];
+  const unlessCounted = (run?: HookRun) =>
+    run && isOfPod(run, pod) && !runs.some(({ hookRun }) => hookRun === run) ? run : undefined;
+  const step = advanceStop(readServer(pod, { isNodeReady: stop.isNodeReady, removalRun }, stop.nowMs), {
+    ...stop,
+    runs,
+    earlier: unlessCounted(removalRun),
+    rivals: [workloadRun, input.formerRun].flatMap((run) => unlessCounted(run) ?? []),
+    isHookBlocked: problem !== undefined,
+  });
+  if (step.next === 'stop') {
+    const warning = listStopWarnings(step.permit, pod.metadata.name, count)
       .map(({ message }) => message)
       .join(' ');
     return { action: 'allow', ...(warning && { warning }) };
   }
-  const awaited = options.flatMap(({ run, decision }) =>
-    'needsRun' in decision && !decision.needsRun ? (run?.hookRun ?? []) : [],
-  );
-  const running = awaited.find(({ status }) => !isTerminal(status?.phase));
-  if (running !== undefined) return refuse(`HookRun ${running.metadata.name} is running. ${describeNextStep(input)}`);
-  const [failed] = awaited;
-  if (failed !== undefined) return refuse(describeFailure(input, failed));
-  if (input.requester === undefined) return refuse(describeRequest(pod));
+  if ('hookRun' in step && step.hookRun !== undefined) return refuse(describeAwaited(input, step.hookRun));
+  if (requester === undefined || step.next === 'claim') return refuse(describeRequest(pod));
   if (isCutOffFromGame(input)) return refuse('It has just answered a controller, so check the network policies.');
-  const [wait] = options.flatMap(({ decision }) => (decision.next === 'players' ? [decision] : []));
-  return startRun(input, input.requester, wait);
+  if (step.next !== 'start') return refuse(problem ?? describeRequest(pod));
+  const started = startRun(input, requester, step.run);
+  return step.run.isStandIn && problem ? { ...started, reason: problem } : started;
+}
+
+function describeAwaited(input: RemovalInput, run: HookRun): string {
+  const { name } = run.metadata;
+  if (run.status?.phase === 'Successful') return `HookRun ${name} has just passed, for a stop that comes first.`;
+  return hasFailed(run) ? describeFailure(input, run) : `HookRun ${name} is running. ${describeNextStep(input)}`;
 }
 
 /** A new run would find the server empty too, and its result would bring the owner back at once, without end. */
@@ -100,12 +112,15 @@ const isCutOffFromGame = ({ requester, removalRun: run, ...input }: RemovalInput
 
 const occasionOf = (stop: Stop): Occasion | undefined => toOccasion(stop.workload, hookCauseOf(stop));
 
-function isHookBlocked({ stop, template }: RemovalInput): boolean {
-  const hook = findRemovalHook(stop);
-  if (hook === undefined) return false;
-  return (
-    template === undefined || 'unresolved' in buildRemovalRun(stop.pod, hook, template, undefined, occasionOf(stop))
-  );
+/** Why the hook cannot start. Undefined if it can, or if the removal has none. */
+function findHookProblem({ stop, template }: RemovalInput): string | undefined {
+  const [hook, { pod, workload }] = [findRemovalHook(stop), stop];
+  if (hook === undefined) return undefined;
+  const path = isPlayerGuard(workload) ? 'spec.preDeleteHook' : getHookPath('predelete');
+  const fix = `Fix ${workload.kind} ${workload.metadata.name}, ${path}`;
+  if (template === undefined) return `${fix}.templateName: HookTemplate "${hook.templateName}" does not exist.`;
+  const built = buildRemovalRun(pod, hook, template, undefined, occasionOf(stop));
+  return 'unresolved' in built ? `${fix}.args: ${built.message}` : undefined;
 }
 
 function isForThisStop({ stop, template, removalRun }: RemovalInput, run: HookRun): boolean {
@@ -199,10 +214,11 @@ export const describeClaimRefusal = (pod: Pod, requester: Requester | undefined)
   (isOpen(pod) ? 'It takes new matches unless you cordon its node. ' : '') +
   `${requester === undefined ? `${describeRequest(pod)} ` : ''}To end the match: ${describeForce(pod, requester)}`;
 
-const refuse = (reason: string): RemovalDecision => ({ action: 'refuse', reason });
+const refuse = (reason: string): Extract<RemovalDecision, { action: 'refuse' }> => ({ action: 'refuse', reason });
 
-const guards = (run: HookRun, pod: Pod): boolean =>
-  getLifecycleHookType(run) === 'predelete' && run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid;
+const isOfPod = (run: HookRun, pod: Pod): boolean => run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid;
+
+const guards = (run: HookRun, pod: Pod): boolean => getLifecycleHookType(run) === 'predelete' && isOfPod(run, pod);
 
 const describeNextStep = ({ resultValidMs, requester }: RemovalInput): string =>
   requester === 'Owner'
@@ -212,35 +228,22 @@ const describeNextStep = ({ resultValidMs, requester }: RemovalInput): string =>
 const retryCommand = ({ stop: { workload, pod }, temporalNamespace }: RemovalInput): string =>
   holdfastCommand('retry', workload, ...temporalNamespaceFlags(temporalNamespace), `--pod ${pod.metadata.name}`);
 
-/** Starts the hook, unless `wait` is given. */
 function startRun(
   input: RemovalInput,
   requester: Requester,
-  wait?: { afterHook?: HookOutcome | 'blocked' },
-): RemovalDecision {
+  next: NextRun,
+): Exclude<RemovalDecision, { action: 'allow' }> {
   const { stop, removalRun } = input;
   const { pod, workload } = stop;
-  const own = wait ? undefined : findRemovalHook(stop);
-  const [hook, template] = own === undefined ? [WAIT_HOOK, WAIT_TEMPLATE] : [own, input.template];
-  const path = isPlayerGuard(workload) ? 'spec.preDeleteHook' : getHookPath('predelete');
-  const fix = `Fix ${workload.kind} ${workload.metadata.name}, ${path}`;
-  if (template === undefined)
-    return refuseBlocked(input, requester, `${fix}.templateName: HookTemplate "${hook.templateName}" does not exist.`);
+  const own = next.kind === 'hook' ? findRemovalHook(stop) : undefined;
+  const [hook, template] = own && input.template ? [own, input.template] : [WAIT_HOOK, WAIT_TEMPLATE];
   const built = buildRemovalRun(pod, hook, template, input.cause, occasionOf(stop));
-  if ('unresolved' in built) return refuseBlocked(input, requester, `${fix}.args: ${built.message}`);
+  if ('unresolved' in built) return refuse(built.message);
   const since = workload.spec.players && findWaitStart(input);
-  const run = withWaitingSince(withHookOutcome(built.hookRun, wait?.afterHook), since);
+  const run = withWaitingSince(withHookOutcome(built.hookRun, next.isStandIn ? 'blocked' : next.afterHook), since);
   const hookRun = withRequester(input.isDependency ? forDependency(run) : run, workload, requester);
   hookRun.metadata.name = removalRunName(pod, workload);
   const again = removalRun && hasFailed(removalRun) ? ` again, after it ended as ${removalRun.status?.phase}` : '';
   const reason = `HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;
   return { action: 'start', hookRun, reason };
-}
-
-/** With a deadline, the wait for players stands in for a hook that cannot start. */
-function refuseBlocked(input: RemovalInput, requester: Requester, reason: string): RemovalDecision {
-  const hasBegun = listRuns(input).some(({ state }) => state !== 'retried');
-  if (hasBegun || input.stop.workload.spec.players?.maxWaitSeconds === undefined) return refuse(reason);
-  const wait = startRun(input, requester, { afterHook: 'blocked' });
-  return wait.action === 'start' ? { ...wait, reason } : wait;
 }

@@ -54,8 +54,9 @@ test.each([
     expect(protectionOf(builder.with(inState(state)).build(), workload, node('True'))).toEqual({});
 });
 
-test.each([node('Unknown'), node('False'), undefined])('does not protect a pod on node %j', (dead) => {
-  for (const state of STATES) expect(protectionOf(pod().with(inState(state)).build(), workload, dead)).toEqual({});
+test.each([node('Unknown'), node('False'), undefined])('only tries the hook of a pod on node %j', (dead) => {
+  for (const state of STATES)
+    expect(protectionOf(pod().with(inState(state)).build(), workload, dead)).toEqual({ mustAsk: true });
 });
 
 test.each([

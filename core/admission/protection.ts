@@ -10,6 +10,7 @@ import { readServerState } from '../game-stop/server-state.ts';
 import type { Stop } from '../game-stop/types.ts';
 import { isPlayerGuard } from '../kinds.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
+import { getMoveMark, isWaitMark } from '../pods/marks.ts';
 import { conditionOf, hasStarted, isActive, isNodeReady } from '../pods/predicates.ts';
 import { holdsUpDrains } from '../pods/protected.ts';
 import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
@@ -57,7 +58,7 @@ export function getProtection(stop: Stop): Protection {
   const { pod, workload } = stop;
   const decision = decideStop(stop);
   if (decision.next === 'claim') return { isBlockedByClaim: true };
-  const mustAsk = decision.next !== 'stop' || needsQuery(decision.permit);
+  const mustAsk = decision.next !== 'stop' || needsQuery(decision.permit) || mayBeInHook(stop);
   // An offer outlasts `spec.fleet` until the leader withdraws it.
   const isClaimable =
     isOffered(pod) || isOpen(pod) || (fleetOf(workload) !== undefined && !isRetired(pod) && !isClaimed(pod));
@@ -68,6 +69,12 @@ export function getProtection(stop: Stop): Protection {
     ...(mustAsk && { mustAsk }),
     ...(isExpired && mayServe && { mustEndClaim: true }),
   };
+}
+
+/** The hook of an update may be saving, although the removal has no hook of its own. */
+function mayBeInHook({ pod, isOverridden }: Stop): boolean {
+  const mark = getMoveMark(pod);
+  return !isOverridden && mark !== undefined && !isWaitMark(mark);
 }
 
 /** The annotation that Holdfast gives such pods stops a consolidation, but not the deletion of a node for other reasons. */

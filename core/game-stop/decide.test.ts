@@ -23,27 +23,24 @@ function outcomeOf(spec: object, facts: Partial<Stop> = {}) {
   return decision.next === 'stop' ? decision.permit : decision.next;
 }
 
-const ROWS: Record<StopCause, string> = {
-  restart: 'An in-place update',
-  nextContainer: 'A later step',
-  hotPatch: 'A hot patch',
-  recreate: 'an outdated pod',
-  scaleIn: 'A scale-in',
-  eviction: 'An eviction',
-  cleanup: 'Any other failed start',
-};
+const ROWS: [string, Partial<Stop> & { cause: StopCause }][] = [
+  ['An in-place update', { cause: 'restart' }],
+  ['A later step', { cause: 'restart', finishesUpdate: true }],
+  ['A hot patch', { cause: 'hotPatch' }],
+  ['an outdated pod', { cause: 'recreate' }],
+  ['A scale-in', { cause: 'scaleIn' }],
+  ['An eviction', { cause: 'eviction' }],
+  ['Any other failed start', { cause: 'cleanup' }],
+];
 
-function describeHook(cause: StopCause): string {
+function describeHook(facts: (typeof ROWS)[number][1]): string {
   const both = { ...HOOKS['pre-delete'], ...HOOKS['pre-update'] };
-  const names = Object.entries(HOOKS).flatMap(([name, spec]) => (outcomeOf(spec, { cause }) === 'hook' ? name : []));
+  const names = Object.entries(HOOKS).flatMap(([name, spec]) => (outcomeOf(spec, facts) === 'hook' ? name : []));
   if (names.length === 0) return 'none';
-  if (findStopHookType(aWorkload({ players: PLAYERS, ...both }), cause) === 'preinplace') names.reverse();
+  if (findStopHookType(aWorkload({ players: PLAYERS, ...both }), facts.cause) === 'preinplace') names.reverse();
   const text = names.join(', or else ');
-  if (outcomeOf(both, { cause, pod: aGamePod(0, 'empty').build() }) !== 'hook')
-    return `${text}; only if it finds a player`;
-  return outcomeOf({ ...both, players: undefined }, { cause }) === 'hook'
-    ? text
-    : `${text}; only with \`spec.players\``;
+  const isAlways = outcomeOf(both, { ...facts, pod: aGamePod(0, 'starting').build() }) === 'hook';
+  return isAlways ? text : `${text}; only if somebody has played since`;
 }
 
 it("the manual's table says what each cause waits for", () => {
@@ -52,11 +49,11 @@ it("the manual's table says what each cause waits for", () => {
   const rows = table.split('\n').map((row) => row.split(/ *\| */).slice(1, -1));
   const claimed = merge(OCCUPIED, { metadata: { labels: { [STATE_LABEL]: 'claimed' } } }) as Pod;
   expect(rows.slice(2)).toEqual(
-    (Object.keys(ROWS) as StopCause[]).map((cause) => [
-      expect.stringContaining(ROWS[cause]),
-      outcomeOf({}, { cause, pod: claimed }) === 'claim' ? 'waits' : 'no',
-      describeHook(cause),
-      outcomeOf({}, { cause }) === 'players' ? 'waits' : 'no',
+    ROWS.map(([name, facts]) => [
+      expect.stringContaining(name),
+      outcomeOf({}, { ...facts, pod: claimed }) === 'claim' ? 'waits' : 'no',
+      describeHook(facts),
+      outcomeOf({}, facts) === 'players' ? 'waits' : 'no',
     ]),
   );
 });

@@ -14,22 +14,21 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { listFinishedHelpers } from '../pods/finished-helpers.ts';
 import { classifyContainers, findExitedContainers, isAnyRunning } from '../pods/game-containers.ts';
 import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
-import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
+import { answerOf, hasHadPlayers, isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { findHookNeed, type HookNeed } from './rules.ts';
 import type { ServerState } from './server-state.ts';
 import type { Stop, StopCause, StopRun } from './types.ts';
 
-/** The first of `types` that the workload has is the one that runs. */
-const HOOKS: Record<StopCause, { types: LifecycleHookType[]; onlyWithPlayers?: true }> = {
-  restart: { types: ['preinplace', 'predelete'] },
-  nextContainer: { types: ['preinplace', 'predelete'], onlyWithPlayers: true },
-  hotPatch: { types: ['preinplace', 'predelete'] },
-  recreate: { types: ['predelete', 'preinplace'] },
-  scaleIn: { types: ['predelete'] },
-  eviction: { types: ['predelete'] },
-  cleanup: { types: [] },
+/** The first of these that the workload has is the one that runs. */
+const HOOKS: Record<StopCause, LifecycleHookType[]> = {
+  restart: ['preinplace', 'predelete'],
+  hotPatch: ['preinplace', 'predelete'],
+  recreate: ['predelete', 'preinplace'],
+  scaleIn: ['predelete'],
+  eviction: ['predelete'],
+  cleanup: [],
 };
 
 export const hookCauseOf = ({ cause, hookCause }: Pick<Stop, 'cause' | 'hookCause'>): HookCause =>
@@ -40,9 +39,7 @@ export function findStopHookType(
   cause: StopCause,
   hookCause: HookCause = hookCauseOf({ cause }),
 ): LifecycleHookType | undefined {
-  const { types, onlyWithPlayers } = HOOKS[cause];
-  if (onlyWithPlayers && workload.spec.players === undefined) return undefined;
-  return types.find((type) => getHookForCause(workload, type, hookCause) !== undefined);
+  return HOOKS[cause].find((type) => getHookForCause(workload, type, hookCause) !== undefined);
 }
 
 /** The hook of a game that cannot start still gets this long, because it may call another service. */
@@ -70,10 +67,18 @@ type HookProgress = HookOutcome | 'due' | 'open' | 'overdue';
 export function judgeHook(stop: Stop, server: ServerState): HookProgress | undefined {
   const need = findHookNeed(server, stop.cause);
   if (findStopHookType(stop.workload, stop.cause, stop.hookCause) === undefined || need === 'nothing') return undefined;
+  if (isSavedByEarlierStep(stop, server)) return undefined;
   const progress = readProgress(stop, server);
   if (progress !== 'due' && progress !== 'open') return progress;
   if (mayBypass(stop, server, need) || hasOutlastedDeadline(stop)) return 'bypassed';
   return judgeAtDeadline(stop, progress) ?? progress;
+}
+
+/** The hook has run before the update's first patch, and runs again only for somebody who has played since. */
+function isSavedByEarlierStep({ pod, workload, finishesUpdate, run }: Stop, { players }: ServerState): boolean {
+  if (!finishesUpdate || run?.kind === 'hook' || run?.afterHook !== undefined) return false;
+  const hasPlayed = hasHadPlayers(pod) || players === 'occupied' || wasOutlastedByPlayers(run?.hookRun);
+  return workload.spec.players === undefined || !hasPlayed;
 }
 
 /** Nobody may be there to retry a hook, so one that fails gets a last attempt, which begins after the deadline. */
@@ -90,10 +95,9 @@ function judgeAtDeadline(stop: Stop, progress: 'due' | 'open'): HookProgress | u
 }
 
 function readProgress(stop: Stop, { process, players }: ServerState): HookProgress {
-  const { run, cause } = stop;
+  const { run } = stop;
   const isOccupied = players === 'occupied';
-  // The hook has run before the update's first patch, and runs again only for somebody who has joined since.
-  if (run === undefined) return cause === 'nextContainer' && !isOccupied ? 'passed' : 'due';
+  if (run === undefined) return 'due';
   if (run.kind === 'wait') {
     if (run.afterHook === 'bypassed' && answersAgain(stop, run)) return 'due';
     if (run.afterHook !== 'passed') return run.afterHook ?? 'due';
@@ -117,15 +121,29 @@ const answersAgain = ({ pod, count }: Stop, { hookRun }: StopRun): boolean =>
   lastCountOf(hookRun) !== undefined;
 
 /** Whether people may have played since the hook. They need its announcement, and the world needs another save. */
-function isOutdated({ workload, cause, count = 0, nowMs }: Stop, { kind, hookRun }: StopRun): boolean {
+function isOutdated(stop: Stop, { kind, hookRun }: StopRun): boolean {
+  const { workload, cause, count = 0, nowMs } = stop;
   if (wasOutlastedByPlayers(hookRun)) return true;
   if (workload.spec.players === undefined || hasGivenUp(hookRun)) return false;
   const finishedMs = parseTimestampMs(hookRun?.status?.finishedAt);
-  if (kind === 'wait' && parseTimestampMs(hookRun?.metadata.creationTimestamp) + MAX_GAP_MS < finishedMs) return true;
+  const createdMs = parseTimestampMs(hookRun?.metadata.creationTimestamp);
+  if (kind === 'wait' ? wasSeenDuringWait(stop, createdMs) : wasSeenAfterHook(stop, finishedMs)) return true;
+  if (kind === 'wait' && createdMs + MAX_GAP_MS < finishedMs) return true;
   if (kind === 'wait' || hasFoundEmpty(hookRun)) return count !== 0;
   // For an eviction, the administrator sets how long a result counts.
   return cause !== 'eviction' && finishedMs + MAX_GAP_MS < nowMs;
 }
+
+/** A wait does not record when its hook ended. It usually begins within this time. */
+const HANDOVER_MS = 10_000;
+
+/** The leader or another stop's wait may have counted somebody whom this wait has missed. */
+const wasSeenDuringWait = ({ pod, foundPlayersAtMs = 0 }: Stop, createdMs: number): boolean =>
+  parseTimestampMs(answerOf(pod).countedAt) >= createdMs || foundPlayersAtMs > createdMs - HANDOVER_MS;
+
+/** Players who are still there get a wait first, or another stop's wait would keep the hook from ever counting. */
+const wasSeenAfterHook = ({ pod, count = 0, foundPlayersAtMs = 0 }: Stop, finishedMs: number): boolean =>
+  parseTimestampMs(answerOf(pod).countedAt) > finishedMs || (count === 0 && foundPlayersAtMs > finishedMs);
 
 /** A game that hangs answers its hook no more than its query, and `maxWaitSeconds` must end the wait for it too. */
 function hasOutlastedDeadline({ pod, workload, run, count, nowMs }: Stop): boolean {

@@ -14,7 +14,7 @@ export type HookNeed = 'passed' | 'ifAnswered' | 'briefly' | 'once' | 'nothing';
 
 /** A bad version must not hold up its revert or its fix. A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume. */
 const RULES: Record<ProcessState, Record<'update' | 'scaleIn' | 'eviction', HookNeed> & { silenceIsEmpty: boolean }> = {
-  lost: { update: 'passed', scaleIn: 'passed', eviction: 'nothing', silenceIsEmpty: true },
+  lost: { update: 'passed', scaleIn: 'passed', eviction: 'ifAnswered', silenceIsEmpty: true },
   unstarted: { update: 'nothing', scaleIn: 'nothing', eviction: 'nothing', silenceIsEmpty: true },
   down: { update: 'once', scaleIn: 'ifAnswered', eviction: 'nothing', silenceIsEmpty: true },
   crashing: { update: 'once', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },
@@ -27,6 +27,7 @@ const RULES: Record<ProcessState, Record<'update' | 'scaleIn' | 'eviction', Hook
 };
 
 export function findHookNeed({ process, players }: ServerState, cause: StopCause): HookNeed {
+  if (process === 'lost' && players === 'none') return 'nothing';
   const need = RULES[process][cause === 'scaleIn' || cause === 'eviction' ? cause : 'update'];
   return players === 'occupied' || (players === 'silent' && need !== 'nothing') ? 'passed' : need;
 }

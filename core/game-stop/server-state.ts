@@ -20,7 +20,7 @@ import { isDelivering } from '../pods/in-place/delivery.ts';
 import { awaitsRestartWithOpenGate } from '../pods/in-place/readiness.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { ownContainersOf } from '../pods/own-containers.ts';
-import { isUnanswered, playerStateOf, playersSinceMs } from '../pods/player-state.ts';
+import { hasHadPlayers, isUnanswered, playerStateOf, playersSinceMs } from '../pods/player-state.ts';
 import { getReadinessGateState, hasStarted, isActive } from '../pods/predicates.ts';
 import { getProbeFailedAtMs } from './failing-probe.ts';
 import type { Stop } from './types.ts';
@@ -82,11 +82,15 @@ export function listGameRestarts({ pod, workload, restarts }: Stop): string[] | 
 export const hasMatch = ({ pod, workload }: Stop): boolean =>
   (isClaimedForMatch(pod) || hasUnwrittenCall(pod)) && isActive(pod) && !hasGameExited(pod, workload);
 
+/** A container with the game's ports may be a proxy. Where somebody has played, any container that runs may hold their world. */
+const mayGuessGame = (stop: Stop): boolean =>
+  hasGameExited(stop.pod, stop.workload) || !(hasMatch(stop) || hasHadPlayers(stop.pod));
+
 const restartsOnlyCrashed = (stop: Stop): boolean => cannotStart(stop.pod, listGameRestarts(stop) ?? []);
 
 function stopsNoGame(stop: Stop): boolean {
   const { all, possible } = classifyContainers(stop.pod, stop.workload);
-  return !isAnyRunning(stop.pod, hasMatch(stop) ? all : possible) || restartsOnlyCrashed(stop);
+  return !isAnyRunning(stop.pod, mayGuessGame(stop) ? possible : all) || restartsOnlyCrashed(stop);
 }
 
 /** No last query would correct a wrong guess that the game is down, so such a hook is bypassed only if nothing could be the game. */
@@ -107,7 +111,7 @@ function readProcess(stop: Stop, isAllRunning: boolean): ProcessState {
   if (mayHang && (getProbeFailedAtMs(stop) ?? Number.POSITIVE_INFINITY) <= nowMs) return 'hung';
   if (isPending) return 'pending';
   if (!isAllRunning && runsNothing(stop)) return 'restarting';
-  const patch = cause === 'nextContainer' ? imagePatchOf(pod) : undefined;
+  const patch = stop.finishesUpdate ? imagePatchOf(pod) : undefined;
   return patch?.pending !== undefined && !isDelivering(patch.delivery) ? 'halfRestarted' : 'running';
 }
 
@@ -121,7 +125,7 @@ function findFailure(stop: Stop, isPending: boolean): ProcessState | undefined {
   const isConfirmed =
     playerStateOf(pod) === 'starting' ||
     (hookRun !== undefined && (hookRun.status?.phase === 'Error' || findUnansweredMetric(hookRun) !== undefined));
-  const game = !hasMatch(stop) && (isIdentified || isConfirmed) ? likely : all;
+  const game = mayGuessGame(stop) && (isIdentified || isConfirmed) ? likely : all;
   if (!cannotStart(pod, game) && !restartsOnlyCrashed(stop)) return undefined;
   return runsNothing(stop) || hasGameExited(pod, workload) ? 'down' : 'crashing';
 }
@@ -147,7 +151,8 @@ function readPlayers(stop: Stop, process: ProcessState): PlayersState {
     (isOver && nowMs < (getSilentForLongAtMs(pod) ?? 0)) ||
     (run?.state === 'open' && !isStale && Boolean(lastCountOf(run.hookRun)));
   if (workload.spec.players !== undefined && (typeof count === 'number' ? count > 0 : wasCounted)) return 'occupied';
-  return !isOver && process !== 'hung' && label === 'silent' && count !== 0 ? 'silent' : 'uncounted';
+  const mayBeSilent = isOver || process === 'hung' || (process === 'halfRestarted' && !hasHadPlayers(pod));
+  return !mayBeSilent && label === 'silent' && count !== 0 ? 'silent' : 'uncounted';
 }
 
 /** A container with a host port may be a proxy, but only a game exits on purpose. */

@@ -5,10 +5,8 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { HookOutcome } from '../pods/marks.ts';
 
 export type StopCause =
-  /** The first patch of an in-place update. */
+  /** Any patch of an in-place update. */
   | 'restart'
-  /** A later patch of that update, for another container or for new configuration. */
-  | 'nextContainer'
   /** Includes a reload. */
   | 'hotPatch'
   /** Holdfast deletes a pod whose revision is not the wanted one. */
@@ -43,7 +41,11 @@ export interface Stop {
   nowMs: number;
   /** The containers that an update in place has yet to restart. Absent if all of them may stop. */
   restarts?: string[];
+  /** An earlier patch of this update has had its permit. */
+  finishesUpdate?: boolean;
   run?: StopRun;
+  /** When any wait of the pod last found a player. */
+  foundPlayersAtMs?: number;
   /** The server's answer just now, if the caller can ask before it decides. */
   count?: Count;
   /** A person has annotated the pod for its removal, or this update has been allowed to cut the players off. */

@@ -19,7 +19,7 @@ import {
   recordAnswer,
 } from '../pods/player-state.ts';
 import { revisionOf } from '../pods/predicates.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 
 /** A game does not answer while it loads a map or saves. */
 export const SILENT_AFTER_MS = 30_000;
@@ -73,6 +73,9 @@ export function buildAnswerPatch(
   if (state === 'silent' && before.state === 'silent') return undefined;
   const wasEmpty = state === 'silent' && (lastCount === undefined ? (before.state ?? 'empty') === 'empty' : !lastCount);
   const hasPlayers = isOccupiedOrSilent(state) && !wasEmpty;
-  const answer = { state, wasEmpty, hasHadPlayers: before.hasHadPlayers || hasPlayers };
+  // The write of the count itself may have failed.
+  const countedAt =
+    state === 'silent' && lastCount && before.state !== 'occupied' ? formatRfc3339(nowMs) : before.countedAt;
+  const answer = { state, wasEmpty, countedAt };
   return toPatch(recordAnswer(pod, answer, listAnsweringContainers(pod, workload, hasPlayers), nowMs));
 }

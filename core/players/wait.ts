@@ -6,6 +6,7 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { findMetricResult } from '../hooks/find-result.ts';
 import { isWaitRun, WAIT_NAME } from '../hooks/names.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 
 export const WAIT_HOOK: HookStep = { templateName: WAIT_NAME };
 
@@ -66,3 +67,9 @@ export function skipEndsWait(run: HookRun): boolean {
 /** Whether people went on playing during the wait, so that a save from before it is out of date. */
 export const wasOutlastedByPlayers = (run: HookRun | undefined): boolean =>
   (findMetricResult(run?.status ?? {}, WAIT_NAME)?.failed ?? 0) > 0;
+
+/** When the wait last found a player, or 0. */
+export function getFoundPlayersAtMs({ status = {} }: HookRun): number {
+  const { measurements = [] } = findMetricResult(status, WAIT_NAME) ?? {};
+  return parseTimestampMs(measurements.findLast(({ phase }) => phase === 'Failed')?.finishedAt) || 0;
+}

@@ -17,9 +17,12 @@ export const NOT_REOPENED_LABEL = 'holdfast.dev/not-reopened';
 interface HookedGame {
   cause: HookCause;
   container: string;
-  process: string;
+  /** Absent if the game did not run. */
+  process?: string;
   /** For an eviction or deletion, which writes no mark: the API server's time of the request. */
   requestedAtMs?: number;
+  /** Likewise. The name of a removal's run changes with the pod's revision. */
+  hookRun?: string;
 }
 
 function processOf(pod: Pod, container: string): string | undefined {
@@ -31,17 +34,21 @@ function processOf(pod: Pod, container: string): string | undefined {
 export function recordHookedGame(
   pod: Pod,
   workload: WorkloadOrGuard,
-  stop: Pick<HookedGame, 'cause' | 'requestedAtMs'>,
+  stop: Pick<HookedGame, 'cause' | 'requestedAtMs' | 'hookRun'>,
 ): Record<string, string> {
   const { likely } = classifyContainers(pod, workload);
   const container = likely.find((name) => name === defaultContainerOf(pod)) ?? likely[0] ?? '';
   const process = processOf(pod, container);
-  return process === undefined ? {} : { [HOOKED_ANNOTATION]: JSON.stringify({ ...stop, container, process }) };
+  const isNeeded = (process ?? stop.hookRun) !== undefined;
+  return !isNeeded ? {} : { [HOOKED_ANNOTATION]: JSON.stringify({ ...stop, container, process }) };
 }
+
+export const readHookRecord = ({ metadata }: Pod): Partial<HookedGame> | undefined =>
+  parseObject(metadata.annotations?.[HOOKED_ANNOTATION]);
 
 /** Undefined unless the process that the hook was for still runs. */
 export function findHookedGame(pod: Pod): HookedGame | undefined {
-  const record = parseObject(pod.metadata.annotations?.[HOOKED_ANNOTATION]) as Partial<HookedGame> | undefined;
+  const record = readHookRecord(pod);
   const isRunning = record?.process !== undefined && record.process === processOf(pod, String(record.container));
   return isRunning ? (record as HookedGame) : undefined;
 }

@@ -27,14 +27,12 @@ export const isUnusedSidecarPort = (spec: PodSpec, ranges: HostPortRange[], name
   declares(spec.initContainers?.filter(isSidecar) ?? [], name) &&
   ranges.some((range) => declares(spec.containers, range.name));
 
+const LONG_AGO = '1970-01-01T00:00:00Z';
 const WAS_EMPTY_ANNOTATION = 'holdfast.dev/was-empty';
 export const OLD_ANSWER_ANNOTATIONS = [WAS_EMPTY_ANNOTATION, 'holdfast.dev/answers-until'];
 
 /** Up to 0.9.0, a label named no process, and is taken for the running one's. Any game that has answered may have had players. */
-export const readLabelOnlyAnswer = (
-  { metadata }: Pod,
-  label: string,
-): { wasEmpty: boolean; hasHadPlayers: boolean } => ({
+export const readLabelOnlyAnswer = ({ metadata }: Pod, label: string): { wasEmpty: boolean; countedAt?: string } => ({
   wasEmpty: label === 'silent' && metadata.annotations?.[WAS_EMPTY_ANNOTATION] === 'true',
-  hasHadPlayers: label !== 'starting',
+  countedAt: label === 'starting' ? undefined : LONG_AGO,
 });

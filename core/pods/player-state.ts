@@ -20,16 +20,14 @@ export interface Answer {
   state?: PlayerState;
   /** The server is silent, and its last answer, if any, had no player. */
   wasEmpty?: boolean;
-  /** A player has been counted since the last stop that was allowed, so the game may have something to save. */
-  hasHadPlayers?: boolean;
+  /** When the server last became `occupied`. Absent if it has not since the last stop that was allowed, and so has nothing to save. */
+  countedAt?: string;
 }
 
 /** The value of `ANSWER_ANNOTATION`. It counts only beside the label that it was written with. */
 interface StoredAnswer extends Answer {
   /** By container. The answer holds while any of these runs. */
   processes?: Record<string, string>;
-  /** Of the count that found the players. */
-  countedAt?: string;
 }
 
 /** A process whose image has been replaced is as good as stopped. Empty if the container does not run. */
@@ -39,12 +37,11 @@ function identifyProcess(pod: Pod, name: string): string {
 }
 
 /** The kubelet reports a restart late, so players may have been counted under the name of the process before. */
-function stillRuns(pod: Pod, { processes, countedAt }: StoredAnswer): boolean {
+function stillRuns(pod: Pod, { state, wasEmpty, processes, countedAt }: StoredAnswer): boolean {
+  const countedMs = isOccupiedOrSilent(state) && !wasEmpty ? parseTimestampMs(countedAt) : Number.NaN;
   return Object.entries(fieldsOf(processes)).some(([name, id]) => {
     const startedAt = containerStatusOf(pod, name)?.state?.running?.startedAt;
-    return (
-      (id !== '' && id === identifyProcess(pod, name)) || parseTimestampMs(startedAt) <= parseTimestampMs(countedAt)
-    );
+    return (id !== '' && id === identifyProcess(pod, name)) || parseTimestampMs(startedAt) <= countedMs;
   });
 }
 
@@ -69,10 +66,10 @@ export function answerOf(pod: Pod): Answer {
   if (known !== undefined) return known;
   const stored = readStored(pod);
   if (stored === undefined) return { state: label, ...readLabelOnlyAnswer(pod, label) };
-  const { wasEmpty, hasHadPlayers } = stored;
+  const { wasEmpty, countedAt } = stored;
   const answer: Answer = stillRuns(pod, stored)
-    ? { state: label, wasEmpty, hasHadPlayers }
-    : { state: 'starting', hasHadPlayers };
+    ? { state: label, wasEmpty, countedAt }
+    : { state: 'starting', countedAt };
   answers.set(pod, answer);
   return answer;
 }
@@ -91,6 +88,8 @@ export const isUnanswered = (state: PlayerState | undefined): state is 'starting
 /** Silence never means empty. */
 export const isOccupiedOrSilent = (state: PlayerState | undefined): boolean =>
   state === 'occupied' || state === 'silent';
+
+export const hasHadPlayers = (pod: Pod): boolean => answerOf(pod).countedAt !== undefined;
 
 export const wasEmpty = (pod: Pod): boolean => answerOf(pod).wasEmpty === true;
 
@@ -113,20 +112,18 @@ export const forgetAnswer = (pod: Pod): MetadataPatch => ({
 /** For a patch. `containers` are those that may have given the answer. Undefined if the pod records it already. */
 export function recordAnswer(
   pod: Pod,
-  { state, wasEmpty, hasHadPlayers }: Answer & { state: PlayerState },
+  { state, wasEmpty, countedAt }: Answer & { state: PlayerState },
   containers: readonly string[],
   nowMs: number,
 ): MetadataPatch | undefined {
-  const [label, before, now] = [labelOf(pod), readStored(pod), formatRfc3339(nowMs)];
-  const processes = Object.fromEntries(containers.map((name) => [name, identifyProcess(pod, name)]));
-  const format = (countedAt: string | undefined): string | undefined =>
-    state === 'starting' && !hasHadPlayers
+  const [label, now] = [labelOf(pod), formatRfc3339(nowMs)];
+  const names = state === 'starting' ? [] : containers;
+  const processes = Object.fromEntries(names.map((name) => [name, identifyProcess(pod, name)]));
+  const format = (time: string | undefined): string | undefined =>
+    state === 'starting' && time === undefined
       ? undefined
-      : JSON.stringify({
-          ...{ state, wasEmpty: wasEmpty || undefined, hasHadPlayers: hasHadPlayers || undefined },
-          ...(state !== 'starting' && { processes, countedAt }),
-        });
-  const kept = format(isOccupiedOrSilent(state) && !wasEmpty ? before?.countedAt : undefined);
+      : JSON.stringify({ state, wasEmpty: wasEmpty || undefined, processes, countedAt: time });
+  const kept = format(countedAt);
   if (state === label && kept === pod.metadata.annotations?.[ANSWER_ANNOTATION]) return undefined;
   // `minReadySeconds` counts from this time, so only the start or the end of a game's answers renews it.
   const isNewPeriod =

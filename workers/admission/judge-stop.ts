@@ -15,13 +15,14 @@ import { removalRunName } from '../../core/admission/removal-run.ts';
 import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { hookCauseOf } from '../../core/game-stop/hook.ts';
+import { isInStep } from '../../core/game-stop/hook-step.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isWaitRun } from '../../core/hooks/names.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { buildRefusalPatch } from '../../core/players/drain.ts';
 import { hasFoundEmpty } from '../../core/players/wait.ts';
-import { recordHookedGame } from '../../core/pods/hooked-game.ts';
+import { readHookRecord, recordHookedGame } from '../../core/pods/hooked-game.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
@@ -175,15 +176,22 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   }
   if (await isNamespaceTerminating(ports, namespace, signal)) return ALLOWED;
   if (isDryRun) return { allowed: true, warning: `Pod ${name} would have to pass its pre-delete hook first.` };
-  await labelIfOccupied(ports, pod, workload, count);
+  const isWaitDue = decision.action === 'start' && isWaitRun(decision.hookRun);
+  const labeled = (isWaitDue ? undefined : await labelIfOccupied(ports, pod, workload, count)) ?? pod;
   // While the workload's own run waits for these players, an earlier result must not let the pod go without their save.
   const hasPassedEmpty = runs.removalRun?.status?.phase === 'Successful' && hasFoundEmpty(runs.removalRun);
   const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
-  if (decision.action === 'start') await recordHook(ports, stop, decision.hookRun, signal);
+  if (decision.action === 'start' && !(await recordHook(ports, { ...stop, pod: labeled }, decision.hookRun, signal)))
+    return {
+      allowed: false,
+      message: describeRefusal(pod, requester, 'Its workload has just begun to stop it.', count),
+    };
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   // The record of this refusal would revive an abandoned run.
   else if (isOutdated || (requester && hasAbandonedRun(input)))
     await replaceRun(ports, runs.removalRun, undefined, signal);
+  // A count from after the start of the wait calls for another save, even if the player leaves before the wait's first query.
+  if (isWaitDue) await labelIfOccupied(ports, pod, workload, count);
   const refusal =
     requester && (buildRefusalPatch(pod, workload, serverNowMs, requester === 'Drain') as PatchBody | undefined);
   if (refusal !== undefined)
@@ -191,40 +199,62 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   return { allowed: false, message: describeRefusal(pod, requester, decision.reason, count) };
 }
 
-/** Comes before the run, so that no hook starts without a record. A PlayerGuard reports no such pods. */
+const RECORD_ATTEMPTS = 5;
+
+/**
+ * Comes before the run, so that no hook starts without a record, and the planner starts none beside it. Returns false if the
+ * planner has marked the pod first. A PlayerGuard has no planner, and reports no such pods.
+ */
 async function recordHook(
   { client, clocks }: PodRemovalPorts,
   stop: Stop,
   run: HookRun,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { pod, workload } = stop;
-  if (isWaitRun(run) || isPlayerGuard(workload)) return;
-  const annotations = recordHookedGame(pod, workload, { cause: hookCauseOf(stop), requestedAtMs: clocks.serverMs() });
-  await client.patch(pods, pod.metadata, mergePatch({ uid: pod.metadata.uid }, { metadata: { annotations } }), {
-    signal,
+  if (isWaitRun(run) || isPlayerGuard(workload)) return true;
+  const annotations = recordHookedGame(pod, workload, {
+    cause: hookCauseOf(stop),
+    requestedAtMs: clocks.serverMs(),
+    hookRun: run.metadata.name,
   });
+  let { resourceVersion } = pod.metadata;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const patch = mergePatch({ uid: pod.metadata.uid, resourceVersion }, { metadata: { annotations } });
+      await client.patch(pods, pod.metadata, patch, { signal });
+      return true;
+    } catch (error) {
+      if (!isApiError(error, 'conflict') || attempt === RECORD_ATTEMPTS) throw error;
+    }
+    const current = await client.get(pods, pod.metadata, { signal });
+    if (getMoveMark(current)?.attempt !== getMoveMark(pod)?.attempt) return false;
+    resourceVersion = current.metadata.resourceVersion;
+  }
 }
 
-type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun'>;
+type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun' | 'formerRun'>;
 
-async function readHooks(ports: PodRemovalPorts, { pod, workload }: Stop, signal: AbortSignal): Promise<Hooks> {
+async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop, signal: AbortSignal): Promise<Hooks> {
   const { client } = ports;
   const { namespace = '' } = pod.metadata;
   const hook = getLifecycleHook(workload, 'predelete');
   const findRun = async (name?: string): Promise<HookRun | undefined> =>
     name ? await findObject(client, hookRuns, { namespace, name }, { signal }) : undefined;
-  const [markedRun, removalRun, template] = await Promise.all([
+  const [name, recorded] = [removalRunName(pod, workload), readHookRecord(pod)?.hookRun];
+  const [markedRun, removalRun, formerRun, template] = await Promise.all([
     findRun(getMoveMark(pod)?.hookRun),
-    findRun(removalRunName(pod, workload)),
+    findRun(name),
+    findRun(recorded === name ? undefined : recorded),
     hook && findObject(client, hookTemplates, { namespace, name: hook.templateName }, { signal }),
   ]);
   // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A deleted workload retries no run.
   const isStuck =
     markedRun !== undefined &&
     markedRun.status?.phase !== 'Successful' &&
+    !(markedRun.status?.startedAt && isInStep(markedRun, nowMs)) &&
     ((isTerminating(workload) && hasFailed(markedRun)) || (await isWithoutTemporal(ports, signal)));
-  return { template, workloadRun: isStuck ? undefined : markedRun, removalRun };
+  return { template, workloadRun: isStuck ? undefined : markedRun, removalRun, formerRun };
 }
 
 async function isWithoutTemporal({ client, ownNamespace }: PodRemovalPorts, signal: AbortSignal): Promise<boolean> {

@@ -1,9 +1,11 @@
 import { describe, expect, test, vi } from 'vitest';
+import { buildAnswerPatch } from '../../core/players/label.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
 import { PLAYERS_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { merge } from '../../test/support/strategic-merge.ts';
 import { createClocks } from './clocks.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
@@ -146,6 +148,7 @@ describe('a request that anybody could have sent', () => {
     Object.assign(pod.status!, { podIP: '127.0.0.1' });
     pod.spec.nodeName = 'node-1';
     Object.assign(pod.spec.containers[0]!, { ports: [{ containerPort: 8080 }] });
+    if (players > 0) Object.assign(pod, merge(pod, buildAnswerPatch({ ...pod }, workload, { state: 'occupied' }, 0)));
     const node = { metadata: {}, spec: {}, status: READY };
     const objects: Record<string, object> = {
       Pod: pod,

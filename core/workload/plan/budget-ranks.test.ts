@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { DRAINED, UPDATED } from '../../../test/support/fixtures/hooked-pods.ts';
 import { aPod, iso, NOW, planInput } from '../../../test/support/fixtures/pods.ts';
+import { HEALTHS, type Health } from '../../game-stop/server.ts';
 import {
   GATE_WAITING_REASON,
   IN_PLACE_STATE_ANNOTATION,
@@ -9,7 +10,7 @@ import {
   READINESS_GATE,
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
-import { Budget, HEALTHS, type Health, healthOf } from './budget.ts';
+import { Budget } from './budget.ts';
 import { buildPodViews } from './pod-view.ts';
 
 const TARGET = 'r2';
@@ -97,7 +98,7 @@ function findFailures(holds: (pods: Ranked[], granted: boolean[], minAvailable: 
 
 it('has a pod of each health', () => {
   expect(Object.keys(BUILDERS)).toEqual(HEALTHS);
-  expect(PODS.map(({ view }) => healthOf(view))).toEqual(PODS.map(({ health }) => health));
+  expect(PODS.map(({ view }) => view.health)).toEqual(PODS.map(({ health }) => health));
 });
 
 it('lets a pod go exactly if it is broken, or enough others that stay are at least as healthy', () => {

@@ -63,7 +63,7 @@ export function planLateClose(snapshot: PlanSnapshot, view: PodView): Move | und
   if (stage.stage === 'restarting' && conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
   const reason = explainClosedGate(snapshot, view, revision);
   if (reason === undefined) return undefined;
-  const decision = decideStop({ cause: 'nextContainer', pod, workload, isNodeReady, nowMs, restarts: [] });
+  const decision = decideStop({ cause: 'restart', pod, workload, isNodeReady, nowMs, restarts: [] });
   if (decision.next !== 'stop') return undefined;
   const item = { ...buildMoveBase(view, reason), revision, spends: false, permit: decision.permit };
   return { act: 'close-gate', ...item, thenPatch: false, isLate: true };

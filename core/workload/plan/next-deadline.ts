@@ -1,5 +1,6 @@
 /** Finds when a workload must be planned again although nothing has changed. */
 
+import { getSilentInServiceAtMs } from '../../game-stop/server.ts';
 import { examinePod } from '../../outcome/pod-trouble.ts';
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
@@ -9,7 +10,7 @@ import { getDrainCheckMs } from './drain.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import { getGracePeriodEndMs } from './in-place-progress.ts';
 import { getDrainDeadlinesMs } from './leave-services.ts';
-import { getSilentInServiceAtMs, type PodView } from './pod-view.ts';
+import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { getHookDeadlinesMs } from './stops.ts';

@@ -1,6 +1,7 @@
 /** How `spec.players` changes the order of moves. See docs/adr/0054-player-counts.md. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { isInService, type PodView } from './pod-view.ts';
+import { isInService } from '../../game-stop/server.ts';
+import type { PodView } from './pod-view.ts';
 
 /**
  * Such a wait can take days, so the pod holds no slot of the budget, and gives way to an empty one. That excludes a pod

@@ -27,7 +27,12 @@ import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { filterIdle, planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { addHostPorts, checkHostPorts, getHostPortBlockers, getReplacedPortBlockers } from './host-ports.ts';
-import { getAbandonedUpdateBlockers, planInPlaceProgress, planNextContainers } from './in-place-progress.ts';
+import {
+  getAbandonedUpdateBlockers,
+  planInPlaceProgress,
+  planNextContainers,
+  planReturnsInOutage,
+} from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
 import { planFrozenReturns, planLeavingServices } from './leave-services.ts';
 import { getNextDeadlineMs } from './next-deadline.ts';
@@ -184,7 +189,13 @@ function decideDuringOutage<W extends GameWorkload, S extends PlanSnapshot>(
   const deletes = replacements.moves.filter(({ pod }) => !orphans.has(pod));
   const { moves, blockers } = waitForVolumes(input, kind.planCreates(snapshot, []));
   const retired = kind.getRetiredNames(snapshot, []);
-  return { ...EMPTY_DECISION, moves: [...deletes, ...moves], blockers, retired, replacements };
+  return {
+    ...EMPTY_DECISION,
+    moves: [...appendMoves(deletes, planReturnsInOutage(snapshot)), ...moves],
+    blockers,
+    retired,
+    replacements,
+  };
 }
 
 /** A suspended workload only returns drained pods to service. One that is being deleted does nothing. */

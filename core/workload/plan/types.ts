@@ -240,6 +240,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   /** For a pod that has become unready in a delivery: a time at which it was so already. Without it, the wait is fixed. */
   findUnreadySinceMs?: (pod: Pod) => number;
   hookRuns: HookRun[];
+  /** The HookRuns that evictions and deletions have started. Their pod owns them. */
+  listRemovalRuns?: (pod: Pod) => readonly HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */

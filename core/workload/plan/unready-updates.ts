@@ -1,8 +1,10 @@
 /** Finds the updated pods that the progress deadline is about, whatever other pods wait for. */
+
+import { isMidUpdateMark } from '../../game-stop/server.ts';
 import { isUnanswered, playerStateOf } from '../../pods/player-state.ts';
 import { describeContainerFailure } from '../../pods/predicates.ts';
 import { isCompleted, listAwaitedPods } from './hooks/post-update.ts';
-import { isMidUpdateMark, isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { wasSilentBeforeUpdate } from './rollout-hold.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 

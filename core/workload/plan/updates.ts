@@ -27,7 +27,7 @@ import { isAtRest, isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import { decidePodStop, planStop } from './stops.ts';
+import { findNextStep, planStop } from './stops.ts';
 import type { Blocker, Move } from './types.ts';
 import { findVolumeBlocker } from './volume-wait.ts';
 
@@ -140,7 +140,7 @@ const updateInPlace = (snapshot: PlanSnapshot, view: PodView): PodDecision =>
 /** The old process keeps its resources while its hook runs, which can take a whole match. */
 function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean {
   if (diff.kind !== 'images' || diff.resize === undefined || isHotPatch(snapshot, view, diff)) return false;
-  return decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target }).next !== 'stop';
+  return findNextStep(snapshot, view, { cause: 'restart', revision: snapshot.target }).next !== 'stop';
 }
 
 const isRestartedInPlace = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>

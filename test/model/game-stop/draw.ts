@@ -31,6 +31,8 @@ const SEPARATE_FEATURES = {
   lateSlices: [false, true],
   /** The controller dies between the writes that deliver files, and people may abort before it is back. */
   crashes: [false, true],
+  /** How long a step of a hook takes. Some `blocking` saves are long, and the game then answers neither its query nor a deep probe. */
+  steps: ['instant', 'slow', 'blocking'],
 } as const;
 
 const FEATURES = {

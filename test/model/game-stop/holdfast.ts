@@ -3,6 +3,7 @@
 import { trackSyncTimes } from '../../../activities/config-maps/sync-times.ts';
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
+import { listControlled } from '../../../activities/ports.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
@@ -59,6 +60,8 @@ export class Holdfast {
   plan?: Plan;
   /** What is being carried out. */
   acting?: Move | 'eviction';
+  /** No webhook is called for the current eviction or deletion. */
+  isUnreviewed = false;
   onWave = (_input: PlanInput, _plan: Plan): void => {};
   onOffer = (_before: Pod, _after: Pod): void => {};
   /** Runs between the admission of an eviction and the deletion. */
@@ -172,6 +175,7 @@ export class Holdfast {
     const isReviewed = user ? isDeletionReviewed(read()) : holdsUpDrains(this.workload);
     const judged = read();
     this.#begin('eviction');
+    this.isUnreviewed = !isReviewed;
     const review = createPodRemovalPlugin(this.#reviewPorts as PodRemovalPorts);
     const response = !isReviewed ? ALLOWED : isAdmissionDown ? UNANSWERED : await callWebhook(review, pod, user);
     this.#world.log(`${user ? 'delete' : 'evict'} ${name}: ${JSON.stringify(response)}`);
@@ -254,6 +258,7 @@ export class Holdfast {
       ...observed,
       nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
       hookRuns: observed.hookRuns.filter((run) => !isRemovalRun(run)),
+      listRemovalRuns: (pod) => listControlled(this.connection.hookRuns.store, pod).filter(isRemovalRun),
       hookTemplates: HOOK_TEMPLATES,
       listReadyReaders: () => this.#listReadyReaders(),
       findDeparture: this.#world.proxy.endpoints.findDeparture,
@@ -323,6 +328,7 @@ export class Holdfast {
     if (this.#uncounted && this.warnings.length === this.#warningsBefore) this.onUnwarned(this.#uncounted);
     [this.#uncounted, this.#warningsBefore] = [undefined, this.warnings.length];
     this.acting = acting;
+    this.isUnreviewed = false;
     for (const pod of this.#world.api.pods) this.#world.serverOf(pod).lastCheck = undefined;
   }
 }

@@ -8,7 +8,7 @@ import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
-import { planMeasurements } from '../../../core/hooks/schedule.ts';
+import { deadlineMs, planMeasurements } from '../../../core/hooks/schedule.ts';
 import { hasGivenUp as isGivenUp } from '../../../core/players/wait.ts';
 import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
 import { getMarkedHookRunNames } from '../../../core/pods/marks.ts';
@@ -19,7 +19,8 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import type { World } from './world.ts';
+import { BLOCKING_MS } from './hook-steps.ts';
+import { actualStatusOf, type World } from './world.ts';
 
 export const hookKeyOf = (run: HookRun) =>
   `${isRemovalRun(run) ? run.metadata.name : 'workload'}/${getLifecycleHookType(run)}`;
@@ -42,6 +43,28 @@ function act(world: World, pod: Pod, { name }: Metric) {
   world.serverOf(pod).hasHookActed = true;
   if (name === 'kick') world.serverOf(pod).players = [];
   return { phase: 'Successful' } as const;
+}
+
+/** Begins the step if it is not under way. Returns its result once it has had its time. */
+function takeStep(world: World, run: HookRun, pod: Pod, metric: Metric) {
+  const { draw, api, stepRandom } = world;
+  if (draw.steps === 'instant') return act(world, pod, metric);
+  const [{ steps }, { name }] = [world.serverOf(pod), metric];
+  const key = `${run.metadata.uid}/${name}`;
+  const known = steps.get(key);
+  if (known !== undefined) {
+    if (api.nowMs < known.endsAtMs) return undefined;
+    steps.delete(key);
+    return known.isTimedOut ? ({ phase: 'Error' } as const) : act(world, pod, metric);
+  }
+  const isBlocking = draw.steps === 'blocking' && name === 'save' && world.blocksInSave();
+  const doneAtMs = api.nowMs + (isBlocking ? BLOCKING_MS : 2_000 * (1 + stepRandom.below(2)));
+  const lastMs = deadlineMs(run.spec, Date.parse(run.status?.startedAt ?? '') || api.nowMs) - 2_000;
+  const process = world.listens(pod) ? actualStatusOf(pod, 'game')?.containerID : undefined;
+  steps.set(key, { run, endsAtMs: Math.min(doneAtMs, lastMs), process, isBlocking, isTimedOut: lastMs < doneAtMs });
+  world.log(`${run.metadata.name}: ${name} begins${isBlocking ? ', and blocks the game' : ''}`);
+  if (new Set(world.listSteps(pod).map((step) => step.run.metadata.uid)).size > 1) world.onSecondHook(pod);
+  return undefined;
 }
 
 /** The save at the limit is the last, although the workload's own wait still finds players. */
@@ -73,7 +96,8 @@ export async function advanceRun(
     };
     const result = metric.provider.players
       ? await countPlayers(context as unknown as ProviderContext)
-      : act(world, pod, metric);
+      : takeStep(world, run, pod, metric);
+    if (result === undefined) continue;
     status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
     world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
     if (!isWaitRun(run))

@@ -46,6 +46,7 @@ export class Judge {
     this.#freePods = new FreePodBudget(world.api);
     world.api.onPodWrite = (before, after) => this.#judgeWrite(before, after);
     holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
+    world.onSecondHook = (pod) => this.report('two hooks ran at once', pod);
     holdfast.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
     holdfast.onWave = (input, { moves }) => {
       if (input.workload.spec.fleet) this.#freePods.recordPlan(input, moves);
@@ -137,7 +138,7 @@ export class Judge {
 
   #describe(pod: Pod): Stop {
     const acting = this.#holdfast.acting!;
-    if (acting === 'eviction') return { pod, cause: acting };
+    if (acting === 'eviction') return { pod, cause: acting, isUnreviewed: this.#holdfast.isUnreviewed };
     if (acting.act !== 'delete') return { pod, cause: 'restart' };
     return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn' };
   }

@@ -7,7 +7,7 @@ import { measureContent } from '../../../kubernetes/config-maps.ts';
 import { aWorkload } from '../../support/fixtures/pods.ts';
 import type { Draw } from './draw.ts';
 
-const action = (name: string) => ({ name, provider: { exec: { command: [name] } } });
+const action = (name: string) => ({ name, provider: { exec: { command: [name], timeoutSeconds: 60 } } });
 const DEADLINE = {
   name: 'deadline',
   interval: '4s',

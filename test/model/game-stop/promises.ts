@@ -16,6 +16,7 @@ export interface Stop {
   /** An earlier patch has begun this update. */
   isLaterStep?: boolean;
   isOutdated?: boolean;
+  isUnreviewed?: boolean;
   /** The pod's ordinal is beyond `replicas`, in a workload that stays. */
   isBeyondReplicas?: boolean;
 }
@@ -107,7 +108,6 @@ function mayOmitHook(world: World, stop: Stop): boolean {
   const isLost = world.has('kubeletOutage');
   return excuses.apply({
     annotated: isOverridden(stop),
-    evictedFromLostNode: cause === 'eviction' && isLost,
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,
     hookOutOfReach:
       cause === 'eviction' ? hasExitedForGood(world, pod) : isFleetCleanup(world, stop) && looksDown(world, pod),
@@ -143,6 +143,7 @@ function mayBypassHook(world: World, stop: Stop): boolean {
     hookFailsAtDeadline: attempts.some(
       (each) => (each.hasErred || each.hasFailed) && isOverdue(world, pod, each.createdAtMs),
     ),
+    evictedFromLostNode: cause === 'eviction' && world.has('kubeletOutage') && hasHookErred,
     hookAfterShutdown: hasShutDown && hasHookErred,
     hookOfFailedPod:
       isFleetCleanup(world, stop) && ((hasHookErred && hasFailed) || (hasHookFailed && isUnready('game'))),
@@ -163,11 +164,17 @@ export function checkHook(world: World, stop: Stop): string | undefined {
   return isExcused ? undefined : `the ${hook} hook has not run`;
 }
 
+/** A workload that has nothing for a drain to wait for gets no review. */
+function checkStep(world: World, stop: Stop): string | undefined {
+  const isInStep = !stop.isUnreviewed && world.listSteps(stop.pod).length > 0;
+  return isInStep && !mayOmitHook(world, stop) ? 'a stop fell into a step of a hook' : undefined;
+}
+
 const hasCapPassed = ({ api, draw }: World, sinceMs = Number.POSITIVE_INFINITY) =>
   sinceMs + (draw.maxDrainSeconds ?? Number.POSITIVE_INFINITY) * 1000 <= api.nowMs;
 
 export function findBrokenPromises(world: World, stop: Stop): string[] {
-  const broken = [checkPlayers, checkClaim, checkHook].flatMap((check) => check(world, stop) ?? []);
+  const broken = [checkPlayers, checkClaim, checkHook, checkStep].flatMap((check) => check(world, stop) ?? []);
   const drainCap = stop.cause === 'eviction' && hasCapPassed(world, world.drain.askedAtMs);
   return broken.length > 0 && excuses.apply({ drainCap }) ? [] : broken;
 }

@@ -16,6 +16,7 @@ export const PLAIN: Draw = {
   syncs: 'atOnce',
   lateSlices: false,
   crashes: false,
+  steps: 'instant',
   minReady: 0,
   surge: 0,
   config: 'none',

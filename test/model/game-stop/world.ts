@@ -2,6 +2,7 @@
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
+import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
 import { splitImage } from '../../../core/pods/pinned-images.ts';
 import { mayHavePlayers, playerStateOf, wasEmpty } from '../../../core/pods/player-state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
@@ -12,6 +13,7 @@ import { inject, PROXY } from '../injector.ts';
 import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
 import type { Draw, Fault } from './draw.ts';
+import { filterUnderWay, type HookStep } from './hook-steps.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
 import { ServiceProxy } from './service-proxy.ts';
 
@@ -27,9 +29,11 @@ export interface Server {
   outdatedRuns: Set<string | undefined>;
   /** The last measurement of each run of a user's hook, by the keys of `hooks`. An eviction's run and the workload's can overlap. */
   attempts: Map<string, { hasErred: boolean; hasFailed: boolean; createdAtMs: number }>;
+  /** By the run's UID and the metric, until the run has their results. */
+  steps: Map<string, HookStep>;
   /** A step of the user's hook has reached the game since the current stop began. */
   hasHookActed?: boolean;
-  /** The last patch of the current update had its hook or an excuse, and no wait has found a player since. */
+  /** The last patch of the current update had its hook or an excuse, and no player has been counted since. */
   isHookSettled?: boolean;
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
@@ -92,6 +96,7 @@ export class World {
   readonly sdkRandom: Random;
   readonly proxy: ServiceProxy;
   readonly syncRandom: Random;
+  readonly stepRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
@@ -109,6 +114,8 @@ export class World {
   isBadVersion = (_pod: Pod): boolean => false;
   /** The kubelet has yet to start any of its containers. */
   isPulling = (_pod: Pod): boolean => false;
+  blocksInSave = (): boolean => this.isOpen && this.stepRandom.chance(0.4);
+  onSecondHook = (_pod: Pod): void => {};
   exitCode = 137;
   isAdmissionDown = false;
   cordonedAtMs = this.api.nowMs - 86_400_000;
@@ -123,6 +130,7 @@ export class World {
     this.random = random;
     this.sdkRandom = new Random(seed + 1_000_000);
     this.syncRandom = new Random(seed + 2_000_000);
+    this.stepRandom = new Random(seed + 4_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
     // Real UIDs have one length, so none is a part of another. The cache of EndpointSlices relies on that.
     const { newUid } = this.api.server;
@@ -145,6 +153,7 @@ export class World {
         outdatedRuns: new Set(),
         hooks: new Map(),
         attempts: new Map(),
+        steps: new Map(),
         restarting: new Set(),
         isUnheard: true,
         ...chances,
@@ -184,6 +193,8 @@ export class World {
     if (after === undefined) return;
     const server = this.serverOf(before);
     if (playerStateOf(after) === 'occupied') server.isCountUnstored = false;
+    const isNewPlayer = playerStateOf(after) === 'occupied' && playerStateOf(before) !== 'occupied';
+    if (isNewPlayer && !imagePatchOf(after)?.mayCutOff) server.isHookSettled = false;
     if (mayHavePlayers(before) && (playerStateOf(after) === 'empty' || wasEmpty(after))) server.hadPlayers = false;
     for (const { name } of before.spec.containers)
       if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
@@ -195,8 +206,18 @@ export class World {
     return isUp(pod, 'game') && !this.serverOf(pod).isFrozen && !this.serverOf(pod).awaitsSigterm;
   }
 
+  listSteps(pod: Pod): HookStep[] {
+    const { steps } = this.serverOf(pod);
+    if (steps.size === 0 || !isUp(pod, 'game')) return [];
+    return filterUnderWay(this.api, pod, steps.values(), actualStatusOf(pod, 'game')?.containerID);
+  }
+
+  #isBlocked(pod: Pod): boolean {
+    return this.listSteps(pod).some(({ isBlocking }) => isBlocking);
+  }
+
   answers(pod: Pod): boolean {
-    return this.listens(pod) && !this.serverOf(pod).isRefusing && !this.has('silence', pod);
+    return this.listens(pod) && !this.#isBlocked(pod) && !this.serverOf(pod).isRefusing && !this.has('silence', pod);
   }
 
   #refuses(pod: Pod): boolean {
@@ -204,7 +225,7 @@ export class World {
   }
 
   #failsProbe(pod: Pod): boolean {
-    return this.draw.probe === 'deep' && this.serverOf(pod).isFrozen === true;
+    return this.draw.probe === 'deep' && (this.serverOf(pod).isFrozen === true || this.#isBlocked(pod));
   }
 
   tick(ms = 2_000): void {

@@ -45,13 +45,7 @@ const PHASES: [ReturnType<typeof phaseOf>, Partial<Keys>][] = [
   ['restarting', { owes: 'delivery' }],
 ];
 
-/**
- * A player came and went between two steps of the update, while Temporal was unavailable. No wait has seen them, so the
- * hook does not run again. The game model has the excuse `laterStep` for this.
- */
-const STOPPED_UNSAVED = '7d9b1790/saving-owes-container-emptied.json';
-
-async function expectToFinish({ games, features }: Recording, simulation: Simulation, saves = true): Promise<void> {
+async function expectToFinish({ games, features }: Recording, simulation: Simulation): Promise<void> {
   // Long enough to stop a game that should have waited.
   if (simulation.world.api.pods.some((pod) => simulation.world.serverOf(pod).players.length > 0))
     await simulation.run(() => false, 40);
@@ -62,7 +56,7 @@ async function expectToFinish({ games, features }: Recording, simulation: Simula
   const stops = simulation.stops.toSorted((a, b) => due.indexOf(a.uid) - due.indexOf(b.uid));
   expect({ isDone, stops, hasReopened: trace.includes('reopen is Successful') }, trace).toEqual({
     isDone: true,
-    stops: due.map((uid) => ({ uid, players: 0, isSaved: saves && features.preDelete !== 'none' })),
+    stops: due.map((uid) => ({ uid, players: 0, isSaved: features.preDelete !== 'none' })),
     hasReopened: features.postUpdate === true,
   });
 }
@@ -85,17 +79,9 @@ else {
     });
   });
 
-  it.each(FILES.filter((file) => file !== STOPPED_UNSAVED))(
-    '%s finishes, and stops each game once, empty and saved',
-    async (file) => {
-      const recording = read(file);
-      await expectToFinish(recording, Simulation.load(recording));
-    },
-  );
-
-  it(`${STOPPED_UNSAVED} finishes without another save`, async () => {
-    const recording = read(STOPPED_UNSAVED);
-    await expectToFinish(recording, Simulation.load(recording), false);
+  it.each(FILES)('%s finishes, and stops each game once, empty and saved', async (file) => {
+    const recording = read(file);
+    await expectToFinish(recording, Simulation.load(recording));
   });
 
   const running = FILES.filter((file) =>

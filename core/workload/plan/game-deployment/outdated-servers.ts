@@ -7,7 +7,7 @@ import { playerStateOf } from '../../../pods/player-state.ts';
 import { resolveDeploymentLimits } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import { decidePodStop } from '../stops.ts';
+import { findNextStep } from '../stops.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted, createDiffLookup, isRecreated } from '../updates.ts';
 import { findAborted, type OutsideBuffer } from './outside-buffer.ts';
@@ -19,7 +19,7 @@ function filterStoppedByUpdate(snapshot: PlanSnapshot, views: PodView[]): PodVie
     const diff = diffOf(view);
     if (isRecreated(snapshot, diff)) return true;
     if (diff.kind !== 'images') return false;
-    const decision = decidePodStop(snapshot, view, { cause: 'restart', revision: snapshot.target });
+    const decision = findNextStep(snapshot, view, { cause: 'restart', revision: snapshot.target });
     return decision.next !== 'stop' || decision.permit !== 'none';
   });
 }

@@ -1,10 +1,11 @@
 /** Chooses the GameDeployment pods to delete on scale-in. */
 
 import type { HookCause } from '../../../../crds/hook-cause.ts';
+import { isInService } from '../../../game-stop/server.ts';
 import { hasReleaseLabel } from '../../../release-label.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { waitsWithoutSlot } from '../occupied-pods.ts';
-import { isDown, isInService, isStuck, type PodView } from '../pod-view.ts';
+import { isDown, isStuck, type PodView } from '../pod-view.ts';
 import { sortForScaleIn } from '../scale-in-order.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { claimedViewsOf } from './fleet.ts';

@@ -1,4 +1,6 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
+
+import { isInService, isRestartPending } from '../../../game-stop/server.ts';
 import { examinePod } from '../../../outcome/pod-trouble.ts';
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { costSignOf } from '../deletion-cost.ts';
@@ -7,9 +9,7 @@ import { sortEmptyFirst, yieldsToEmptyPods } from '../occupied-pods.ts';
 import {
   isAwaitingPostUpdateHook,
   isDown,
-  isInService,
   isOnUnreachableNode,
-  isRestartPending,
   isServingMidUpdate,
   type PodView,
 } from '../pod-view.ts';

@@ -4,12 +4,12 @@
  * also writes an `updated` mark, so a crash cannot lose the hook (docs/adr/0016).
  */
 
+import { isMidUpdateMark } from '../../../game-stop/server.ts';
 import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import { lifecycleRunName } from '../../../hooks/names.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import type { PodView } from '../pod-view.ts';
-import { isMidUpdateMark } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move } from '../types.ts';
 import { isInPlaceStrategy } from '../updates.ts';

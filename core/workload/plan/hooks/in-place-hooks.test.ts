@@ -5,6 +5,7 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
 import type { Mark } from '../../../pods/marks.ts';
+import { passedHookRuns } from '../../../preview/simulated-pods.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
 
 const template = (name: string, args?: { name: string }[]) =>
@@ -183,7 +184,9 @@ describe('the post-update hook', () => {
       })
       .notReady()
       .build();
-    expect(planFor([pod, closed], [run(pod, 'Failed')]).moves).toMatchObject([{ act: 'patch-images' }]);
+    closed.metadata.annotations = { ...closed.metadata.annotations, ...chosen.metadata.annotations };
+    const runs = [run(pod, 'Failed'), ...passedHookRuns(closed)] as never[];
+    expect(planFor([pod, closed], runs).moves).toMatchObject([{ act: 'patch-images' }]);
   });
 
   it.each([

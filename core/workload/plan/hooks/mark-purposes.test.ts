@@ -71,9 +71,9 @@ describe('the scope of a successful hook', () => {
 });
 
 it.each([
-  ['before', -60_000, 'patch-images'],
-  ['after', -5_000, 'mark'],
-])('a game that has started %s its gate was closed gets the move that is due', (_title, startMs, act) => {
+  ['has passed its hook is patched', true, 'patch-images'],
+  ['has no record of its hook gets it, because its game may have started since', false, 'mark'],
+])('a pod behind its closed gate that %s', (_title, hasPassed, act) => {
   const gate = {
     type: READINESS_GATE,
     reason: GATE_CLOSED_REASON,
@@ -83,11 +83,13 @@ it.each([
   const pod = aPod('r1')
     .notReady(10_000)
     .condition({ ...gate, status: 'False' })
+    .annotated(hasPassed ? marked({ kind: 'update', revision: 'r2' }).metadata.annotations! : {})
     .build();
-  pod.status!.containerStatuses![0]!.state = { running: { startedAt: iso(NOW + startMs) } };
   const spec: Partial<GameDeploymentSpec> = {
     updateStrategy: { type: 'InplaceUpdate' },
     preDeleteUpdateStrategy: { hook: { templateName: 'drain' } },
   };
-  expect(plan({ spec, hookTemplates: { drain }, pods: [pod] }).moves).toMatchObject([{ act }]);
+  expect(plan({ spec, hookTemplates: { drain }, pods: [pod], hookRuns: [success(pod)] }).moves).toMatchObject([
+    { act },
+  ]);
 });

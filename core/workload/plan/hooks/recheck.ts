@@ -10,6 +10,7 @@ import { getPreUpdateHookType } from './pod-hooks.ts';
 
 export function needsRecheck(snapshot: PlanSnapshot, view: PodView): boolean {
   const { workload, hookTemplates } = snapshot.input;
+  if (workload.spec.players !== undefined) return false;
   if (view.mark?.isRecheck) return true;
   const wasSkipped = view.mark !== undefined && !hasHookSucceeded(snapshot, view);
   const hasWaited = snapshot.limits.gracePeriodSeconds > 0 || getDrainEndMs(snapshot, view) > 0;

@@ -1,17 +1,11 @@
 /** Removes marks that are no longer needed, and fences unresolved writes (docs/write-protocol.md). */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
+import { advanceStop } from '../../../game-stop/advance.ts';
+import { isInService, isMidUpdateMark } from '../../../game-stop/server.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { waitsWithoutSlot } from '../occupied-pods.ts';
-import {
-  isInService,
-  isMidUpdateMark,
-  isOnUnreachableNode,
-  isServingMidUpdate,
-  isStuck,
-  type PodView,
-} from '../pod-view.ts';
+import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import { planHookForRestOfUpdate } from '../stops.ts';
 import type { Move, PlanInput } from '../types.ts';
 import { areUpdatesHalted, isInGracePeriodFor, type UpdatePlan } from '../updates.ts';
 import { buildMoveBase, hasHookSucceeded } from './lifecycle-hooks.ts';
@@ -73,9 +67,8 @@ function findStaleHookResults(snapshot: PlanSnapshot, { update, toDelete }: Plan
   if (!areUpdatesHalted(snapshot) && !snapshot.hold.isLasting && !snapshot.active.some(isBlocking)) return [];
   const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
   const deleting = new Set(toDelete.chosen);
-  // Such an update is about to finish, and its last check needs the result.
-  const isFinishing = (view: PodView): boolean =>
-    snapshot.input.workload.spec.players !== undefined && isInGracePeriodFor(view, snapshot.target);
+  // Such an update is about to finish, and its patch needs the result.
+  const isFinishing = (view: PodView): boolean => isInGracePeriodFor(view, snapshot.target);
   return filterHookSucceeded(snapshot, idle).filter((view) => !deleting.has(view) && !isFinishing(view));
 }
 
@@ -101,15 +94,13 @@ export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
   return untouched.flatMap((view): Move[] => {
     const { mark } = view;
     if (mark.kind === 'update' && isAwaitingAllowance(snapshot.input)) return [];
-    if (isMidUpdateMark(view, mark)) return [];
+    if (advanceStop(view).next === 'rest') return [];
     // The hook of a canceled scale-in must not go on until the pod's turn in an update.
     const isStale =
       mark.kind === 'update' ? mark.revision !== snapshot.target : !deleting.has(view) && update.idle.has(view.uid);
     const isChosen = deleting.has(view) || update.chosen.has(view.uid);
     if (isChosen && !isStale && !revoked.has(view)) return [];
-    return [
-      planHookForRestOfUpdate(snapshot, view, mark) ?? unmark(view, revoked.get(view) ?? 'it is no longer chosen'),
-    ];
+    return [unmark(view, revoked.get(view) ?? 'it is no longer chosen')];
   });
 }
 
