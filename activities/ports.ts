@@ -123,7 +123,7 @@ export interface Ports {
   agonesSdk?: AgonesSdk;
   /** Names the list of a pod's claims, so `fleet.lists` cannot have it. */
   listName?: string;
-  /** Epoch milliseconds. */
+  /** Epoch milliseconds in the API server's time, whatever this node's clock shows. */
   nowMs: () => number;
   /** The same monotonic clock as `performance.now()`. */
   monotonicMs: () => number;

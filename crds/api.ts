@@ -185,6 +185,8 @@ export const WITHOUT_TEMPORAL_ANNOTATION = 'holdfast.dev/without-temporal';
 /** A `TemporalCause`, for `holdfast doctor`, whose user may have no route to Temporal. Every user can read it, so it has no error text. */
 export const TEMPORAL_PROBLEM_ANNOTATION = 'holdfast.dev/temporal-problem';
 export type TemporalCause = 'Database' | 'OtherCluster';
+/** For `holdfast doctor`: the seconds by which the holder's node is ahead of the API server. Absent if they agree. */
+export const CLOCK_AHEAD_ANNOTATION = 'holdfast.dev/clock-ahead-seconds';
 /** The holder's version. A released Lease keeps it. */
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 /** The objects whose statuses miss something. `core/outcome/stale-statuses.ts` has the format. */

@@ -20,3 +20,17 @@ test.each([
   await expect(watch.next()).rejects.toMatchObject({ reason: 'timeout' });
   expect(request.mock.calls).toMatchObject([[{ bodyTimeout }]]);
 });
+
+test('the response that opens a watch reports the time, because an idle process sends nothing else', async () => {
+  const response = { statusCode: 200, headers: { date: 'Thu, 01 Jan 1970 02:00:00 GMT' }, body: [] };
+  const watches = { request: async () => response };
+  const pools = vi.spyOn(AgentPools.prototype, 'for').mockReturnValue({ watches } as never);
+  const onServerTime = vi.fn();
+  const client = createKubernetesClient({ kubeconfigText: kubeconfigFor({}), onServerTime });
+  onTestFinished(() => {
+    pools.mockRestore();
+    return client.close();
+  });
+  await client.watch(pods, { timeoutSeconds: 300, signal: new AbortController().signal }).next();
+  expect(onServerTime.mock.calls).toEqual([[7_200_000, expect.any(Number)]]);
+});

@@ -7,6 +7,7 @@ import type { LookupFunction } from 'node:net';
 import { FIELD_MANAGER } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
+import type { Clocks } from './clocks.ts';
 import type { KubeconfigSource } from './credentials.ts';
 import { errorFromInvalidBody } from './error-classification.ts';
 import type { ExecOptions, ExecResult } from './exec.ts';
@@ -37,6 +38,8 @@ interface KubernetesClientOptions extends KubeconfigSource {
   /** Client-side rate limit for writes. Unlimited by default. */
   writes?: { qps: number; burst: number };
   onThrottle?: ThrottleListener;
+  /** Called for every response, also that of a watch. */
+  onServerTime?: Clocks['onServerTime'];
   /** Resolves the name of the proxy, or else of the server, for each new connection except those of `exec`. */
   lookup?: LookupFunction;
   /** For another cluster. Unlimited by default. */

@@ -9,7 +9,7 @@ export async function findObject<T extends KubernetesObject>(
   client: Pick<KubernetesClient, 'get'>,
   type: ResourceType<T>,
   ref: ObjectRef,
-  options: Pick<CallOptions, 'signal' | 'onServerTime'> = {},
+  options: Pick<CallOptions, 'signal'> = {},
 ): Promise<T | undefined> {
   try {
     return await client.get(type, ref, options);

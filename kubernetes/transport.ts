@@ -3,6 +3,7 @@
 import type { LookupFunction } from 'node:net';
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
+import type { Clocks } from './clocks.ts';
 import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
 import { type Deadline, startDeadline, untilAborted } from './deadline.ts';
 import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
@@ -19,6 +20,7 @@ interface TransportOptions extends KubeconfigSource {
   connections: number;
   lookup?: LookupFunction;
   responseLimits?: ResponseLimits;
+  onServerTime?: Clocks['onServerTime'];
 }
 
 export interface HttpRequest {
@@ -55,6 +57,7 @@ export class Transport {
   readonly #credentials: Credentials;
   readonly #pools: AgentPools;
   readonly #responseLimits: ResponseLimits | undefined;
+  readonly #onServerTime: TransportOptions['onServerTime'];
   readonly #restart = new RestartWindow();
 
   constructor(options: TransportOptions) {
@@ -62,6 +65,7 @@ export class Transport {
     this.#credentials = new Credentials(options);
     this.#pools = new AgentPools(options.connections, options.lookup);
     this.#responseLimits = options.responseLimits;
+    this.#onServerTime = options.onServerTime;
   }
 
   /**
@@ -169,9 +173,10 @@ export class Transport {
     return this.#dispatch(await this.#loadConfig(deadline, config), request, pool, deadline.signal);
   }
 
-  #dispatch(config: RestConfig, request: HttpRequest, pool: Pool, signal: AbortSignal) {
+  async #dispatch(config: RestConfig, request: HttpRequest, pool: Pool, signal: AbortSignal) {
     const query = request.query?.toString();
-    return this.#pools.for(config)[pool].request({
+    const sentAtMs = performance.now();
+    const response = await this.#pools.for(config)[pool].request({
       origin: config.origin,
       path: `${config.basePath}${request.path}${query ? `?${query}` : ''}`,
       method: request.method,
@@ -187,6 +192,8 @@ export class Transport {
       reset: false,
       signal,
     });
+    this.#onServerTime?.(Date.parse(String(response.headers.date)), performance.now() - sentAtMs);
+    return response;
   }
 
   /** Replaces the credentials if they were `rejected`. A slow credential plugin counts against the deadline. */

@@ -11,6 +11,7 @@ import { listCachedWorkloads } from '../activities/workload/kinds.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ThrottleListener } from '../kubernetes/calls.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
+import { type Clocks, createProcessClocks } from '../kubernetes/clocks.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
 import type { AdmissionConfig } from './admission/config.ts';
@@ -72,30 +73,33 @@ export function startController(config: ControllerConfig, log: Logger): Controll
 }
 
 async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown): Promise<RunningController> {
-  const metrics = createMetrics(config.metricsMode);
+  const clocks = createProcessClocks(log);
+  const metrics = createMetrics(config.metricsMode, clocks.serverMs);
   const temporalHealth = new TemporalHealthCheck(log);
   shutdown.add(() => temporalHealth.stop());
   const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
   const state: HealthState = { temporalHealth };
   // A separate client, so that scrapes do not wait behind the writes of a large rollout.
-  const checkAccess = createAccessCheck(openCluster(config, shutdown), log);
+  const checkAccess = createAccessCheck(openCluster(config, clocks, shutdown), log);
   const server = await startHealthServer(config.listen, createHealthSource(state, metrics), checkAccess);
   shutdown.add(() => server.stop());
   log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
 
-  const client = withWriteTimer(openCluster(config, shutdown, createThrottleLog(log)), metrics.writeListeners);
+  const client = withWriteTimer(openCluster(config, clocks, shutdown, createThrottleLog(log)), metrics.writeListeners);
   const { namespaces } = config;
   const served = namespaces && new ServedNamespaces({ client, log }, namespaces);
-  const clusterUid = await waitForCluster(() => checkCluster(client, config, log, served), state, log, shutdown.signal);
+  // Its responses also set the clock, before anything reads it.
+  const check = () => checkCluster({ client, clocks, log, served }, config);
+  const clusterUid = await waitForCluster(check, state, log, shutdown.signal);
   if (served !== undefined) shutdown.add(served.start());
   const sharedCaches = new Caches({ client, log, metrics, namespaces, served }, shutdown.signal);
   shutdown.add(() => sharedCaches.stop());
   const stores = watchSharedStores(sharedCaches);
   state.stores = stores;
   metrics.watchStores(stores);
-  const ports = createPorts(config, { client, log, metrics, stores, namespaces, served }, shutdown);
+  const ports = createPorts(config, { client, clocks, log, metrics, stores, namespaces, served }, shutdown);
   const staleStatusTracker = new StaleStatusTracker();
-  const election = startLeaderElection(openCluster(config, shutdown), config, {
+  const election = startLeaderElection(openCluster(config, clocks, shutdown), config, {
     ...ports,
     temporalHealth,
     staleStatusTracker,
@@ -141,7 +145,7 @@ async function serveWebhooks(
       ports.log.warn({ problem: formatErrorLine(error) }, "failed to check the admission server's certificate"),
     );
   // A separate client, so that reviews do not time out behind the writes of a large rollout.
-  const client = openCluster(config, shutdown);
+  const client = openCluster(config, ports.clocks, shutdown);
   const own = { client, ownNamespace, temporalNamespace: readTemporalOptions(config).namespace };
   const { startAdmission } = await import('./admission/start.ts');
   const admission = await startAdmission(config.admission, { ...ports, ...own }, ports.metrics.registry);
@@ -151,15 +155,16 @@ async function serveWebhooks(
 /** The ports that need no Temporal connection. */
 function createPorts(
   config: ControllerConfig,
-  parts: Pick<FeaturePorts, 'client' | 'stores' | 'log' | 'metrics' | 'namespaces' | 'served'>,
+  parts: Pick<FeaturePorts, 'client' | 'clocks' | 'stores' | 'log' | 'metrics' | 'namespaces' | 'served'>,
   shutdown: Shutdown,
 ): FeaturePorts {
   const { identity, busyboxImage, agonesSdk, listName, hooks } = config;
-  const monotonicMs = (): number => performance.now();
   const { client, log } = parts;
+  const { serverMs: nowMs, monotonicMs } = parts.clocks;
+  const clock = { wall: () => new Date(nowMs()), monotonic: monotonicMs };
   const onWriteError = (error: unknown): void =>
     log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
-  const recorder = createEventRecorder({ client, controller: EVENT_SOURCE, instance: identity, onWriteError });
+  const recorder = createEventRecorder({ client, controller: EVENT_SOURCE, instance: identity, clock, onWriteError });
   shutdown.add(() => recorder.flush());
   return {
     ...parts,
@@ -167,8 +172,8 @@ function createPorts(
     busyboxImage,
     listName,
     agonesSdk: agonesSdk && new AgonesSdk(agonesSdk, client, monotonicMs),
-    queryPlayers: openPlayerQuerier(client, hooks, readTemporalOptions(config).address, shutdown),
-    nowMs: Date.now,
+    queryPlayers: openPlayerQuerier({ client, nowMs }, hooks, readTemporalOptions(config).address, shutdown),
+    nowMs,
     monotonicMs,
     newSeed: randomUUID,
     limiter: new WriteLimiter(),
@@ -181,7 +186,12 @@ function hasSeveralTeams(stores: Stores): boolean {
   return workloads.some(({ metadata }) => metadata.namespace !== workloads[0]?.metadata.namespace);
 }
 
-function openCluster(config: ControllerConfig, shutdown: Shutdown, onThrottle?: ThrottleListener): KubernetesClient {
+function openCluster(
+  config: ControllerConfig,
+  { onServerTime }: Clocks,
+  shutdown: Shutdown,
+  onThrottle?: ThrottleListener,
+): KubernetesClient {
   const { kubeconfigPath, context, writes } = config;
   const client = createKubernetesClient({
     kubeconfigPath,
@@ -189,6 +199,7 @@ function openCluster(config: ControllerConfig, shutdown: Shutdown, onThrottle?: 
     env: process.env,
     writes,
     onThrottle,
+    onServerTime,
     userAgent: `holdfast/${readVersion()}`,
   });
   shutdown.add(() => client.close());
@@ -209,16 +220,14 @@ async function waitForCluster(check: () => Promise<string>, state: HealthState, 
 }
 
 async function checkCluster(
-  client: KubernetesClient,
+  { client, clocks, log, served }: Pick<FeaturePorts, 'client' | 'clocks' | 'log' | 'served'>,
   config: ControllerConfig,
-  log: Logger,
-  served?: ServedNamespaces,
 ): Promise<string> {
   const clusterUid = await readClusterUid(client);
   await checkCrdsInstalled(client, config.vms !== undefined);
-  if (served === undefined || (await mayReadLeaderLocks(client))) await checkLeaderLocks(client, Date.now());
+  if (served === undefined || (await mayReadLeaderLocks(client))) await checkLeaderLocks(client, clocks.serverMs());
   await served?.checkAll();
-  await checkLeaseAccess(client, config.leaderElectionNamespace, log);
+  await checkLeaseAccess({ client, clocks }, config.leaderElectionNamespace, log);
   return clusterUid;
 }
 

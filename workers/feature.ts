@@ -8,6 +8,7 @@ import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
+import type { Clocks } from '../kubernetes/clocks.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
 import type { ControllerConfig } from './config.ts';
@@ -28,6 +29,8 @@ export type FeatureSetup = (context: FeatureContext) => Promise<Feature | undefi
 export interface FeaturePorts extends RecorderPorts {
   log: Logger;
   metrics: Metrics;
+  /** The source of `nowMs` and `monotonicMs`. */
+  clocks: Clocks;
   queryPlayers: QueryPlayers;
   /** Those of `--namespaces`, for watches. */
   namespaces?: readonly string[];

@@ -5,7 +5,6 @@ import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { type ExpiryPorts, expireRun } from './expiry.ts';
 import { type HookAttempt, type HookPorts, measureRun } from './measure-run.ts';
 import { NamespaceSlots } from './namespace-slots.ts';
-import { clampToServerClock } from './server-clock.ts';
 import type { HookActivities } from './types.ts';
 
 /** Failure type that an attempt throws to be retried later. Retries add no events to the workflow history. */
@@ -16,9 +15,8 @@ export function createHookActivities(ports: HookPorts & ExpiryPorts, slotCount: 
   const slots = new NamespaceSlots(slotCount, ports.nowMs);
   return {
     async measureHookRun(request) {
-      const nowMs = clampToServerClock(ports.nowMs, Context.current().info.currentAttemptScheduledTimestampMs);
-      const measure = () => measureRun({ ...ports, nowMs }, request, currentAttempt());
-      return unwrapResult(await slots.run(request.namespace, measure));
+      const attempt = currentAttempt();
+      return unwrapResult(await slots.run(request.namespace, () => measureRun(ports, request, attempt)));
     },
     async expireHookRun(request) {
       return unwrapResult(await expireRun(ports, request, Context.current().cancellationSignal));
@@ -42,10 +40,12 @@ function unwrapResult<Outcome>(result: ActivityResult<Outcome>): Outcome {
 
 function currentAttempt(): HookAttempt {
   const context = Context.current();
+  const startMs = performance.now();
   return {
     signal: context.cancellationSignal,
     lastHeartbeat: context.info.heartbeatDetails as HookRunStatus | undefined,
     heartbeatTimeoutMs: context.info.heartbeatTimeoutMs,
+    temporalMs: () => context.info.currentAttemptScheduledTimestampMs + Math.floor(performance.now() - startMs),
     heartbeat: (status) => context.heartbeat(status),
   };
 }

@@ -40,6 +40,7 @@ import { deleteLeftoverJobs, type LeftoverPorts } from './leftover-jobs.ts';
 import { type MeasurementInput, type MeasurementPorts, makeMeasurement } from './measurement.ts';
 import type { MeasuredRun, ProviderPorts } from './providers/types.ts';
 import { ForeignArgumentError } from './providers/verify-arguments.ts';
+import { dateFailure } from './server-clock.ts';
 import { findRun, type HookRunClient, resumeStatus, writeStatus } from './stored-run.ts';
 import type { HookRunOutcome, MeasureRequest, ReportedHookProgress } from './types.ts';
 
@@ -54,6 +55,8 @@ export interface HookAttempt {
   /** Heartbeat details from the previous attempt. */
   lastHeartbeat: HookRunStatus | undefined;
   heartbeatTimeoutMs?: number;
+  /** A lower bound on the Temporal server's time. */
+  temporalMs?: () => number;
   /** Records progress. A retry does not repeat the measurements in `status`. */
   heartbeat(status: HookRunStatus): void;
 }
@@ -267,7 +270,8 @@ class MeasurementLoop {
   async #write(): Promise<boolean> {
     const { client, recorder, nowMs } = this.#ports;
     const isFirst = this.#run.status?.startedAt === undefined;
-    const status = summarize(this.#run.spec, withDroppedArguments(this.#run, this.#status), nowMs());
+    const dated = dateFailure(this.#status, this.#attempt.temporalMs?.());
+    const status = summarize(this.#run.spec, withDroppedArguments(this.#run, dated), nowMs());
     const written = await writeStatus(client, this.#run, status, this.#attempt.signal);
     if (written === undefined) return false;
     this.#run = written.run;

@@ -25,11 +25,12 @@ export function createHookResources(client: KubernetesClient, access: HookAccess
     deniedEndpoints,
     proxies: new ProxySettings(env),
   });
+  const monotonicMs = (): number => performance.now();
   return {
     agents,
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
-    logins: new Logins(Date.now),
+    logins: new Logins(monotonicMs),
     tokens: new Map(),
-    secrets: new SecretReader(client, Date.now),
+    secrets: new SecretReader(client, monotonicMs),
   };
 }

@@ -1,19 +1,17 @@
 import { expect, it } from 'vitest';
-import { clampToServerClock } from './server-clock.ts';
+import { dateFailure } from './server-clock.ts';
 
-const SERVER_MS = Date.parse('2026-01-01T00:00:00Z');
+const [EARLIER, OWN, LATER] = ['2026-01-01T00:00:00.000Z', '2026-01-01T02:00:00.000Z', '2026-01-01T04:00:00.000Z'];
 
 it.each([
-  ['that is behind is advanced to server time', -30_000, 5_000],
-  ['that is not behind is used as is', 40_000, 45_000],
-])('a clock %s', (_title, aheadMs, expected) => {
-  let elapsedMs = 700.5;
-  const now = clampToServerClock(
-    () => SERVER_MS + aheadMs + elapsedMs - 700.5,
-    SERVER_MS,
-    () => elapsedMs,
-  );
-  expect(now() - SERVER_MS).toBe(Math.max(0, aheadMs));
-  elapsedMs += 5_000;
-  expect(now() - SERVER_MS).toBe(expected);
+  ['Failed', LATER, LATER],
+  ['Error', LATER, LATER],
+  ['Failed', EARLIER, OWN],
+  ['Successful', LATER, OWN],
+] as const)("a run that is %s when Temporal's clock shows %s has finished at %s", (phase, temporal, finishedAt) => {
+  expect(dateFailure({ phase, finishedAt: OWN }, Date.parse(temporal))).toEqual({ phase, finishedAt });
+});
+
+it('a run that goes on gets no end', () => {
+  expect(dateFailure({ phase: 'Running' }, Date.parse(LATER))).toEqual({ phase: 'Running' });
 });

@@ -154,7 +154,7 @@ export interface WorkloadObservation {
   idleWords?: string[];
   /** The request's fence, raised to the observed versions. No later observation, in any process, may be older. */
   fence: Fence;
-  /** The observation time, in epoch milliseconds on the observing process's clock. */
+  /** The observation time, from `Ports.nowMs` of the observing process. */
   asOfMs: number;
 }
 

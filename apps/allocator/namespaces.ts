@@ -22,6 +22,7 @@ import type { AllocatorConfig } from './config.ts';
 
 interface NamespacePorts {
   client: KubernetesClient;
+  nowMs: () => number;
   log: Logger;
   onConflict(namespace: string): void;
 }
@@ -85,7 +86,7 @@ export class Namespaces {
   }
 
   #open(namespace: string): ServedNamespace {
-    const { client, log, onConflict } = this.#ports;
+    const { client, nowMs, log, onConflict } = this.#ports;
     const store = new ObjectStore<Pod>({ similarityKey: podSimilarityKey });
     const watch = this.#watches.add(pods, store, {
       namespace,
@@ -93,7 +94,7 @@ export class Namespaces {
       onWatchError: (error) => log.warn({ namespace, problem: formatErrorLine(error) }, 'cannot watch pods; retrying'),
     });
     const claimant = new Claimant({
-      ...{ client, sleep, nowMs: Date.now, random: Math.random },
+      ...{ client, sleep, nowMs, random: Math.random },
       listPods: () => store.list().filter(isOfFleet),
       readHolders: async (id) => (await readHolders(client, namespace, id)).filter(isOfFleet),
       onConflict: () => onConflict(namespace),

@@ -17,6 +17,8 @@ import { AllocatorService } from './service.ts';
 
 interface AllocatorPorts {
   client: KubernetesClient;
+  /** Dates the claims, which the controller expires in the API server's time. */
+  nowMs: () => number;
   log: Logger;
   shutdown: Shutdown;
   /** How long it keeps serving once it stops, because a Service still sends connections to a pod that is terminating. */
@@ -32,9 +34,9 @@ interface RunningAllocator {
 
 /** @throws UserFacingError if a certificate cannot be read, or an address cannot be bound. */
 export async function startAllocator(config: AllocatorConfig, ports: AllocatorPorts): Promise<RunningAllocator> {
-  const { client, log, shutdown, shutdownDelayMs, certificatePollMs = 5_000 } = ports;
+  const { client, nowMs, log, shutdown, shutdownDelayMs, certificatePollMs = 5_000 } = ports;
   const metrics = createAllocatorMetrics(config.namespaces);
-  const namespaces = new Namespaces({ client, log, onConflict: metrics.countConflict }, config);
+  const namespaces = new Namespaces({ client, nowMs, log, onConflict: metrics.countConflict }, config);
   shutdown.add(() => namespaces.stop());
   // A namespace that cannot be listed, such as a deleted one, must not keep the others from being served.
   const listUnready = (): string[] => [

@@ -21,20 +21,23 @@ async function runAllocator(options: Flags & ClusterFlags): Promise<void> {
   const { env } = process;
   const config = readAllocatorConfig(toKebabCaseFlags(options), env);
   const stopped = waitForStopSignal();
-  const [{ createLog }, { createKubernetesClient }, { startAllocator }] = await Promise.all([
+  const [{ createLog }, { createKubernetesClient }, { createProcessClocks }, { startAllocator }] = await Promise.all([
     import('../../workers/log.ts'),
     import('../../kubernetes/client.ts'),
+    import('../../kubernetes/clocks.ts'),
     import('../allocator/process.ts'),
   ]);
   const log = createLog(config.logLevel, {});
   const version = readVersion();
   const { kubeconfig: kubeconfigPath, context } = options;
-  const client = createKubernetesClient({ kubeconfigPath, context, env, userAgent: `holdfast-allocator/${version}` });
+  const { serverMs: nowMs, onServerTime } = createProcessClocks(log);
+  const userAgent = `holdfast-allocator/${version}`;
+  const client = createKubernetesClient({ kubeconfigPath, context, env, userAgent, onServerTime });
   const shutdown = new Shutdown();
   shutdown.add(() => client.close());
   try {
     const shutdownDelayMs = env.KUBERNETES_SERVICE_HOST === undefined ? 0 : SERVICE_LAG_MS;
-    const { port, healthUrl } = await startAllocator(config, { client, log, shutdown, shutdownDelayMs });
+    const { port, healthUrl } = await startAllocator(config, { client, nowMs, log, shutdown, shutdownDelayMs });
     log.info({ port, url: healthUrl, version }, 'holdfast allocator has started');
     log.info({ why: await stopped }, 'holdfast allocator is stopping');
   } finally {

@@ -123,6 +123,7 @@ export async function runAllocator(client: KubernetesClient, flags: Record<strin
   const log = createLog('silent', {});
   const { port, apiPort, healthUrl } = await startAllocator(config, {
     client,
+    nowMs: Date.now,
     log,
     shutdown,
     shutdownDelayMs: 0,

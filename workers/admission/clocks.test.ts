@@ -3,10 +3,9 @@ import { RECOVERY_MS } from '../../core/admission/drains.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
 import { CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
-import type { CallOptions } from '../../kubernetes/calls.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { createClocks } from './clocks.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
 
 const HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'save' } } };
@@ -32,8 +31,8 @@ function aDrain({ node = 0, server = 0, controller = 0 }, spec: object = HOOK) {
     Namespace: { metadata: {} },
   };
   const client = {
-    async get({ kind }: { kind: string }, _: unknown, { onServerTime }: CallOptions) {
-      onServerTime?.(NOW + elapsedMs + server);
+    async get({ kind }: { kind: string }) {
+      clocks.onServerTime(NOW + elapsedMs + server);
       return objects[kind] ?? Promise.reject(apiError('notFound'));
     },
     create: async (_: unknown, run: HookRun) => Object.assign(objects, { HookRun: run }),

@@ -4,12 +4,12 @@ import { controllerReferenceTo } from '../../core/util/ownership.ts';
 import { CORDON_TAINT } from '../../core/well-known-keys.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import { MemoryApi } from '../../test/model/game-stop/api.ts';
 import { ROUTER, ROUTER_USER, Router } from '../../test/model/game-stop/guards/router.ts';
 import { callWebhook } from '../../test/model/game-stop/webhooks.ts';
 import { FakeClient } from '../../test/support/fixtures/fake-client.ts';
 import { iso } from '../../test/support/fixtures/pods.ts';
-import { createClocks } from './clocks.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
 

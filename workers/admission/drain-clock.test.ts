@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { CORDON_TAINT } from '../../core/well-known-keys.ts';
 import type { Node } from '../../crds/kubernetes.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import type { Lease } from '../../kubernetes/resource-types.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { createClocks } from './clocks.ts';
 import { readDrainDeadline } from './drain-clock.ts';
 
 const MINUTE = 60_000;

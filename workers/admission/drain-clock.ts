@@ -4,11 +4,11 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { type DrainDeadline, findCordonTimeMs, findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { Node } from '../../crds/kubernetes.ts';
+import type { Clocks } from '../../kubernetes/clocks.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { type Lease, leases } from '../../kubernetes/resource-types.ts';
-import type { Clocks } from './clocks.ts';
 
 type ClockPorts = Pick<Ports, 'client' | 'log'> & { clocks: Clocks; ownNamespace: string; maxDrainMs?: number };
 type Review = { isDryRun: boolean; signal: AbortSignal };

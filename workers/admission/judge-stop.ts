@@ -31,11 +31,11 @@ import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { Clocks } from '../../kubernetes/clocks.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
 import { hookRuns, hookTemplates, leases, namespaces, pods } from '../../kubernetes/resource-types.ts';
-import type { Clocks } from './clocks.ts';
 import type { AdmissionConfig } from './config.ts';
 import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 

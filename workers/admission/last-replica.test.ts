@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { RECOVERY_MS } from '../../core/admission/drains.ts';
 import { COMPONENT_LABEL } from '../../crds/api.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { createClocks } from './clocks.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 
 const namespace = 'holdfast-system';

@@ -3,6 +3,7 @@
 import type { Logger } from 'pino';
 import { Registry } from 'prom-client';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
+import { createProcessClocks } from '../../kubernetes/clocks.ts';
 import type { AdmissionProcessConfig } from '../config.ts';
 import { startHealthServer } from '../health-server.ts';
 import { createAccessCheck } from '../metrics/access.ts';
@@ -19,20 +20,25 @@ export async function startAdmissionProcess(
 ): Promise<void> {
   const { kubeconfigPath, context, temporalNamespace } = config;
   const version = readVersion();
+  const clocks = createProcessClocks(log);
+  const nowMs = clocks.serverMs;
   const client = createKubernetesClient({
     kubeconfigPath,
     context,
     env: process.env,
     userAgent: `holdfast/${version}`,
+    onServerTime: clocks.onServerTime,
   });
   shutdown.add(() => client.close());
   const registry = new Registry();
-  const queryPlayers = openPlayerQuerier(client, config.hooks, process.env.TEMPORAL_ADDRESS ?? 'localhost', shutdown);
+  const temporalAddress = process.env.TEMPORAL_ADDRESS ?? 'localhost';
+  const queryPlayers = openPlayerQuerier({ client, nowMs }, config.hooks, temporalAddress, shutdown);
   const ports = {
     client,
     log,
     queryPlayers,
-    nowMs: Date.now,
+    clocks,
+    nowMs,
     temporalNamespace,
     ownNamespace: config.leaderElectionNamespace,
     namespaces: config.namespaces,

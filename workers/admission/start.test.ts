@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { Agent, request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import { makeCertificate } from '../../test/support/certificates.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
@@ -26,7 +27,13 @@ async function evictAfterStart(onFirstRequest: () => Promise<unknown>, namespace
   writeFileSync(join(certDir, 'tls.key'), key);
   const pod = { metadata: { name: 'plain' }, spec: {} };
   const get = vi.fn(async () => pod).mockImplementationOnce(() => onFirstRequest().then(() => pod));
-  const ports = { client: { get }, log: { warn: () => {} }, nowMs: Date.now } as unknown as PodRemovalPorts;
+  const clocks = createClocks(Date.now);
+  const ports = {
+    client: { get },
+    log: { warn: () => {} },
+    clocks,
+    nowMs: clocks.serverMs,
+  } as unknown as PodRemovalPorts;
   const listen = { host: '127.0.0.1', port: 0 };
   const registry = new Registry();
   const server = await startAdmission(

@@ -14,7 +14,6 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
 import { createLeaveBudgetPlugin } from './budget.ts';
-import { type Clocks, createClocks } from './clocks.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
@@ -39,17 +38,17 @@ type PathName = PluginName | 'leave-budget';
 
 export async function startAdmission(
   config: AdmissionConfig,
-  ports: Omit<PodRemovalPorts, keyof AdmissionConfig | 'clocks'> & { namespaces?: readonly string[] },
+  ports: Omit<PodRemovalPorts, keyof AdmissionConfig> & { namespaces?: readonly string[] },
   registry: Registry,
-  clocks: Clocks = createClocks(ports.nowMs),
 ): Promise<AdmissionServer> {
   if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
   const { resultValidMs, trustsRequests, maxDrainMs } = config;
+  const { clocks } = ports;
   let drainedAtMs = Number.NEGATIVE_INFINITY;
   const onDrain = (): void => {
     drainedAtMs = clocks.monotonicMs();
   };
-  const removalPorts = { ...ports, clocks, nowMs: clocks.serverMs, resultValidMs, trustsRequests, maxDrainMs, onDrain };
+  const removalPorts = { ...ports, resultValidMs, trustsRequests, maxDrainMs, onDrain };
   const plugins: Record<PathName, AdmissionPlugin> = {
     'pod-removal': createPodRemovalPlugin(removalPorts),
     'leave-budget': createLeaveBudgetPlugin(ports),

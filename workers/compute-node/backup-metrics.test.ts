@@ -1,5 +1,5 @@
 import { Registry } from 'prom-client';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { backupAt, backupOfCluster, bootedVm, nightly, offsite } from '../../test/support/fixtures/backup-schedules.ts';
 import type { MetricsMode } from '../metrics/mode.ts';
 import { exposeBackupGauges } from './backup-metrics.ts';
@@ -16,10 +16,9 @@ const storeOf = (...items: object[]) => ({
 });
 
 async function scrape(mode: MetricsMode, stores: object = {}) {
-  vi.useFakeTimers({ now: Date.parse('2026-03-09T05:00:00Z'), toFake: ['Date'] });
-  onTestFinished(() => void vi.useRealTimers());
   const registry = new Registry();
   exposeBackupGauges(registry, mode, {
+    nowMs: () => Date.parse('2026-03-09T05:00:00Z'),
     clusters: { localUid: 'east' },
     computeNodes: storeOf(bootedVm()),
     backups: storeOf(backupAt('2026-03-08T04:00:00Z'), backupAt('2026-03-09T04:00:00Z')),

@@ -17,7 +17,9 @@ const VERIFICATION_OVERDUE_MS = 9 * 86_400_000;
 const labelsOf = ({ metadata: { namespace = '', name } }: KubernetesObject): Labels => ({ namespace, name });
 const flag = (object: KubernetesObject, labels?: Labels): Sample => [{ ...labelsOf(object), ...labels }, 1];
 
-export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores: ScheduleStores): void {
+type Sources = ScheduleStores & { nowMs(): number };
+
+export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores: Sources): void {
   exposeAges(registry, mode, stores);
   const gauge = sampledGauges(registry);
   gauge(
@@ -26,7 +28,7 @@ export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores
     ['namespace', 'name', 'schedule'],
     () =>
       observeCachedSchedules(stores).flatMap((each) =>
-        listOverdueVms(each, Date.now()).map((vm) => flag(vm, { schedule: each.schedule.metadata.name })),
+        listOverdueVms(each, stores.nowMs()).map((vm) => flag(vm, { schedule: each.schedule.metadata.name })),
       ),
   );
   gauge(
@@ -51,11 +53,11 @@ export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores
     'holdfast_backup_repository_verification_overdue',
     '1 while the data of a writable repository has not been read back for 9 days.',
     ['namespace', 'name'],
-    () => flagRepositories(isVerificationOverdue),
+    () => flagRepositories((each) => isVerificationOverdue(each, stores.nowMs())),
   );
 }
 
-function exposeAges(registry: Registry, mode: MetricsMode, stores: ScheduleStores): Gauge {
+function exposeAges(registry: Registry, mode: MetricsMode, stores: Sources): Gauge {
   return new Gauge({
     ...defineMetric(mode, {
       name: 'holdfast_computenode_backup_age_seconds',
@@ -72,7 +74,7 @@ function exposeAges(registry: Registry, mode: MetricsMode, stores: ScheduleStore
   });
 }
 
-function sampleAges(stores: ScheduleStores, mode: MetricsMode): Sample[] {
+function sampleAges(stores: Sources, mode: MetricsMode): Sample[] {
   const { localUid } = stores.clusters;
   if (!stores.backups.isSynced || localUid === undefined) return [];
   const ages = stores.computeNodes.list().flatMap((vm): Sample[] => {
@@ -84,15 +86,15 @@ function sampleAges(stores: ScheduleStores, mode: MetricsMode): Sample[] {
       return foreignClusterOf(backup, localUid, repository) === undefined;
     });
     const takenAtMs = newestGoodInstantMs(vm, own);
-    return takenAtMs === undefined ? [] : [[labelsOf(vm), Math.max(0, Date.now() - takenAtMs) / 1000]];
+    return takenAtMs === undefined ? [] : [[labelsOf(vm), Math.max(0, stores.nowMs() - takenAtMs) / 1000]];
   });
   // A sum of ages would mean nothing.
   return mode === 'full' ? ages : ages.toSorted(([, a], [, b]) => b - a).slice(0, 1);
 }
 
-function isVerificationOverdue(repository: ComputeBackupRepository): boolean {
+function isVerificationOverdue(repository: ComputeBackupRepository, nowMs: number): boolean {
   const { spec, status } = repository;
   if (spec.readOnly || !status?.snapshots) return false;
   const sinceMs = status.verifiedAt === undefined ? createdAtMs(repository) : Date.parse(status.verifiedAt);
-  return Date.now() - sinceMs > VERIFICATION_OVERDUE_MS;
+  return nowMs - sinceMs > VERIFICATION_OVERDUE_MS;
 }

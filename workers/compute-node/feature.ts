@@ -75,12 +75,11 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   onStop(() => clusters.stop());
   context.workloadStores.push(vms);
   await caches.whenSynced('ComputeNode');
-  const sources = { computeNodes: vms, backups, repositories, schedules, clusters };
+  const sources = { computeNodes: vms, backups, repositories, schedules, clusters, nowMs };
   const ports: VmPorts = {
     client,
     log,
     recorder,
-    nowMs,
     config,
     servedNamespaces,
     ...sources,

@@ -10,7 +10,7 @@ import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics
 export function exposeVmMetrics(
   registry: Registry,
   mode: MetricsMode,
-  sources: Pick<VmPorts, 'computeNodes' | 'backups' | 'repositories' | 'schedules' | 'clusters'>,
+  sources: Pick<VmPorts, 'computeNodes' | 'backups' | 'repositories' | 'schedules' | 'clusters' | 'nowMs'>,
 ): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
   const { computeNodes, backups, clusters } = sources;
   const gauge = sampledGauges(registry);

@@ -6,6 +6,7 @@ import { leaseSecondsOf, MAX_LEASE_SECONDS, requestTimeoutMsOf } from '../../cor
 import { describeTooOld, leaderVersionOf } from '../../core/installation/versions.ts';
 import { formatStaleStatuses, type StaleStatus } from '../../core/outcome/stale-statuses.ts';
 import {
+  CLOCK_AHEAD_ANNOTATION,
   LEADER_POD_REVISION_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
@@ -19,6 +20,7 @@ import {
 } from '../../crds/api.ts';
 import type { CallOptions } from '../../kubernetes/calls.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { Clocks } from '../../kubernetes/clocks.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { type Lease, leases } from '../../kubernetes/resource-types.ts';
@@ -49,8 +51,13 @@ export interface LeaseLock {
   write(previous: LeaseRecord, claim: LeaseClaim): Promise<void>;
 }
 
+interface LeasePorts {
+  client: KubernetesClient;
+  clocks: Clocks;
+}
+
 export function createLeaseLock(
-  client: KubernetesClient,
+  { client, clocks }: LeasePorts,
   namespace: string,
   podRevision = '',
   listStaleStatuses: () => readonly StaleStatus[] = () => [],
@@ -72,10 +79,12 @@ export function createLeaseLock(
       };
     },
     async write({ resourceVersion, holder: previousHolder }, { holder, seconds, temporalCause, isWithoutTemporal }) {
-      // A MicroTime has six decimals. The times are only for people: no replica compares them with its clock.
-      const now = new Date().toISOString().replace('Z', '000Z');
+      // A MicroTime has six decimals. The times are only for clients: no replica compares them with its clock.
+      const now = new Date(clocks.serverMs()).toISOString().replace('Z', '000Z');
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
+      const aheadSeconds = clocks.nodeAheadSeconds();
       const annotations = {
+        [CLOCK_AHEAD_ANNOTATION]: aheadSeconds === 0 ? null : String(aheadSeconds),
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
         [TEMPORAL_PROBLEM_ANNOTATION]: temporalCause ?? null,
         [LEADER_VERSION_ANNOTATION]: readVersion(),
@@ -109,9 +118,9 @@ const createLease = (client: KubernetesClient, namespace: string): Promise<Lease
  * once this replica is ready.
  * @throws UserFacingError that says how to fix a missing permission or namespace.
  */
-export async function checkLeaseAccess(client: KubernetesClient, namespace: string, log: Logger): Promise<void> {
+export async function checkLeaseAccess({ client, clocks }: LeasePorts, namespace: string, log: Logger): Promise<void> {
   try {
-    await createLeaseLock(client, namespace).read(MAX_LEASE_SECONDS);
+    await createLeaseLock({ client, clocks }, namespace).read(MAX_LEASE_SECONDS);
     const lease = await client.patch(leases, { namespace, name: LEASE_NAME }, mergePatch({}, {}), { dryRun: true });
     const tooOld = lease.spec?.holderIdentity && describeTooOld('replicas', leaderVersionOf(lease));
     if (tooOld) log.warn({}, tooOld);

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Logger, Stores } from '../../activities/ports.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { Clocks } from '../../kubernetes/clocks.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import type { ServedNamespaces } from '../namespaces/served.ts';
@@ -13,6 +14,7 @@ import { findOtherReplicas } from './revision.ts';
 import type { StaleStatusTracker } from './stale-status-tracker.ts';
 
 interface Dependencies {
+  clocks: Clocks;
   stores: Stores;
   metrics: Metrics;
   log: Logger;
@@ -29,11 +31,11 @@ const areWorkloadsWatched = ({ gameDeployments, gameStatefulSets, pods }: Stores
 export function startLeaderElection(
   client: KubernetesClient,
   { identity, leaderElectionNamespace, leaseSeconds, podRevision }: ControllerConfig,
-  { stores, metrics, log, temporalHealth, staleStatusTracker, served }: Dependencies,
+  { clocks, stores, metrics, log, temporalHealth, staleStatusTracker, served }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
     lock: createLeaseLock(
-      client,
+      { client, clocks },
       leaderElectionNamespace,
       podRevision,
       () => staleStatusTracker.staleStatuses,

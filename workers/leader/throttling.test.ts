@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type CallOptions, RestClient } from '../../kubernetes/calls.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import type { HttpRequest, HttpResponse } from '../../kubernetes/transport.ts';
 import { seededChance } from '../../test/chaos/seeded.ts';
 import { LeaderElection } from './election.ts';
@@ -30,7 +31,7 @@ test.each(['1', '32'])(
     const client = { get: call('GET'), patch: call('PATCH') } as unknown as KubernetesClient;
     const changes: boolean[] = [];
     new LeaderElection({
-      lock: createLeaseLock(client, 'holdfast-system'),
+      lock: createLeaseLock({ client, clocks: createClocks(Date.now) }, 'holdfast-system'),
       holder: 'me',
       leaseSeconds: 10,
       temporal: { problem: undefined, unavailableForMs: 0, wasReachableAfter: () => true },

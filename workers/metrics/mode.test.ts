@@ -41,7 +41,7 @@ class Fixture {
     this.metrics.watchStores(shared as unknown as Stores);
     exposeTemporal(registry, () => true);
     exposeTemporalDatabase(registry, () => false);
-    exposeTrialVolume(registry, () => undefined);
+    exposeTrialVolume(registry, () => undefined, Date.now);
     exposeOutageMode(registry, () => false);
     exposeClosedPaths(registry, () => []);
     exposeVmMetrics(registry, mode, {
@@ -50,6 +50,7 @@ class Fixture {
       repositories: none,
       schedules: none,
       clusters: none,
+      nowMs: Date.now,
     } as never);
     exposeReleaseMetrics(registry, mode, releases);
     this.#countAttempt = createAttemptCounter(registry, mode, notifiers);

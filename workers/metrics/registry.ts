@@ -27,7 +27,7 @@ export interface Metrics extends MoveMetrics {
   watchFailed(resource: string): void;
 }
 
-export function createMetrics(mode: MetricsMode): Metrics {
+export function createMetrics(mode: MetricsMode, nowMs: () => number = Date.now): Metrics {
   const registry = new Registry();
   const registers = [registry];
   collectDefaultMetrics({ register: registry });
@@ -75,9 +75,9 @@ export function createMetrics(mode: MetricsMode): Metrics {
       exposeStores(registry, { ...stores });
       exposeReplicas(registry, mode, stores);
       exposeClaims(registry, stores);
-      exposeWaits(registry, stores, Date.now);
-      exposeDeadlines(registry, stores, Date.now);
-      exposeHookRuns(registry, mode, stores, Date.now);
+      exposeWaits(registry, stores, nowMs);
+      exposeDeadlines(registry, stores, nowMs);
+      exposeHookRuns(registry, mode, stores, nowMs);
     },
     moveEnded: (act, result) => moves.inc({ act, result }),
     planMade(workload, durationMs, isDone) {

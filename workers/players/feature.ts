@@ -8,7 +8,6 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
-import { createClocks } from '../admission/clocks.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepFinalizers } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
@@ -50,11 +49,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     isEnforced: isEnforced(asWorkload(guard)),
     closedPath: joinPaths(findClosedPaths(ports, check, asWorkload(guard))),
   });
-  const review = {
-    clocks: createClocks(ports.nowMs),
-    resultValidMs: config.resultValidMs,
-    trustsRequests: false,
-  };
+  const review = { resultValidMs: config.resultValidMs, trustsRequests: false };
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),

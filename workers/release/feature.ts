@@ -45,7 +45,7 @@ export function setUpReleases(context: FeatureContext): Feature {
   exposeAttention(
     ports.metrics.registry,
     () => [...workloads, store].flatMap((each): JudgedObject[] => each.list()),
-    Date.now,
+    ports.nowMs,
   );
   return {
     tasks: [

@@ -19,7 +19,7 @@ import { ignoreNotFound } from './errors.ts';
 export function createRolloutRuns(
   { workflow }: Pick<Client, 'workflow'>,
   beginChangeRead: ChangeReader,
-  ports: LostHistoryPorts,
+  ports: LostHistoryPorts & { nowMs(): number },
 ): RolloutRuns {
   return {
     beginChangeRead,
@@ -41,9 +41,9 @@ export function createRolloutRuns(
     async start(request, change) {
       const args = rolloutArgs(request);
       const options = buildStartOptions(args, change);
-      if (request.takesFirstAllowance) args.start.handedOverAtMs = Date.now();
+      if (request.takesFirstAllowance) args.start.handedOverAtMs = ports.nowMs();
       try {
-        if (wouldLosePause(args)) await startPaused(workflow, options);
+        if (wouldLosePause(args, ports.nowMs())) await startPaused(workflow, options);
         else await workflow.start('rollout', options);
         const first = firstAllowanceOf({ ...args.start, temporalNamespace: workflow.options.namespace });
         return first === undefined ? {} : { first };
@@ -56,10 +56,10 @@ export function createRolloutRuns(
 }
 
 /** A restarted run begins a pause step again, in place of a `pause` command that came during that step. */
-const wouldLosePause = ({ start }: RolloutArgs): boolean =>
+const wouldLosePause = ({ start }: RolloutArgs, nowMs: number): boolean =>
   start.resumeAt?.pausedBy === 'PausedByUser' &&
   !start.pausedByUser &&
-  createRolloutState(start, Date.now()).view.pause?.reason === 'PausedByCanaryPauseStep';
+  createRolloutState(start, nowMs).view.pause?.reason === 'PausedByCanaryPauseStep';
 
 async function startPaused(workflow: Client['workflow'], options: ReturnType<typeof buildStartOptions>): Promise<void> {
   await workflow.signalWithStart('rollout', {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import {
+  CLOCK_AHEAD_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   TEMPORAL_PROBLEM_ANNOTATION,
   VERSION_ANNOTATION,
@@ -7,7 +8,7 @@ import {
 } from '../../../crds/api.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { anObject, doctorContext, linesOf } from '../../../test/support/fixtures/doctor.ts';
-import { checkController, checkVersions, findLeader } from './controller.ts';
+import { checkClock, checkController, checkVersions, findLeader } from './controller.ts';
 
 const leaseOf = (holderIdentity: string, renewedAtMs = 0) => {
   const spec = { holderIdentity, renewTime: new Date(renewedAtMs).toISOString() };
@@ -57,6 +58,16 @@ test('a leader that is more than one release old is one problem', () => {
   expect(linesOf(checkVersions(doctorContext([]), lease, [{ wanted: CRD, installed: CRD }]))).toEqual([
     expect.stringMatching(/^problem: The leading replicas are from Holdfast 0.8.0/),
   ]);
+});
+
+test.each([
+  ['7200', [expect.stringContaining("warning: The clock on the node of the leader a is 2h ahead of the API server's")]],
+  ['-60', [expect.stringContaining("is 60s behind the API server's")]],
+  [undefined, []],
+])('a leader whose clock is %s seconds ahead', (seconds, expected) => {
+  const annotations = { [CLOCK_AHEAD_ANNOTATION]: seconds };
+  const lease = anObject('Lease', 'operators/holdfast', { spec: { holderIdentity: 'a' } }, { annotations });
+  expect(linesOf(checkClock(lease))).toEqual(expected);
 });
 
 test('shows the cause that a leader without Temporal has published', () => {

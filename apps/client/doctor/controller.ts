@@ -2,8 +2,10 @@
 
 import { leaseSecondsOf, renewDeadlineMsOf } from '../../../core/installation/lease-times.ts';
 import { describeTooOld, leaderVersionOf } from '../../../core/installation/versions.ts';
+import { formatAge } from '../../../core/util/age.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import {
+  CLOCK_AHEAD_ANNOTATION,
   LEASE_NAME,
   TEMPORAL_PROBLEM_ANNOTATION,
   type TemporalCause,
@@ -84,6 +86,18 @@ export function checkController({ installation }: DoctorContext, leader: Lease |
   const message = `The leader ${holder} cannot use Temporal, so rollouts and hooks wait`;
   const fix = `Restore Temporal, its database or the route to it. Details are in ${isChart ? logs : "the controller's log"}.`;
   return [problem(cause === undefined ? message : `${message}. ${cause}`, fix)];
+}
+
+export function checkClock(leader: Lease | undefined): Finding[] {
+  const aheadMs = Number(leader?.metadata.annotations?.[CLOCK_AHEAD_ANNOTATION]) * 1_000;
+  if (leader === undefined || !aheadMs) return [];
+  const difference = `${formatAge(0, Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+  return [
+    warning(
+      `The clock on the node of the leader ${leader.spec?.holderIdentity} is ${difference} the API server's`,
+      'Check the time synchronization of that node and of the control plane.',
+    ),
+  ];
 }
 
 export function checkVersions(context: DoctorContext, leader: Lease | undefined, crds: CrdPair[]): Finding[] {

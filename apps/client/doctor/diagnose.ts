@@ -7,7 +7,7 @@ import { checkArgoCdSync } from './argo-cd-sync.ts';
 import { checkBackups } from './backups.ts';
 import { checkConfigCache } from './config-cache.ts';
 import type { DoctorContext } from './context.ts';
-import { checkController, checkVersions, findLeader } from './controller.ts';
+import { checkClock, checkController, checkVersions, findLeader } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
 import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
@@ -74,6 +74,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     'webhook-call': callWebhook,
     certificate: async () => checkCertificate(context, await configuration),
     controller: async () => checkController(context, await leader),
+    clock: async () => checkClock(await leader),
     versions: async () => checkVersions(context, await leader, await readableCrds()),
     temporal: () => withTemporal((temporal) => checkTemporal(context, temporal)),
     'temporal-pods': async () => checkTemporalPods(context, await temporalServer),

@@ -20,6 +20,7 @@ beforeAll(async () => {
   runs = createRolloutRuns(fixture.client, () => async () => undefined, {
     ...new PodActivityFixture().ports,
     recorder: { record: () => {} },
+    nowMs: Date.now,
   });
 });
 

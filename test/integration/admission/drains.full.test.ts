@@ -5,7 +5,7 @@ import { isAdmissionServer, RECOVERY_MS } from '../../../core/admission/drains.t
 import { stateOf } from '../../../core/claims/claim.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
-import { createClocks } from '../../../workers/admission/clocks.ts';
+import { createClocks } from '../../../kubernetes/clocks.ts';
 import { startAdmission } from '../../../workers/admission/start.ts';
 import { readAdmissionProcessConfig } from '../../../workers/config.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -31,12 +31,15 @@ let skewMs = 0;
 
 async function startServer(): Promise<void> {
   const { admission } = readAdmissionProcessConfig({}, serverEnv);
-  const client = createKubernetesClient({ kubeconfigPath: serverEnv.KUBECONFIG, userAgent: 'test' });
+  const clocks = createClocks(
+    () => Date.now() + clockOffsetMs + skewMs,
+    () => performance.now() + clockOffsetMs,
+  );
+  const onServerTime = (ms: number, tookMs?: number) => clocks.onServerTime(ms + clockOffsetMs, tookMs);
+  const client = createKubernetesClient({ kubeconfigPath: serverEnv.KUBECONFIG, userAgent: 'test', onServerTime });
   const log = { info: vi.fn(), warn: vi.fn() };
-  const ports = { client, log, nowMs: () => Date.now() + clockOffsetMs + skewMs, ownNamespace: SYSTEM };
-  const clocks = createClocks(ports.nowMs, () => performance.now() + clockOffsetMs);
-  const onServerTime = (ms: number) => clocks.onServerTime(ms + clockOffsetMs);
-  const server = await startAdmission(admission, ports, new Registry(), { ...clocks, onServerTime });
+  const ports = { client, log, clocks, nowMs: clocks.serverMs, ownNamespace: SYSTEM };
+  const server = await startAdmission(admission, ports, new Registry());
   stopServer = async () => {
     await server.stop();
     await client.close();

@@ -6,6 +6,7 @@ import { GUARD_LABEL, HOLDFAST_API_VERSION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
+import type { ControllerProcess } from '../../support/faults/process.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { hookTemplate, installWebhooks, untilCalled } from '../admission/fixture.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
@@ -26,7 +27,7 @@ export let cluster: Commands;
 export let node: GameNode;
 export let target: HookTarget;
 let serverEnv: Record<string, string>;
-let processes: { kill(): Promise<unknown> }[] = [];
+let processes: ControllerProcess[] = [];
 
 /** Unlike `expect.poll`, it works in the helpers of concurrent tests. */
 export function poll(read: () => unknown) {
@@ -38,15 +39,24 @@ export function poll(read: () => unknown) {
   };
 }
 
-export async function startHoldfast(): Promise<void> {
+async function startController(extraEnv: Record<string, string> = {}): Promise<void> {
   const env = {
     KUBECONFIG: await writeServiceAccountKubeconfig(installation),
     HOLDFAST_WEBHOOKS: 'true',
     HOLDFAST_WEBHOOK_FAILURE_POLICY: 'Ignore',
   };
+  processes.push(await installation.controller({ ...env, ...extraEnv }));
+}
+
+export async function startHoldfast(): Promise<void> {
   processes = [await installation.admission(serverEnv)];
   await untilCalled(installation, 'default');
-  processes.push(await installation.controller(env));
+  await startController();
+}
+
+export async function restartController(extraEnv: Record<string, string>): Promise<void> {
+  await processes.pop()?.stop();
+  await startController(extraEnv);
 }
 
 export const stopHoldfast = () => Promise.all(processes.map((each) => each.kill()));

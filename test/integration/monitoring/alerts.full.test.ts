@@ -132,7 +132,7 @@ test('the series of the cases have exactly the labels of the exported metrics', 
   metrics.watchStores(stores);
   exposeTemporal(registry, () => true);
   exposeTemporalDatabase(registry, () => false);
-  exposeTrialVolume(registry, () => undefined);
+  exposeTrialVolume(registry, () => undefined, Date.now);
   exposeOutageMode(registry, () => false);
   exposeClosedPaths(registry, () => []);
   exposeVmMetrics(registry, 'full', stores);

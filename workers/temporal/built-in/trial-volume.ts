@@ -23,7 +23,11 @@ interface VolumeState {
   sinceMs: number;
 }
 
-export function exposeTrialVolume(registry: Registry, getState: () => VolumeState | undefined): void {
+export function exposeTrialVolume(
+  registry: Registry,
+  getState: () => VolumeState | undefined,
+  nowMs: () => number,
+): void {
   const gauge = (name: string, help: string, read: (state: VolumeState) => number): unknown =>
     sampledGauges(registry)(name, help, ['claim'], () => {
       const state = getState();
@@ -33,7 +37,7 @@ export function exposeTrialVolume(registry: Registry, getState: () => VolumeStat
   gauge(
     'holdfast_audit_reach_seconds',
     'How far back all runs are kept.',
-    ({ sinceMs }) => (Date.now() - sinceMs) / 1_000,
+    ({ sinceMs }) => (nowMs() - sinceMs) / 1_000,
   );
 }
 
@@ -41,7 +45,7 @@ export function setUpTrialVolume({ config, ports }: FeatureContext): Feature | u
   const { client, nowMs } = ports;
   /** Only while this process leads, and once Temporal's pod has reported. */
   let known: VolumeState | undefined;
-  exposeTrialVolume(ports.metrics.registry, () => known);
+  exposeTrialVolume(ports.metrics.registry, () => known, nowMs);
   const storage = config.trialVolumeSize;
   if (storage === '') return undefined;
   const claimRef = { namespace: config.leaderElectionNamespace, name: TRIAL_CLAIM };

@@ -10,6 +10,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../../kubernetes/client.ts';
+import { createClocks } from '../../../../kubernetes/clocks.ts';
 import type { EventNote } from '../../../../kubernetes/event-format.ts';
 import {
   deployments,
@@ -22,7 +23,6 @@ import {
   statefulSets,
 } from '../../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../../kubernetes/store.ts';
-import { createClocks } from '../../../../workers/admission/clocks.ts';
 import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
