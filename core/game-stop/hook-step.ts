@@ -49,7 +49,11 @@ export function getStepEndMs(run: HookRun, nowMs: number): number {
 export const isInStep = (run: HookRun, nowMs: number): boolean => nowMs < getStepEndMs(run, nowMs);
 
 /** Changes with each attempt of an action that ends without a result. A stop that waits for the attempt must hear of that. */
-export const countFailedAttempts = ({ spec, status = {} }: Pick<HookRun, 'spec' | 'status'>): number =>
-  spec.metrics
-    .filter((metric) => resolveMetricRules(metric).mode === 'one-shot')
-    .reduce((sum, { name }) => sum + (findMetricResult(status, name)?.consecutiveError ?? 0), 0);
+export function countFailedAttempts({ spec, status }: Pick<HookRun, 'spec' | 'status'>): number {
+  const isAction = (name: string): boolean =>
+    spec.metrics.some((metric) => metric.name === name && resolveMetricRules(metric).mode === 'one-shot');
+  return (status?.metricResults ?? []).reduce(
+    (sum, { name, consecutiveError = 0 }) => sum + (isAction(name) ? consecutiveError : 0),
+    0,
+  );
+}

@@ -14,6 +14,9 @@ const DRAIN_ENDS_AFTER_MS = 600_000;
 export const refusedAtMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[EVICTION_REFUSED_ANNOTATION]) || 0;
 
+export const hasRefusal = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.[EVICTION_REFUSED_ANNOTATION] !== undefined;
+
 export const drainEndsAtMs = (pod: Pod): number => refusedAtMs(pod) + DRAIN_ENDS_AFTER_MS;
 
 /** Whether an earlier drain was given up. `fallbackMs` is its last sign if the pod has no annotation. */

@@ -2,7 +2,7 @@
 import type { Stores } from '../../activities/ports.ts';
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { fleetOf } from '../../core/claims/claim.ts';
-import { refusedAtMs } from '../../core/players/drain.ts';
+import { hasRefusal } from '../../core/players/drain.ts';
 import { playerStateOf, withPlayerState } from '../../core/pods/player-state.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -15,7 +15,7 @@ import { hasUnobservedGeneration, podProjection } from './projections.ts';
 export function isRoutinePlay(stores: Stores, change: StoreChange<Pod>): boolean {
   if (!hasFilledOrEmptied(change) || hasChanged(change, projectWithoutPlayers)) return false;
   const owner = getCachedOwner(stores, change.object);
-  const isDrained = refusedAtMs(change.object) > 0;
+  const isDrained = hasRefusal(change.object);
   return owner !== undefined && !isDrained && stopsNoServer(owner);
 }
 

@@ -18,8 +18,8 @@ async function drain(script: Script): Promise<void> {
   const { uid } = script.pod.metadata;
   for (let step = 0; step < 100 && script.pod?.metadata.uid === uid; step += 1) {
     if ((await script.holdfast.evict(script.pod)).allowed) return;
-    let isFirst = true;
-    await script.run(() => !isFirst || (isFirst = false));
+    script.world.tick();
+    await script.holdfast.step();
   }
 }
 
