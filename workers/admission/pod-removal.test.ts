@@ -6,7 +6,6 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
-import { createClocks } from './clocks.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
 
