@@ -73,13 +73,11 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const { stop, workloadRun, removalRun, requester } = input;
   const { pod, count = 'silent' } = stop;
   const [runs, problem] = [listRuns(input), findHookProblem(input)];
-  const unlessCounted = (run?: HookRun) =>
-    run && isOfPod(run, pod) && !runs.some(({ hookRun }) => hookRun === run) ? run : undefined;
   const step = advanceStop(readServer(pod, { isNodeReady: stop.isNodeReady, removalRun }, stop.nowMs), {
     ...stop,
     runs,
-    earlier: unlessCounted(removalRun),
-    rivals: [workloadRun, input.formerRun].flatMap((run) => unlessCounted(run) ?? []),
+    earlier: removalRun,
+    rivals: [workloadRun, input.formerRun].flatMap((run) => (run && isOfPod(run, pod) ? run : [])),
     isHookBlocked: problem !== undefined,
   });
   if (step.next === 'stop') {
@@ -216,7 +214,8 @@ export const describeClaimRefusal = (pod: Pod, requester: Requester | undefined)
 
 const refuse = (reason: string): Extract<RemovalDecision, { action: 'refuse' }> => ({ action: 'refuse', reason });
 
-const isOfPod = (run: HookRun, pod: Pod): boolean => run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid;
+/** Whoever may write pods can put any name in a mark. */
+export const isOfPod = (run: HookRun, pod: Pod): boolean => run.metadata.labels?.[POD_UID_LABEL] === pod.metadata.uid;
 
 const guards = (run: HookRun, pod: Pod): boolean => getLifecycleHookType(run) === 'predelete' && isOfPod(run, pod);
 

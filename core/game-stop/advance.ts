@@ -9,6 +9,7 @@ import { isTerminal } from '../hooks/phases.ts';
 import { isHookRunUnattended } from '../hooks/schedule.ts';
 import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { getFoundPlayersAtMs } from '../players/wait.ts';
+import { classifyContainers, isAnyRunning } from '../pods/game-containers.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import type { HookOutcome } from '../pods/marks.ts';
 import { getReadinessGateState } from '../pods/predicates.ts';
@@ -18,7 +19,7 @@ import { isFailing } from './hook.ts';
 import { isInStep } from './hook-step.ts';
 import { isWaiver, needsQuery, passesLastCheck } from './last-check.ts';
 import { isMidUpdateMark, type Phase, type Server } from './server.ts';
-import { listGameRestarts, readServerState } from './server-state.ts';
+import { listGameRestarts } from './server-state.ts';
 import type { Stop, StopPermit, StopRun } from './types.ts';
 
 /** Somebody wants to stop containers of a server. */
@@ -133,29 +134,33 @@ function pursue(server: Server, wish: Wish): Step {
   const hookRuns = [...rivals, earlier, ...runs.map(({ hookRun }) => hookRun)].filter((run) => run !== undefined);
   const stop = toStop(server, wish, hookRuns);
   const step = choose(stop, runs);
-  const yieldTo = (test: (run: HookRun, nowMs: number) => boolean): Step | undefined => {
-    const hookRun = rivals.find((run) => !isWaitRun(run) && test(run, nowMs));
+  const yieldTo = (test: (run: HookRun) => boolean): Step | undefined => {
+    const hookRun = rivals.find((run) => !isWaitRun(run) && test(run));
     return hookRun || isRivalStarting ? { next: 'yield', hookRun } : undefined;
   };
+  const [works, isStepping] = [(run: HookRun) => isAtWork(run, wish), (run: HookRun) => isInStep(run, nowMs)];
   const isHookMissing = step.next === 'follow' && runs.some(({ kind, hookRun }) => kind === 'hook' && !hookRun);
   if (isHookMissing || (step.next === 'start' && step.run.kind === 'hook'))
-    return yieldTo(isAtWork) ?? yieldTo(hasJustPassed) ?? step;
+    return yieldTo(works) ?? yieldTo((run) => hasJustPassed(run, nowMs)) ?? step;
   const isAlone = hookRuns.length === 0 && !isRivalStarting;
   if (step.next !== 'stop' || isAlone || wish.isOverridden || !stopsGame(stop)) return step;
-  const hookRun = hookRuns.find((run) => isInStep(run, nowMs));
+  const hookRun = hookRuns.find(isStepping);
   // A deadline waits only for the step that is under way.
-  return yieldTo(isWaiver(step.permit) ? isInStep : isAtWork) ?? (hookRun ? { next: 'follow', hookRun } : step);
+  return yieldTo(isWaiver(step.permit) ? isStepping : works) ?? (hookRun ? { next: 'follow', hookRun } : step);
 }
 
 const stopsGame = (stop: Stop): boolean =>
-  listGameRestarts(stop)?.length !== 0 && readServerState(stop).players !== 'none';
+  isAnyRunning(stop.pod, listGameRestarts(stop) ?? classifyContainers(stop.pod, stop.workload).all);
 
-/** A poll that gets no answer never ends, and must not keep the server from its repair. */
-function isAtWork(run: HookRun, nowMs: number): boolean {
+/**
+ * A poll that gets no answer never ends, and must not keep the server from its repair. Nor must a run without a controller
+ * hold up the drain that this controller may be waiting for.
+ */
+function isAtWork(run: HookRun, { nowMs, cause }: Wish): boolean {
   if (isTerminal(run.status?.phase)) return false;
   const failing = run.spec.metrics.find(({ name }) => name === findUnansweredMetric(run)?.name);
   const isStuck = failing !== undefined && resolveMetricRules(failing).mode === 'poll' && isFailing(run, nowMs);
-  return isInStep(run, nowMs) || !(isStuck || isHookRunUnattended(run, nowMs));
+  return isInStep(run, nowMs) || !(isStuck || (cause === 'eviction' && isHookRunUnattended(run, nowMs)));
 }
 
 /** Time for the other caller to use its result. It is shorter than that result's validity, or a drain that a PodDisruptionBudget refuses would keep its turn. */

@@ -105,7 +105,7 @@ function readProgress(stop: Stop, { process, players }: ServerState): HookProgre
     if (run.state === 'missing' || run.state === 'retried') return 'due';
     // The stop of a game that has called Shutdown, or that seems to be down, does not need the wait to pass.
     const isMoot =
-      process === 'shutDown' ? !isOccupied : players === 'uncounted' && (process === 'crashing' || process === 'down');
+      process === 'shutDown' ? !isOccupied : players === 'uncounted' && ['crashing', 'down', 'lost'].includes(process);
     const isOver = run.state === 'passed' || stop.workload.spec.players === undefined || isMoot;
     return isOver && isOutdated(stop, run) ? 'due' : 'passed';
   }

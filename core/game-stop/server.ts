@@ -7,7 +7,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { podReadyOf } from '../pods/finished-helpers.ts';
-import { isRestartingWithOpenGate, trustedReadyOf } from '../pods/in-place/readiness.ts';
+import { hasUnreportedRestart, isRestartingWithOpenGate, trustedReadyOf } from '../pods/in-place/readiness.ts';
 import { type InPlaceStage, inPlaceStageOf, patchStageOf, reloadedAtMs } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, isWaitMark, type Mark } from '../pods/marks.ts';
 import { isUnanswered, mayHavePlayers, playerStateOf } from '../pods/player-state.ts';
@@ -119,7 +119,7 @@ export function readServer(pod: Pod, surroundings: Surroundings, nowMs: number):
     pod,
     revision: revisionOf(pod),
     phase: findPhase(progress, surroundings.removalRun),
-    health: findHealth(progress, service),
+    health: findHealth(pod, progress, service),
     isNodeReady: surroundings.isNodeReady,
     mayHavePlayers: mayHavePlayers(pod),
     ...progress,
@@ -150,9 +150,11 @@ function findPhase({ stage: { stage }, mark, postUpdateMark }: Progress, removal
   return stage === 'restarted' || postUpdateMark !== undefined ? 'Reopening' : 'Serving';
 }
 
-function findHealth(progress: Progress, service: Service): Health {
+function findHealth(pod: Pod, progress: Progress, service: Service): Health {
   if (!service.mayServe) return service.isBroken ? 'broken' : service.hasLeftServices ? 'absent' : 'unready';
-  if (progress.stage.stage === 'restarting') return 'patched';
+  // The delivery of a newer update does not wait for the restart that an earlier one has sent.
+  if (progress.stage.stage === 'restarting' || (isRestartPending(progress) && hasUnreportedRestart(pod)))
+    return 'patched';
   if (!isInService(service) || isRestartPending(progress)) return 'unproven';
   return progress.postUpdateMark === undefined ? 'available' : 'reopening';
 }

@@ -8,6 +8,7 @@ import {
   describeRefusal,
   describeRequest,
   hasAbandonedRun,
+  isOfPod,
   type RemovalInput,
 } from '../../core/admission/pod-removal.ts';
 import { getProtection } from '../../core/admission/protection.ts';
@@ -19,6 +20,7 @@ import { isInStep } from '../../core/game-stop/hook-step.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isWaitRun } from '../../core/hooks/names.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { buildRefusalPatch } from '../../core/players/drain.ts';
 import { hasFoundEmpty } from '../../core/players/wait.ts';
@@ -186,6 +188,8 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
       allowed: false,
       message: describeRefusal(pod, requester, 'Its workload has just begun to stop it.', count),
     };
+  // The planner repeats this hook after the removal's. It would otherwise wake up beside it.
+  if (decision.action === 'start' && !isWaitDue) await replaceRun(ports, runs.openHook, undefined, signal);
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   // The record of this refusal would revive an abandoned run.
   else if (isOutdated || (requester && hasAbandonedRun(input)))
@@ -233,7 +237,10 @@ async function recordHook(
   }
 }
 
-type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun' | 'formerRun'>;
+type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun' | 'formerRun'> & {
+  /** The hook of the pod's mark, if it has not ended. */
+  openHook?: HookRun;
+};
 
 async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop, signal: AbortSignal): Promise<Hooks> {
   const { client } = ports;
@@ -254,7 +261,15 @@ async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop,
     markedRun.status?.phase !== 'Successful' &&
     !(markedRun.status?.startedAt && isInStep(markedRun, nowMs)) &&
     ((isTerminating(workload) && hasFailed(markedRun)) || (await isWithoutTemporal(ports, signal)));
-  return { template, workloadRun: isStuck ? undefined : markedRun, removalRun, formerRun };
+  const isOpenHook =
+    markedRun && isOfPod(markedRun, pod) && !isWaitRun(markedRun) && !isTerminal(markedRun.status?.phase);
+  return {
+    template,
+    openHook: isOpenHook ? markedRun : undefined,
+    workloadRun: isStuck ? undefined : markedRun,
+    removalRun,
+    formerRun,
+  };
 }
 
 async function isWithoutTemporal({ client, ownNamespace }: PodRemovalPorts, signal: AbortSignal): Promise<boolean> {

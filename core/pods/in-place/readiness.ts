@@ -24,10 +24,14 @@ const isOnlyRecorded = ({ delivery, lastContainerStatuses }: ImagePatch): boolea
  */
 export function awaitsRestartWithOpenGate(pod: Pod, nowMs: number): boolean {
   if (!isRestartingWithOpenGate(pod, inPlaceStageOf(pod, nowMs))) return false;
-  const { pending, lastContainerStatuses = {} } = imagePatchOf(pod) ?? {};
+  return imagePatchOf(pod)?.pending !== undefined || hasUnreportedRestart(pod);
+}
+
+/** Whether a container that an update has patched still shows the process from before. */
+export function hasUnreportedRestart(pod: Pod): boolean {
   const isUnreported = ([name, { containerID }]: [string, RecordedContainer]): boolean =>
     (containerStatusOf(pod, name)?.containerID ?? containerID) === containerID;
-  return pending !== undefined || Object.entries(lastContainerStatuses).some(isUnreported);
+  return Object.entries(imagePatchOf(pod)?.lastContainerStatuses ?? {}).some(isUnreported);
 }
 
 export function trustedReadyOf(pod: Pod, stage: InPlaceStage): Condition | undefined {

@@ -123,6 +123,18 @@ export async function advanceRun(
     else if (result.phase === 'Failed' && server.hooks.get(key) === 'done' && !isDrainAtLimit(world, pod))
       server.hooks.set(key, 'started');
   }
+  // An outage has outlasted the run's deadline, so its request got no answer.
+  if (
+    status.phase === 'Error' &&
+    run.spec.metrics.some(({ name }) => server.steps.delete(`${run.metadata.uid}/${name}`))
+  ) {
+    server.attempts.set(key, {
+      hasErred: true,
+      hasFailed: false,
+      createdAtMs: Date.parse(run.metadata.creationTimestamp!),
+    });
+    if (!server.hooks.has(key)) server.hooks.set(key, 'started');
+  }
   const attempt = server.attempts.get(key);
   if (attempt && run.spec.terminate && !isWaitRun(run)) attempt.hasFailed = true;
   world.api.update({ ...run, status: settleRun(run.spec, status, nowMs) });

@@ -8,6 +8,7 @@ import { aNewServer, keyOf, REVISIONS, type State, toPod } from './state.ts';
 
 /** One state. It names others by their index, and has a value for each target revision where there is a pair. */
 export interface Row {
+  name: string;
   events: number[];
   /** The planner's write if the budget refuses, and if it allows. */
   writes: number[][];
@@ -81,13 +82,22 @@ export function exploreServer(setup: Setup): Table {
   for (const [index, state] of states.entries()) {
     if (state === 'gone') {
       const writes = REVISIONS.map((target) => Array(2).fill(add(aNewServer(target))));
-      rows.push({ events: [], writes, calm: [index, index], isDone: [false, false], serves: false, view: 0 });
+      rows.push({
+        name: state,
+        events: [],
+        writes,
+        calm: [index, index],
+        isDone: [false, false],
+        serves: false,
+        view: 0,
+      });
       continue;
     }
     const view = readView(state);
     const events = listEvents(state, setup).map(add);
     if (setup.remover === 'drain') events.push(addWrite(state, evict(state, view.pod)));
     rows.push({
+      name: keyOf(state),
       events: [...new Set(events)],
       writes: REVISIONS.map((target) => [false, true].map(plan(state, view, target, setup))).map((pair) =>
         pair.map((after) => addWrite(state, after)),

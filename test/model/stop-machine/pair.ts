@@ -12,55 +12,66 @@ function mergeEquals(rows: Row[]): Row[] {
   };
   for (;;) {
     const known = new Map<string, number>();
-    const next = rows.map((row, index) => known.getOrInsert(classes[index] + JSON.stringify(rename(row)), known.size));
+    const next = rows.map((row, index) =>
+      known.getOrInsert(classes[index] + JSON.stringify({ ...rename(row), name: '' }), known.size),
+    );
     if (known.size === count) break;
     [classes, count] = [next, known.size];
   }
   return [...Map.groupBy(rows, (_, index) => classes[index]).values()].map(([row]) => rename(row!));
 }
 
+const [UNSEEN, SEEN] = [0, 1];
+/** A bit for each target revision. */
+const finishesBit = (target: number): number => 2 << target;
+
 /** Returns the number of states. @throws if the budget is exceeded, or a quiet cluster does not finish. */
 export function explorePair(table: Table, grant = isGranted): number {
   const rows = mergeEquals(table.rows);
-  const size = rows.length;
+  if (process.env.DBG) console.log('classes', rows.length);
   const grants = REVISIONS.map((target) => table.views.map((a) => table.views.map((b) => +grant(a, [b], target))));
   const write = (own: number, other: number, target: number): number =>
     rows[own]!.writes[target]![grants[target]![rows[own]!.view]![rows[other]!.view]!]!;
   // The target can change at any moment, so it is no part of a state. Neither is the order of the two.
   const indexOf = (a: number, b: number): number => (a < b ? (b * (b + 1)) / 2 + a : (a * (a + 1)) / 2 + b);
-  const seen = new Uint8Array(indexOf(size - 1, size - 1) + 1);
-  const [firsts, seconds] = [new Uint16Array(seen.length), new Uint16Array(seen.length)];
+  const marks = new Uint8Array(indexOf(rows.length, 0));
+  const [firsts, seconds] = [new Uint16Array(marks.length), new Uint16Array(marks.length)];
+  const describe = (...pair: number[]): string => pair.map((each) => rows[each]!.name).join('\n');
   let count = 0;
   const add = (a: number, b: number): void => {
-    if (seen[indexOf(a, b)]) return;
-    [seen[indexOf(a, b)], firsts[count], seconds[count]] = [1, a, b];
-    count += 1;
+    const index = indexOf(a, b);
+    if (marks[index] !== UNSEEN) return;
+    marks[index] = SEEN;
+    firsts[count] = a;
+    seconds[count++] = b;
   };
   const expand = (own: number, other: number): void => {
-    for (const next of rows[own]!.events) add(next, other);
-    for (const target of REVISIONS.keys()) {
+    const { events, serves } = rows[own]!;
+    for (const next of events) add(next, other);
+    for (let target = 0; target < REVISIONS.length; target += 1) {
       const next = write(own, other, target);
-      if (rows[own]!.serves && !rows[next]!.serves && !rows[other]!.serves) throw new Error('the budget is exceeded');
+      if (serves && !rows[next]!.serves && !rows[other]!.serves)
+        throw new Error(`the budget is exceeded\n${describe(own, other, next)}`);
       add(next, other);
     }
+  };
+  const finishes = (a: number, b: number, target: number, rounds: number): boolean => {
+    if (marks[indexOf(a, b)]! & finishesBit(target) || (rows[a]!.isDone[target] && rows[b]!.isDone[target]))
+      return true;
+    const calm = rows[b]!.calm[target]!;
+    const next = write(rows[a]!.calm[target]!, calm, target);
+    if (rounds === 0 || !finishes(next, write(calm, next, target), target, rounds - 1)) return false;
+    marks[indexOf(a, b)]! |= finishesBit(target);
+    return true;
   };
   add(0, 0);
   for (let at = 0; at < count; at += 1) {
     expand(firsts[at]!, seconds[at]!);
     expand(seconds[at]!, firsts[at]!);
   }
-  const finishes = (first: number, second: number, target: number): boolean => {
-    let [a, b] = [first, second];
-    for (let round = 0; round < 2 * MAX_QUIET_ROUNDS; round += 1) {
-      if (rows[a]!.isDone[target] && rows[b]!.isDone[target]) return true;
-      b = rows[b]!.calm[target]!;
-      a = write(rows[a]!.calm[target]!, b, target);
-      b = write(b, a, target);
-    }
-    return false;
-  };
   for (let at = 0; at < count; at += 1)
-    if (!finishes(firsts[at]!, seconds[at]!, 0) || !finishes(firsts[at]!, seconds[at]!, 1))
-      throw new Error('a quiet cluster does not finish');
+    for (let target = 0; target < REVISIONS.length; target += 1)
+      if (!finishes(firsts[at]!, seconds[at]!, target, 2 * MAX_QUIET_ROUNDS))
+        throw new Error(`a quiet cluster does not finish\n${describe(firsts[at]!, seconds[at]!)}`);
   return count;
 }

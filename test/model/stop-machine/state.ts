@@ -109,7 +109,7 @@ function toUpdateRecord({ revision, owesPatch, process }: State): object {
   const update = { revision, updateTimestamp: iso(NOW), podGeneration: 2 };
   const game = { imageID: 'old', containerID: 'old', restartCount: 0, specImage: 'game:0', mustRestart: 'running' };
   const rest = owesPatch && { pending: ['game'], delivery: { slots: [0], step: 'deliver', untilMs: 0 } };
-  const record = { ...update, lastContainerStatuses: process === 'patched' && !owesPatch ? { game } : {}, ...rest };
+  const record = { ...update, lastContainerStatuses: process === 'patched' ? { game } : {}, ...rest };
   return owesPatch || process === 'patched' ? { [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(record) } : {};
 }
 
