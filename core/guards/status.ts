@@ -16,7 +16,7 @@ import { readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import type { ClosedPath } from '../paths/findings.ts';
 import { waitingSinceOf } from '../players/deadline.ts';
 import { SILENT_AFTER_MS } from '../players/label.ts';
-import { describeUnseen, hasUnseenPlayers } from '../players/unseen.ts';
+import { describeUnseen, hasUnseenPlayers, mayHideGame } from '../players/unseen.ts';
 import { classifyContainers, startedAtMs } from '../pods/game-containers.ts';
 import { isOccupiedOrSilent, isUnanswered, playerStateOf, playersSinceMs } from '../pods/player-state.ts';
 import { forceCommand } from '../pods/stop-commands.ts';
@@ -217,7 +217,8 @@ function needsPerson({ guard, nowMs }: GuardState, { pod, node, runs }: GuardedP
   const run = hookRun && ({ kind, state: 'open', hookRun, afterHook: hookOutcomeBefore(hookRun) } as const);
   if (getProbeFailedAtMs({ ...stop, run }) !== undefined) return false;
   const sinceMs = Math.max(playersSinceMs(pod), startedAtMs(pod, classifyContainers(pod, stop.workload).likely));
-  const isOverdue = hasUnseenPlayers(pod, stop.workload) && sinceMs + SILENT_AFTER_MS <= nowMs;
+  const isUnseen = hasUnseenPlayers(pod, stop.workload) || (kind === 'wait' && mayHideGame(pod, stop.workload));
+  const isOverdue = isUnseen && sinceMs + SILENT_AFTER_MS <= nowMs;
   return playerStateOf(pod) === 'silent' || isOverdue;
 }
 

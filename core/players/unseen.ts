@@ -3,7 +3,7 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { classifyContainers, isAnyRunning } from '../pods/game-containers.ts';
-import { isUnanswered, playerStateOf } from '../pods/player-state.ts';
+import { hasHadPlayers, isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isActive } from '../pods/predicates.ts';
 import { forceCommand } from '../pods/stop-commands.ts';
 
@@ -27,6 +27,12 @@ export const hasUnseenPlayers = (pod: Pod, workload: WorkloadOrGuard): boolean =
   isUnanswered(playerStateOf(pod)) &&
   isActive(pod) &&
   isAnyRunning(pod, classifyContainers(pod, workload).likely);
+
+/** What seems to be the game is down. But somebody has played, so a container that still runs keeps a stop waiting. */
+export function mayHideGame(pod: Pod, workload: WorkloadOrGuard): boolean {
+  const { all, likely } = classifyContainers(pod, workload);
+  return hasHadPlayers(pod) && !isAnyRunning(pod, likely) && isAnyRunning(pod, all);
+}
 
 /** `names` are sorted. */
 export function describeUnseen(namespace: string | undefined, names: readonly string[]): string {

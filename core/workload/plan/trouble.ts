@@ -4,8 +4,9 @@ import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { SILENT_AFTER_MS } from '../../players/label.ts';
-import { describeUnseen, hasUnseenPlayers } from '../../players/unseen.ts';
+import { describeUnseen, hasUnseenPlayers, mayHideGame } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../../pods/game-containers.ts';
+import { isWaitMark } from '../../pods/marks.ts';
 import { playerStateOf, playersSinceMs } from '../../pods/player-state.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -76,6 +77,8 @@ function getSilenceDueAtMs(snapshot: PlanSnapshot, view: PodView): number | unde
   const [state, isOld] = [playerStateOf(pod), revision !== getWantedRevision(snapshot)];
   const isAwaited = mark !== undefined || (isOld && revision !== stableRevision);
   if (!isNodeReady || !(state === 'silent' || (state === 'starting' && isAwaited))) return undefined;
+  if (state === 'starting' && mark !== undefined && isWaitMark(mark) && mayHideGame(pod, workload))
+    return (parseTimestampMs(mark.waitingSince) || 0) + SILENT_AFTER_MS;
   const games = classifyContainers(pod, workload)[state === 'silent' ? 'possible' : 'likely'];
   // A server that is about to be restarted must not make the fix look failed.
   if (!isAnyRunning(pod, games) || (isOld && getHungAtMs(snapshot, view) !== undefined)) return undefined;

@@ -1,6 +1,6 @@
 /** A hook's step takes time. Nothing else starts a hook on that server meanwhile, and nothing stops it. */
 import { expect, it } from 'vitest';
-import { getReadinessGateState } from '../../../core/pods/predicates.ts';
+import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Draw } from './draw.ts';
 import { type Script, start } from './script.ts';
 
@@ -82,6 +82,26 @@ it('a game that has had players is not taken for down when its proxy is', async 
   await script.run();
   expect([script.revisions, script.status]).toEqual([['r1'], expect.stringContaining('GateFailed')]);
 });
+
+it.each([
+  ['RollingUpdate', 'all', 'r1', 'name only the game in spec.players.containers'],
+  ['RollingUpdate', 'named', 'r2', undefined],
+  ['InplaceUpdate', 'all', 'r2', undefined],
+] as const)(
+  'a game that has had players crashes beside its sidecar (%s, %s)',
+  async (strategy, players, revision, advice) => {
+    const script = await start({ strategy, players }, 1);
+    await script.occupyAll();
+    script.world.isBadVersion = (pod) => revisionOf(pod) === 'r1';
+    script.world.faults.add('gameCrash');
+    await script.run();
+    script.world.faults.clear();
+    script.holdfast.target = 'r2';
+    await script.run();
+    const trouble = advice && { reason: 'ServerSilent', message: expect.stringContaining(advice) };
+    expect([script.revisions, script.holdfast.plan?.trouble]).toEqual([[revision], trouble]);
+  },
+);
 
 it.each<[string, Partial<Draw>, string, string]>([
   ['as it is', { gate: 'grace', preUpdate: 'timed' }, 'r2', 'r1'],

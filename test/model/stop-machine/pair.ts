@@ -28,7 +28,6 @@ const finishesBit = (target: number): number => 2 << target;
 /** Returns the number of states. @throws if the budget is exceeded, or a quiet cluster does not finish. */
 export function explorePair(table: Table, grant = isGranted): number {
   const rows = mergeEquals(table.rows);
-  if (process.env.DBG) console.log('classes', rows.length);
   const grants = REVISIONS.map((target) => table.views.map((a) => table.views.map((b) => +grant(a, [b], target))));
   const write = (own: number, other: number, target: number): number =>
     rows[own]!.writes[target]![grants[target]![rows[own]!.view]![rows[other]!.view]!]!;
