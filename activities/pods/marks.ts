@@ -3,9 +3,11 @@
  * the HookRun that must succeed. The mark is always written before its HookRun is created.
  */
 
+import { RIVAL_TURN_MS } from '../../core/game-stop/advance.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { WAIT_TEMPLATE } from '../../core/players/wait.ts';
-import { getMarkedHookRunNames, isWaitMark } from '../../core/pods/marks.ts';
+import { readHookRecord } from '../../core/pods/hooked-game.ts';
+import { getMarkedHookRunNames, isWaitMark, type Mark } from '../../core/pods/marks.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
 import { findInheritedRuns } from '../../core/workload/plan/hooks/inherited-runs.ts';
@@ -15,6 +17,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
 import { hookRunType, type Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import type { MoveResultCollector } from './move-results.ts';
@@ -38,6 +41,7 @@ export async function markPod(context: MarkContext): Promise<WriteOutcome> {
   const { tools, pod, item, patch, observed, results } = context;
   const built = buildRunForMark(pod, item, observed);
   if ('message' in built) return { result: 'refused', message: built.message };
+  if (patch.isDone(pod) && (await mayHaveRival(tools, pod, item.mark))) return { result: 'moved' };
   const marked: WriteOutcome = patch.isDone(pod) ? { result: 'done', pod } : await patchPod(tools, pod, patch);
   if (marked.result !== 'done') return marked;
   const created = await createHookRun(tools, built.hookRun, results);
@@ -45,6 +49,13 @@ export async function markPod(context: MarkContext): Promise<WriteOutcome> {
   if (created !== undefined) return created;
   await deleteInheritedRuns(context);
   return marked;
+}
+
+/** A mark that exists needs no write to the pod, so no conflict would tell that a removal has started its own hook since the plan. */
+async function mayHaveRival({ client, nowMs }: WriteTools, pod: Pod, mark: Mark): Promise<boolean> {
+  if (mark.kind === 'updated' || isWaitMark(mark)) return false;
+  const current = await client.get(pods, pod.metadata).catch(() => undefined);
+  return current === undefined || nowMs() < (readHookRecord(current)?.requestedAtMs ?? 0) + RIVAL_TURN_MS;
 }
 
 /**

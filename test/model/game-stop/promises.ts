@@ -108,6 +108,8 @@ function mayOmitHook(world: World, stop: Stop): boolean {
   const isLost = world.has('kubeletOutage');
   return excuses.apply({
     annotated: isOverridden(stop),
+    // A claim there keeps no matchmaker away, so a join can follow the hook.
+    evictedFromLostNode: cause === 'eviction' && isLost && world.serverOf(pod).outdatedRuns.size > 0,
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,
     hookOutOfReach:
       cause === 'eviction' ? hasExitedForGood(world, pod) : isFleetCleanup(world, stop) && looksDown(world, pod),
