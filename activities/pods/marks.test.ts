@@ -73,7 +73,7 @@ describe('mark', () => {
       metadata.annotations = { 'holdfast.dev/move': JSON.stringify(mark) };
     });
     expect((await run(fixture, markMove(pod))).done).toBe(1);
-    expect(fixture.cluster.requests).toEqual([`create hookruns ${HOOK_RUN}`]);
+    expect(fixture.cluster.requests).toEqual(['get pods lobby-a', `create hookruns ${HOOK_RUN}`]);
   });
 
   it('does not create a second HookRun for the same pod and attempt', async () => {
