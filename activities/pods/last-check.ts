@@ -1,13 +1,18 @@
-/** Asks a server for its players just before the write that would cut them off. */
+/** Asks a server for its players, and its hook for its state, just before the write that would stop it. */
+
+import { isInStep } from '../../core/game-stop/hook-step.ts';
 import { listStopWarnings, needsQuery, needsSilence, passesLastCheck } from '../../core/game-stop/last-check.ts';
 import type { Count } from '../../core/game-stop/types.ts';
+import { isWaitRun } from '../../core/hooks/names.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { updatesFurtherServer } from '../../core/workload/plan/rollout-hold.ts';
 import type { Move, StoppingMove } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
-import { pods } from '../../kubernetes/resource-types.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, tryLabel } from '../players/count.ts';
 import type { CheckContext } from './check-context.ts';
 import { doFirstUpdatedPodsAnswer } from './first-updated-pods.ts';
@@ -23,6 +28,7 @@ export async function withLastCheck(
   const write = (): Promise<MoveOutcome> => perform(item);
   const { ports, observed } = context;
   const { workload } = observed;
+  if (await hasBegunStep(item, context)) return { item, outcome: { result: 'moved' } };
   if (workload.spec.players === undefined) return await write();
   if (
     updatesFurtherServer(item, ports.stores.pods.in(context.namespace).getByUid(item.uid)) &&
@@ -43,6 +49,16 @@ export async function withLastCheck(
     for (const warning of listStopWarnings(item.permit, item.pod, count))
       recordWarning(ports.recorder, workload, 'Stop', warning);
   return written;
+}
+
+/** A stop may pass over a hook that gets no answer, but that hook's next step may have begun since the cache saw it. */
+async function hasBegunStep({ uid }: StoppingMove, { ports, namespace, observed }: CheckContext): Promise<boolean> {
+  const pod = ports.stores.pods.in(namespace).getByUid(uid);
+  const cached = pod && findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
+  if (cached === undefined || isWaitRun(cached) || isTerminal(cached.status?.phase)) return false;
+  if (isInStep(cached, ports.nowMs())) return false;
+  const current = await findObject(ports.client, hookRuns, cached.metadata).catch(() => 'unreadable' as const);
+  return current === 'unreadable' || (current !== undefined && isInStep(current, ports.nowMs()));
 }
 
 /** A wait disrupts nothing, so its outcome need not be known. The next plan finds its mark, or tries again. */

@@ -99,10 +99,11 @@ const buildUnmarkMove = (view: UpdatedPod, reason: string, hasReopened = false):
   ...(hasReopened && { hasReopened }),
 });
 
-/** A skipped hook has reopened nothing, and neither has one that began before the latest pre-delete hook. */
+/** A skipped hook has reopened nothing, and neither has one that began before the latest pre-delete hook, or beside a removal. */
 function hasReopened(snapshot: PlanSnapshot, view: UpdatedPod): boolean {
   const [game, run] = [findHookedGame(view.pod), findHookRun(snapshot, view, view.postUpdateMark)];
   if (game === undefined || view.mark !== undefined || run?.status?.phase !== 'Successful') return false;
+  if (snapshot.input.listRemovalRuns?.(view.pod).some(({ status }) => !isTerminal(status?.phase))) return false;
   return (game.requestedAtMs ?? 0) <= (parseTimestampMs(run.metadata.creationTimestamp) || 0);
 }
 
