@@ -101,7 +101,8 @@ const newQueue = <K extends Key>(): RoundRobinSet<Entry<K>> => new RoundRobinSet
 const endsWait = (event: Event | undefined, wait: Wait | undefined): boolean =>
   event === 'interrupt' || (event === 'add' && !wait?.isBackoff);
 
-class ReconcileLoop<K extends Key> {
+/** A caller that feeds several loops from one set of watches uses this as their queue. */
+export class ReconcileLoop<K extends Key = Key> implements Queue<K> {
   readonly #reconciler: Reconciler<K>;
   readonly #entries = new Map<string, Entry<K>>();
   readonly #queued = { withEvent: newQueue<K>(), others: newQueue<K>() };
@@ -117,12 +118,7 @@ class ReconcileLoop<K extends Key> {
 
   constructor(reconciler: Reconciler<K>) {
     this.#reconciler = reconciler;
-    const queue: Queue<K> = {
-      add: (key) => this.#add(key, 'add'),
-      interrupt: (key) => this.#add(key, 'interrupt'),
-      addAfter: (key, delayMs) => this.#addAfter(key, delayMs),
-    };
-    this.#subscriptions = reconciler.watch?.(queue) ?? [];
+    this.#subscriptions = reconciler.watch?.(this) ?? [];
     if (reconciler.resyncMs !== undefined) this.#resyncTimer = setInterval(() => this.#resync(), reconciler.resyncMs);
     this.#resync();
   }
@@ -150,13 +146,18 @@ class ReconcileLoop<K extends Key> {
     else if (this.#active.signal.aborted) this.#active = new AbortController();
     if (this.#active.signal.aborted) return;
     try {
-      for (const key of this.#reconciler.list?.() ?? []) this.#add(key, undefined);
+      for (const key of this.#reconciler.list?.() ?? []) this.addIfAbsent(key);
     } catch (error) {
       this.#warn(error);
     }
   }
 
-  #addAfter(key: K, delayMs: number): void {
+  readonly add = (key: K): void => this.#add(key, 'add');
+  readonly interrupt = (key: K): void => this.#add(key, 'interrupt');
+  /** As for a key of `list`. */
+  readonly addIfAbsent = (key: K): void => this.#add(key, undefined);
+
+  readonly addAfter = (key: K, delayMs: number): void => {
     const id = idOf(key);
     const dueAtMs = performance.now() + delayMs;
     const known = this.#delayed.get(id);
@@ -167,7 +168,7 @@ class ReconcileLoop<K extends Key> {
       this.#add(key, 'add');
     }, delayMs);
     this.#delayed.set(id, { dueAtMs, timer });
-  }
+  };
 
   #add(key: K, event: Event | undefined): void {
     if (this.#active.signal.aborted) return;

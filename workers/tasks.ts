@@ -36,24 +36,13 @@ export const TASKS = {
     writes:
       "a PlayerGuard's status, the labels and annotations of its pods, and deletes the HookRuns that nobody waits for",
   },
-  'pod-removals': {
+  servers: {
     runsOn: 'leader',
-    file: 'removals/task.ts',
-    writes: 'starts the hook of a server, and deletes it, for `restart --pod`, a deleted workload or a NoExecute taint',
+    file: 'servers/loop.ts',
+    writes: "a server's countdown, its labels such as `held`, and its hook and deletion if nobody repeats the request",
   },
-  countdowns: {
-    runsOn: 'leader',
-    file: 'players/countdown.ts',
-    writes: 'the HookRuns of `spec.players.countdown`, and on a pod its last announcement',
-  },
-  'missed-stops': { runsOn: 'leader', file: 'hooks/missed-stops.ts', writes: "a pod's label `not-reopened`" },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
   'webhook-check': { runsOn: 'leader', file: 'paths/webhook-check.ts' },
-  'protection-labels': {
-    runsOn: 'leader',
-    file: 'protection/labels.ts',
-    writes: "a pod's labels `protected` and `held`, and those of a StatefulSet's pod if it lacks them",
-  },
   'eviction-namespaces': { runsOn: 'leader', file: 'protection/namespace-list.ts', writes: "a webhook's namespaces" },
   'disruption-budgets': { runsOn: 'leader', file: 'protection/budgets.ts', writes: 'the budget `holdfast-in-use`' },
   'readiness-gates': {

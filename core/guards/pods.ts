@@ -126,7 +126,7 @@ function planAnnotations(siblings: Siblings, server: GuardedPod): Changes {
   const wake = planWake(siblings, server);
   return {
     ...(wake && { [WAKE_ANNOTATION]: wake }),
-    // The task pod-removals does not read owners until it has a request.
+    // The task `servers` does not read owners until it has a request.
     ...(isDeletedWithPods(server.owner) && { [RESTART_REQUESTED_ANNOTATION]: server.pod.metadata.uid ?? '' }),
   };
 }

@@ -20,7 +20,8 @@ import { reportPaths } from '../../workers/paths/task.ts';
 import { WebhookCheck } from '../../workers/paths/webhook-check.ts';
 import { PlayerPoller } from '../../workers/players/poller.ts';
 import { keepBudgets } from '../../workers/protection/budgets.ts';
-import { keepLabels } from '../../workers/protection/labels.ts';
+import { keepLabels } from '../../workers/servers/labels.ts';
+import { watchServers } from '../../workers/servers/loop.ts';
 import { FakeCluster } from '../support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, NOW } from '../support/fixtures/pods.ts';
 import { useTestClock } from '../support/test-clock.ts';
@@ -112,7 +113,7 @@ class World {
       poller.lead(),
       check.start(),
       reportPaths(all, check),
-      keepLabels(all, hasBudget),
+      watchServers(all, [keepLabels({ ...all, resultValidMs: 60_000, hasBudget })]),
       keepBudgets(all, this.#budgets),
     ];
     this.#stop = () => {

@@ -1,4 +1,4 @@
-/** Registers the queries of `spec.players`, PlayerGuards, the Warnings about removed servers, and the checks of network paths. */
+/** Registers the queries of `spec.players`, PlayerGuards, the loop over servers, and the checks of network paths. */
 
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { asWorkload } from '../../core/guards/select.ts';
@@ -12,17 +12,17 @@ import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepFinalizers } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
-import { labelMissedStops } from '../hooks/missed-stops.ts';
 import { exposeClosedPaths } from '../metrics/paths.ts';
 import { exposePlayers } from '../metrics/players.ts';
 import { findClosedPaths, reportPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
 import { keepBudgets, watchBudgets } from '../protection/budgets.ts';
-import { keepLabels } from '../protection/labels.ts';
 import { keepNamespaceList } from '../protection/namespace-list.ts';
-import { finishRemovals } from '../removals/task.ts';
+import { announceStops } from '../servers/countdown.ts';
+import { keepLabels } from '../servers/labels.ts';
+import { watchServers } from '../servers/loop.ts';
+import { finishRemovals } from '../servers/removal.ts';
 import { onLeader } from '../tasks.ts';
-import { announceStops } from './countdown.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 import { publishPlayers } from './publish.ts';
@@ -30,7 +30,7 @@ import { GUARDED_POD_INDEXES } from './servers.ts';
 
 export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
-  const { hasWebhooks, hasBudget, maxDrainMs, leaderElectionNamespace: ownNamespace } = config;
+  const { hasWebhooks, hasBudget, maxDrainMs, resultValidMs, leaderElectionNamespace: ownNamespace } = config;
   const guardStores = {
     guards: caches.watch(playerGuards, { trim: noteBareSelector }),
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL, indexes: GUARDED_POD_INDEXES }),
@@ -49,18 +49,19 @@ export function setUpPlayers(context: FeatureContext): Feature {
     isEnforced: isEnforced(asWorkload(guard)),
     closedPath: joinPaths(findClosedPaths(ports, check, asWorkload(guard))),
   });
-  const review = { resultValidMs: config.resultValidMs, trustsRequests: false };
+  const duties = [
+    finishRemovals({ ...ports, resultValidMs, trustsRequests: false }),
+    announceStops(ports),
+    // Only the admission server takes a pod out of the budget before its eviction.
+    keepLabels({ ...ports, resultValidMs, hasBudget: (workload) => hasBudget && isEnforced(workload) }),
+  ];
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
     onLeader('player-labels', () => poller.lead()),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
-    // Only the admission server takes a pod out of the budget before its eviction.
-    onLeader('protection-labels', () => keepLabels(ports, (workload) => hasBudget && isEnforced(workload))),
-    onLeader('pod-removals', () => finishRemovals({ ...ports, ...review })),
-    onLeader('countdowns', () => announceStops(ports)),
-    onLeader('missed-stops', () => labelMissedStops({ ...ports, ...review })),
+    onLeader('servers', () => watchServers(ports, duties)),
     onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
     onLeader('finalizers', () => keepFinalizers({ ...ports, hasWebhooks })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),

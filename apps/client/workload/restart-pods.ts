@@ -1,4 +1,4 @@
-/** `holdfast restart --pod`. The leader's task pod-removals acts on the request. */
+/** `holdfast restart --pod`. The leader's task `servers` acts on the request. */
 
 import { UserFacingError } from '../../../core/errors.ts';
 import { isGuarded } from '../../../core/guards/select.ts';

@@ -32,7 +32,8 @@ import type { PodRemovalPorts } from '../../../workers/admission/judge-stop.ts';
 import { type AdmissionResponse, ALLOWED } from '../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../workers/admission/pod-removal.ts';
 import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
-import { finishRemoval, type RemovalPorts } from '../../../workers/removals/task.ts';
+import { performDuty } from '../../../workers/servers/loop.ts';
+import { finishRemovals, type RemovalPorts } from '../../../workers/servers/removal.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
 import { Connection, LOST } from './connection.ts';
@@ -208,10 +209,11 @@ export class Holdfast {
     };
     const others = (['get', 'list', 'create', 'patch'] as const).map((verb) => [verb, client[verb].bind(client)]);
     const ports = { ...this.#reviewPorts, client: { ...Object.fromEntries(others), delete: remove } };
+    const duty = finishRemovals(ports as RemovalPorts);
     for (const { metadata } of this.connection.pods.store.list()) {
       if (this.#world.draw.removal === 'drain' || this.#world.sdkRandom.chance(0.5)) continue;
       this.#begin('eviction');
-      await finishRemoval(ports as RemovalPorts, metadata, signal).catch(retryLater);
+      await performDuty({ ...ports, isStandby: () => false } as never, duty, metadata, signal).catch(retryLater);
     }
     this.#begin(undefined);
   }

@@ -27,11 +27,12 @@ import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.t
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
 import { runGuards } from '../../../../workers/guards/task.ts';
-import { announceStops } from '../../../../workers/players/countdown.ts';
 import { PlayerPoller, type PollerPorts } from '../../../../workers/players/poller.ts';
 import { GUARDED_POD_INDEXES } from '../../../../workers/players/servers.ts';
-import { keepLabels } from '../../../../workers/protection/labels.ts';
-import { finishRemovals, type RemovalPorts } from '../../../../workers/removals/task.ts';
+import { announceStops } from '../../../../workers/servers/countdown.ts';
+import { keepLabels } from '../../../../workers/servers/labels.ts';
+import { watchServers } from '../../../../workers/servers/loop.ts';
+import { finishRemovals, type RemovalPorts } from '../../../../workers/servers/removal.ts';
 import type { Request } from '../../../support/fixtures/fake-client.ts';
 import { Connection, Watch } from '../connection.ts';
 import { advanceRun } from '../hooks.ts';
@@ -146,11 +147,14 @@ export class Holdfast {
       checkPaths: () => ({ isEnforced: true }),
     };
     const review = { clocks: createClocks(ports.nowMs), resultValidMs: 60_000, maxDrainMs: undefined };
-    this.#stops = [
+    const duties = [
       finishRemovals({ ...ports, ...review } as unknown as RemovalPorts),
-      keepLabels(ports as never, () => true),
+      announceStops(ports as never),
+      keepLabels({ ...ports, ...review, hasBudget: () => true } as never),
+    ];
+    this.#stops = [
+      watchServers(ports as never, duties),
       poller.lead(),
-      announceStops(ports as unknown as Parameters<typeof announceStops>[0]),
       runGuards(ports as unknown as Parameters<typeof runGuards>[0]),
     ];
   }

@@ -1,6 +1,6 @@
-/** The leader announces the time that is left before `spec.players.maxWaitSeconds` stops a server. No stop waits for this. */
+/** Announces the time that is left before `spec.players.maxWaitSeconds` stops a server. No stop waits for this. */
 
-import type { RecorderPorts } from '../../activities/ports.ts';
+import { listControlled, type RecorderPorts } from '../../activities/ports.ts';
 import {
   type Announcement,
   buildCountdownRun,
@@ -10,51 +10,37 @@ import {
 } from '../../core/admission/countdown.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
-import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
+import { hasMarkAnnotation } from '../../core/pods/marks.ts';
 import { COUNTDOWN_ANNOTATION } from '../../crds/api.ts';
-import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { recordEvent, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
 import { listWaitingRuns } from '../hooks/stop-runs.ts';
-import { forObjects, type Requeue, startLoop } from '../reconcile-loop.ts';
-import { findWorkload, getServer, type ServerPorts } from './servers.ts';
+import type { Requeue } from '../reconcile-loop.ts';
+import type { CachedServer, Duty } from './loop.ts';
 
-/** How soon a player who has joined an empty server is warned, or an edit takes effect. */
+/** How soon an edit of the workload takes effect. */
 const RECHECK_MS = 5_000;
-const CONCURRENT_WRITES = 16;
 const ACTION = 'Countdown';
 
-type Ports = Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> & ServerPorts & { isStandby(): boolean };
+type Ports = Pick<RecorderPorts, 'client' | 'recorder' | 'stores' | 'nowMs'>;
 
-/** Returns the function that ends the leader's term. It follows the HookRuns of stops, so a server without one costs nothing. */
-export function announceStops(ports: Ports): () => void {
-  const { hookRuns: runs } = ports.stores;
-  return startLoop({
-    log: ports.log,
-    failureMessage: 'failed to announce the stop of a server; retrying',
-    concurrency: CONCURRENT_WRITES,
-    isUrgent: true,
-    resyncMs: RECHECK_MS,
-    isEnabled: () => !ports.isStandby(),
-    watch: ({ add }) => [runs.onChange(({ kind, object }) => kind === 'added' && add(object.metadata))],
-    ...forObjects(
-      runs,
-      (run, signal) => announce(ports, findServer(ports, run)!, signal),
-      (run) => findServer(ports, run) !== undefined,
-    ),
-  });
-}
+export const announceStops = (ports: Ports): Duty => ({
+  failureMessage: 'failed to announce the stop of a server; retrying',
+  concurrency: 16,
+  isUrgent: true,
+  hasWork: (server) => findWait(ports, server) !== undefined,
+  perform: (server, signal) => announce(ports, findWait(ports, server)!, signal),
+});
 
-/** Undefined unless the run precedes the stop of a server that has a countdown. */
-function findServer(ports: Ports, run: HookRun): WaitingServer | undefined {
-  const pod = getServer(ports, run.metadata.namespace, run.metadata.labels?.[POD_UID_LABEL]);
-  const workload = pod && findWorkload(ports, pod);
-  if (pod === undefined || !workload?.spec?.players?.countdown) return undefined;
-  const runs = listWaitingRuns(ports.stores, pod, workload);
-  const node = ports.stores.nodes.get({ name: pod.spec.nodeName ?? '' });
-  return runs.includes(run) ? { pod, workload, node, runs } : undefined;
+/** Undefined unless a run precedes the stop of a server that has a countdown. */
+function findWait({ stores }: Ports, { pod, workload, node }: CachedServer): WaitingServer | undefined {
+  if (!workload?.spec?.players?.countdown) return undefined;
+  // The names of the runs are hashes, which a settled server need not pay for.
+  if (!hasMarkAnnotation(pod) && listControlled(stores.hookRuns, pod).length === 0) return undefined;
+  const runs = listWaitingRuns(stores, pod, workload);
+  return runs.length > 0 ? { pod, workload, node, runs } : undefined;
 }
 
 /** The run's name makes its creation safe to repeat, and the patch's preconditions allow only one event. */

@@ -1,0 +1,52 @@
+/**
+ * Keeps a server's labels, in one patch: those of core/protection/labels.ts, the standard labels of core/pods/new-pod.ts if
+ * it lacks them, and `not-reopened` if its pre-delete hook has run for a stop that did not come.
+ */
+import type { Ports } from '../../activities/ports.ts';
+import { hasMissedStop } from '../../core/admission/missed-stop.ts';
+import { isPlayerGuard } from '../../core/kinds.ts';
+import { isNotReopened, NOT_REOPENED_LABEL } from '../../core/pods/hooked-game.ts';
+import { preconditions } from '../../core/pods/in-place/patches.ts';
+import { findMissingStandardLabels } from '../../core/pods/new-pod.ts';
+import { isActive } from '../../core/pods/predicates.ts';
+import { planLabels } from '../../core/protection/labels.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { listRemovalRuns } from '../players/servers.ts';
+import type { CachedServer, Duty } from './loop.ts';
+
+/**
+ * The admission server takes a pod out of the budget just before its eviction, and the leader must not put it back at once.
+ * The writes that follow a claim also go first.
+ */
+const DELAY_MS = 1_500;
+
+interface LabelPorts extends Pick<Ports, 'client' | 'stores' | 'nowMs'> {
+  resultValidMs: number;
+  hasBudget(workload: WorkloadOrGuard): boolean;
+}
+
+export const keepLabels = (ports: LabelPorts): Duty => ({
+  failureMessage: 'failed to label a server; retrying',
+  concurrency: 4,
+  delayMs: DELAY_MS,
+  hasWork: (server) => Object.keys(findChanges(ports, server)).length > 0,
+  async perform(server, signal) {
+    const patch = mergePatch(preconditions(server.pod), { metadata: { labels: findChanges(ports, server) } });
+    await ports.client.patch(pods, server.pod.metadata, patch, { signal });
+  },
+});
+
+function findChanges({ stores, nowMs, resultValidMs, hasBudget }: LabelPorts, server: CachedServer): object {
+  const { pod, workload, node } = server;
+  const labels = planLabels(pod, { workload, node, hasBudget: workload !== undefined && hasBudget(workload) }) ?? {};
+  if (workload === undefined || !isActive(pod) || isPlayerGuard(workload)) return labels;
+  const runs = () => listRemovalRuns(stores, pod);
+  const isMissed = hasMissedStop(pod, { listRemovalRuns: runs, resultValidMs, nowMs: nowMs() });
+  return {
+    ...labels,
+    ...findMissingStandardLabels(workload, pod.metadata.name, pod.metadata.labels),
+    ...(isMissed !== isNotReopened(pod) && { [NOT_REOPENED_LABEL]: isMissed ? 'true' : null }),
+  };
+}
