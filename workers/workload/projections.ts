@@ -14,6 +14,7 @@ import { COPIES_CONDITION } from '../../core/pods/in-place/delivery.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
 import { SILENT_ANNOTATION } from '../../core/pods/silent-game.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { findCondition } from '../../core/util/conditions.ts';
@@ -108,6 +109,8 @@ export function podProjection(pod: Pod): string {
     conditions,
     containers,
     annotationValues,
+    // The first answer after a restart may leave the label as it was.
+    playerStateOf(pod),
     // A join cancels the hook of an expired claim. Other joins change no plan.
     annotations?.[MOVE_ANNOTATION] && lastClaimOf(pod),
     // Covers status.observedGeneration only when it completes a patch or sets its deadline. Time 0 keeps this pure.
