@@ -174,13 +174,14 @@ async function readRolloutPage(
   const freshness = readFreshnessAndPlayers(client, key.namespace);
   const loaded = await readRolloutOverview(client, temporal, key, freshness);
   const { workload, description, rollout, revisions, commands, claims, addresses, otherImages } = loaded;
-  const { row, steps, servers, playerWait } = description;
+  const { row, steps, servers, phases, playerWait } = description;
   const warnings = await readWarnings(client, workload, Date.now());
   const data = {
     ...{ ...key, generation: workload.metadata.generation, replicas: workload.spec.replicas },
     ...{ state: row.status, steps, playerWait, rollout, revisions, commands, claims, addresses, otherImages },
     players: row.players,
     ...(servers && toServerData(servers)),
+    serverPhases: phases && Object.fromEntries(phases),
     ...{ release: findMembership(workload, rollout), warnings, status: workload.status, stale: row.stale },
   };
   const overview = { ...loaded, warnings, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };

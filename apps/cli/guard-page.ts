@@ -50,11 +50,12 @@ export function renderGuard(guard: PlayerGuard, freshness: Freshness, nowMs: num
     `Players: ${formatPlayers(guard, freshness)}`,
     ...(needsAttention(status) ? [`Needs attention (${status.reason}): ${status.message}`] : []),
   ];
-  const rows = listGuardServers(guard, findStaleness(freshness, guard)).map(({ pod, state, players, wait }) => [
-    ...[pod, state, players],
+  const servers = listGuardServers(guard, findStaleness(freshness, guard));
+  const rows = servers.map(({ pod, state, players, phase, wait }) => [
+    ...[pod, state, players, phase],
     ...(wait ? [wait.text, formatTimeSince(wait.since, nowMs), wait.hookRun] : ['', '', '']),
   ]);
-  const headings = ['SERVER', 'STATE', 'PLAYERS', 'WAITING', 'SINCE', 'HOOKRUN'];
+  const headings = ['SERVER', 'STATE', 'PLAYERS', 'PHASE', 'WAITING', 'SINCE', 'HOOKRUN'];
   const unlisted = (guard.status?.pods ?? 0) - rows.length;
   const table = formatTable(headings, rows, { width, overflow: ['HOOKRUN', 'WAITING'] });
   const wayOut = describeWayOut(guard);

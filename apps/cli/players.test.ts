@@ -36,7 +36,7 @@ test('each server has its count, and the occupied ones are not crowded out', () 
     ...inState('silent', 'y'),
     ...inState('occupied', 'z', 7),
   ];
-  const lines = renderServers(servers, NOW, 100)
+  const lines = renderServers({ servers }, NOW, 100)
     .split('\n')
     .map((line) => line.replace(/ +/g, ' '));
   expect(lines.slice(0, 4)).toEqual(['SERVER STATE PLAYERS', 'z occupied 7', 'y silent unknown', 'a empty 0']);
@@ -44,8 +44,15 @@ test('each server has its count, and the occupied ones are not crowded out', () 
   expect(toServerData(servers)).toMatchObject({ servers: { silent: ['y'] }, serverPlayers: { u: 0, y: null, z: 7 } });
 });
 
+test('the servers in a stop come first, and alone if the workload has no counts', () => {
+  const phases = new Map(Object.entries({ a: 'Serving', b: 'Leaving' } as const));
+  const render = (servers?: Server[]) => renderServers({ servers, phases }, NOW, 100).replace(/ +/g, ' ');
+  expect(render(inState('empty', 'ab', 0))).toBe('SERVER STATE PLAYERS PHASE\nb empty 0 Leaving\na empty 0 Serving');
+  expect(render()).toBe('SERVER PHASE\nb Leaving');
+});
+
 test('there is no table while no count is known', () => {
-  expect(renderServers(inState('starting', 'ab'), NOW, 100)).toBe('');
+  expect(renderServers({ servers: inState('starting', 'ab') }, NOW, 100)).toBe('');
 });
 
 test.each([
@@ -69,5 +76,7 @@ test.each([
     wait: { cause, since: iso(NOW - (2 + index) * 3_600_000) },
   }));
   expect(renderPlayerWait(describePlayerWait(workload as never, servers), NOW, 200)).toMatch(expected);
-  expect(renderServers(servers, NOW, 200)).toMatch(new RegExp(`a +occupied +unknown +${cause}, 2h\nb .* ${cause}, 3h`));
+  expect(renderServers({ servers }, NOW, 200)).toMatch(
+    new RegExp(`a +occupied +unknown +${cause}, 2h\nb .* ${cause}, 3h`),
+  );
 });

@@ -1,8 +1,9 @@
-/** What `holdfast get` says about the players of a workload. */
+/** What `holdfast get` says about the players and the servers of a workload. */
 
 import type { PlayerState } from '../../core/pods/player-state.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { PlayerCount } from '../client/overview/types.ts';
+import type { WorkloadDescription } from '../client/workload/description.ts';
 import type { PlayerWait } from '../client/workload/description-types.ts';
 import type { Server } from '../client/workload/view.ts';
 import { formatTable, formatTimeSince } from './table.ts';
@@ -42,21 +43,32 @@ const groupByState = (servers: readonly Server[]): Record<string, string[]> =>
     STATES.map((state) => [state, servers.filter((each) => each.state === state).map(({ name }) => name)]),
   );
 
-/** Each server's count, for a user to compare with the game's own. Those that a stop waits for come first. */
-export function renderServers(servers: readonly Server[], nowMs: number, width: number): string {
+/** Each server's count, for a user to compare with the game's own. Those in a stop come first. Without counts, only they are listed. */
+export function renderServers(
+  { servers = [], phases }: Pick<WorkloadDescription, 'servers' | 'phases'>,
+  nowMs: number,
+  width: number,
+): string {
+  const stopping = new Map([...(phases ?? [])].filter(([, phase]) => phase !== 'Serving'));
   const hasWaits = servers.some(({ wait }) => wait !== undefined);
   // The header already has the states.
-  if (!hasWaits && servers.every(({ players }) => players === undefined)) return '';
+  if (!hasWaits && servers.every(({ players }) => players === undefined))
+    return stopping.size === 0 ? '' : formatServers(['SERVER', 'PHASE'], [...stopping], width);
+  const rank = ({ name, wait }: Server): number => (wait ? 0 : stopping.has(name) ? 1 : 2);
   const rows = servers
-    .toSorted((a, b) => Number(!a.wait) - Number(!b.wait) || STATES.indexOf(a.state) - STATES.indexOf(b.state))
-    .slice(0, MAX_ROWS)
+    .toSorted((a, b) => rank(a) - rank(b) || STATES.indexOf(a.state) - STATES.indexOf(b.state))
     .map(({ name, state, players, wait }) => [
       ...[name, state, String(players ?? 'unknown')],
+      ...(phases ? [phases.get(name) ?? ''] : []),
       ...(wait ? [`${wait.cause}, ${formatTimeSince(wait.since, nowMs)}`] : []),
     ]);
-  const headings = ['SERVER', 'STATE', 'PLAYERS', ...(hasWaits ? ['WAITING'] : [])];
-  const table = formatTable(headings, rows, { width, overflow: [] });
-  return servers.length > MAX_ROWS ? `${table}\nand ${servers.length - MAX_ROWS} more, which -o json lists` : table;
+  const headings = ['SERVER', 'STATE', 'PLAYERS', ...(phases ? ['PHASE'] : []), ...(hasWaits ? ['WAITING'] : [])];
+  return formatServers(headings, rows, width);
+}
+
+function formatServers(headings: string[], rows: string[][], width: number): string {
+  const table = formatTable(headings, rows.slice(0, MAX_ROWS), { width, overflow: [] });
+  return rows.length > MAX_ROWS ? `${table}\nand ${rows.length - MAX_ROWS} more, which -o json lists` : table;
 }
 
 /** For `-o json`, so the names must not change. */

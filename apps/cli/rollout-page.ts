@@ -63,7 +63,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
     renderOtherImages(overview, width),
-    renderServers(servers ?? [], nowMs, width),
+    renderServers(overview.description, nowMs, width),
     renderPlayerWait(playerWait, nowMs, width),
     renderClaims(overview.claims ?? [], nowMs, width),
     renderAddresses(overview.addresses ?? [], width),

@@ -1,5 +1,6 @@
 /** Sums up a PlayerGuard in one row, and lists its servers. Both come from its status alone. */
 
+import type { Phase } from '../../../core/game-stop/server.ts';
 import { NO_SERVER, nameWaiter, PROTECTED } from '../../../core/guards/status.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
@@ -66,12 +67,19 @@ function toStatus(guard: PlayerGuard): Status {
   };
 }
 
+/** A guarded pod has no mark and no update in place, so its phase is that of its own removal's run, which the status names. */
+function findPhase(wait: GuardWait | undefined): Phase {
+  if (wait === undefined || wait.dependency !== undefined) return 'Serving';
+  return wait.for === 'Hook' ? 'Saving' : 'Waiting';
+}
+
 /** Nobody counts the players without a leader. */
 export const listGuardServers = ({ status }: PlayerGuard, stale: Staleness | undefined): GuardServerRow[] =>
   (status?.servers ?? []).map(({ pod, state = 'not asked', players, waiting }) => ({
     pod,
     state,
     players: players === undefined || stale?.reason === 'NoLeader' ? 'unknown' : String(players),
+    phase: findPhase(waiting),
     wait: waiting && { text: describeWait(waiting), since: waiting.since, hookRun: waiting.hookRun },
   }));
 

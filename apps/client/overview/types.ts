@@ -76,6 +76,7 @@ export interface GuardServerRow {
   pod: string;
   state: string;
   players: string;
+  phase: string;
   wait?: { text: string; since: string; hookRun: string };
 }
 

@@ -83,12 +83,13 @@ export async function readRolloutOverview(
   const runs = needsHookRuns(standing, pods)
     ? await client.list(hookRuns, { namespace: key.namespace }).then(({ items }) => items, noneIfForbidden)
     : [];
+  const objects = { rollout: standing, pods, hookRuns: runs, commands, freshness: await freshness };
   const addresses = await listAddresses?.();
   const otherImages = await listOtherImages(entries).catch(noneIfForbidden);
   return {
     workload,
     standing,
-    description: describeWorkload({ rollout: standing, pods, hookRuns: runs, commands, freshness: await freshness }),
+    description: describeWorkload({ ...objects, nowMs: Date.now() }),
     revisions,
     revisionWithoutPods,
     rollout,

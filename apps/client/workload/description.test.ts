@@ -1,17 +1,21 @@
 import { expect, test } from 'vitest';
+import { buildRemovalRun } from '../../../core/admission/removal-run.ts';
 import { NO_STALE_STATUSES, shortUidOf } from '../../../core/outcome/stale-statuses.ts';
+import { HOOKED_ANNOTATION } from '../../../core/pods/hooked-game.ts';
 import { MOVE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Blocker } from '../../../core/workload/plan/types.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import { PLAYERS_LABEL } from '../../../crds/api.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { HookTemplate } from '../../../crds/hook-template.ts';
 import { overviewOf } from '../../../test/support/fixtures/descriptions.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import type { Freshness } from '../overview/freshness.ts';
 import { fromDeployment } from '../overview/rollout.ts';
-import { describeWorkload } from './description.ts';
+import { describeWorkload, needsHookRuns } from './description.ts';
 
 const WAIT: Blocker = { reason: 'GateWaiting', message: 'Pod a waits.', pod: 'a', waitsForPlayers: true };
 
@@ -55,8 +59,26 @@ test.each<[Freshness['outage'], number | undefined]>([
   const pod = aPod('r1', 'a').build();
   pod.metadata.labels![PLAYERS_LABEL] = 'empty';
   const objects = { rollout: await fromDeployment(deployment, []), pods: [pod], hookRuns: [], commands: [] };
-  const { servers } = describeWorkload({ ...objects, freshness: { ...NO_STALE_STATUSES, outage } });
+  const { servers } = describeWorkload({ ...objects, nowMs: NOW, freshness: { ...NO_STALE_STATUSES, outage } });
   expect(servers?.map((server) => server.players)).toEqual([players]);
+});
+
+test("a drain's phase needs its HookRun, and that of an update does not", () => {
+  const { workload } = makeInput().planInput;
+  const mark = { kind: 'update', attempt: '1', hookRun: 'wait', onlyWaits: true };
+  const updated = aPod('r1', 'a').annotated({ [MOVE_ANNOTATION]: JSON.stringify(mark) });
+  const drained = aPod('r1', 'b')
+    .annotated({ [HOOKED_ANNOTATION]: JSON.stringify({ hookRun: 'save' }) })
+    .build();
+  const pods = [updated.build(), drained, aPod('r1', 'c').build()];
+  const template = { metadata: { name: 'save' }, spec: { metrics: [] } } as unknown as HookTemplate;
+  const { hookRun } = buildRemovalRun(drained, { templateName: 'save' }, template) as { hookRun: HookRun };
+  const listPhases = (...hookRuns: HookRun[]) => [
+    ...overviewOf(workload, { pods, hookRuns }).description.phases!.values(),
+  ];
+  expect(needsHookRuns(overviewOf(workload).standing, [drained])).toBe(true);
+  expect(listPhases(hookRun)).toEqual(['Waiting', 'Saving', 'Serving']);
+  expect(listPhases()).toEqual(['Waiting', 'Serving', 'Serving']);
 });
 
 test('a workload without a status has not begun, and has no count', () => {

@@ -1,6 +1,6 @@
 /** Describes a workload from Kubernetes objects alone. `holdfast get` and the dashboard's page both draw this. */
 
-import { mayHavePlayers } from '../../../core/pods/player-state.ts';
+import type { Phase } from '../../../core/game-stop/server.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { AppliedCommand } from '../commands/applied.ts';
@@ -12,7 +12,7 @@ import { needsAttention } from '../overview/verdict.ts';
 import { toWorkloadRow, WAITING_FOR_PLAYERS } from '../overview/workload-row.ts';
 import type { PlayerWait, StepProgress } from './description-types.ts';
 import { describePlayerWait } from './player-wait.ts';
-import { toServers } from './servers.ts';
+import { mayHaveStopRun, toPhases, toServers } from './servers.ts';
 import { describeSteps } from './steps.ts';
 import type { Server } from './view.ts';
 
@@ -24,6 +24,7 @@ export interface WorkloadObjects {
   hookRuns: readonly HookRun[];
   commands: readonly AppliedCommand[];
   freshness: Freshness;
+  nowMs: number;
 }
 
 export interface WorkloadDescription {
@@ -32,22 +33,25 @@ export interface WorkloadDescription {
   steps: StepProgress[];
   /** Absent without `pods`, and for a game workload without `spec.players`. */
   servers?: Server[];
+  /** By pod name. Absent without `pods`, and for a Deployment. */
+  phases?: ReadonlyMap<string, Phase>;
   playerWait?: PlayerWait;
 }
 
 export const needsHookRuns = ({ open }: Rollout, pods: readonly Pod[] = []): boolean =>
-  open?.hookRun !== undefined || pods.some(mayHavePlayers);
+  open?.hookRun !== undefined || pods.some(mayHaveStopRun);
 
 export function describeWorkload(objects: WorkloadObjects): WorkloadDescription {
-  const { rollout, pods, hookRuns, commands, freshness } = objects;
+  const { rollout, pods, hookRuns, commands, freshness, nowMs } = objects;
   const { workload } = rollout;
   const row = withFreshness(toWorkloadRow(rollout), workload, freshness);
   // A PlayerGuard may label the pods of a Deployment. Their waits are on the guard's page.
   const runs = workload.spec.players ? hookRuns : workload.kind === 'Deployment' ? [] : undefined;
   const servers = pods && runs && addServerPlayers(freshness, row.namespace, toServers(pods, runs));
+  const phases = pods && workload.kind !== 'Deployment' ? toPhases(pods, hookRuns, nowMs) : undefined;
   const playerWait = servers && describePlayerWait(workload, servers);
   const status = refineStatus(row.status, objects, playerWait);
-  return { row: { ...row, status }, steps: describeSteps(rollout, commands), servers, playerWait };
+  return { row: { ...row, status }, steps: describeSteps(rollout, commands), servers, phases, playerWait };
 }
 
 /** A row is made from the workload's status, which has no counts of players and no start of a hook. */

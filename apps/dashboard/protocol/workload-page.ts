@@ -8,12 +8,14 @@ export interface StepRow extends StepProgress {
   parts: string[];
 }
 
-/** In order of urgency. */
+/** In order of urgency. A server in a stop shows its phase. The last six tell more about one that is in none. */
 export const POD_STATES = [
   'Failing',
-  'In hook',
-  'Awaited',
-  'Updating',
+  'Saving',
+  'Waiting',
+  'Leaving',
+  'Restarting',
+  'Reopening',
   'Not ready',
   'Terminating',
   'Occupied',

@@ -107,7 +107,7 @@ export function testPasswords(games: Games): void {
     const player = await occupy(games, developer, busy);
     await expect
       .poll(() => developer.holdfast('get', DEPLOYMENT))
-      .toMatch(new RegExp(`${busy.metadata.name} +occupied +1\\n${empty!.metadata.name} +empty +0`));
+      .toMatch(new RegExp(`${busy.metadata.name} +occupied +1 +Serving\\n${empty!.metadata.name} +empty +0`));
 
     await setSecret(developer, { password: 'second' });
     expect(await waitForWarning(developer, 'PasswordOutdated')).toContain(ADVICE);

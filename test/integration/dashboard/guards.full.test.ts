@@ -93,7 +93,7 @@ describeWith([CHROMIUM], 'showing a guard', () => {
     );
     await untilText(page.getByRole('main'), /Waiting for players An update waits for .* 3 players/);
     await link(page, 'world').click();
-    await untilText(region(page, 'Servers'), `${name} occupied 3 An update waits for the players`);
+    await untilText(region(page, 'Servers'), `${name} occupied 3 Waiting An update waits for the players`);
     await expectAccessible(page);
     await page.setViewportSize({ width: 390, height: 900 });
     const overflow = await page.getByLabel('Server list').evaluate((list) => list.scrollWidth - list.clientWidth);

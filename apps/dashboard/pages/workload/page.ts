@@ -1,6 +1,5 @@
 /** The page of a GameDeployment, GameStatefulSet or Deployment. */
 
-import { mayHavePlayers } from '../../../../core/pods/player-state.ts';
 import { revisionOf } from '../../../../core/pods/predicates.ts';
 import { describePulls } from '../../../../core/prewarm/progress.ts';
 import { formatLabelSelector } from '../../../../core/util/label-selector.ts';
@@ -37,6 +36,7 @@ import { describeWorkload } from '../../../client/workload/description.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
 import { describeHolds, describeZones } from '../../../client/workload/held-ordinals.ts';
 import { describeOtherImages, findOtherImages } from '../../../client/workload/other-images.ts';
+import { mayHaveStopRun } from '../../../client/workload/servers.ts';
 import { describeTraffic, type HistoryEntry, type WorkloadKey } from '../../../client/workload/view.ts';
 import type { Fact, ProblemPage, Section } from '../../protocol/pages.ts';
 import type { Pods, WorkloadPage } from '../../protocol/workload-page.ts';
@@ -94,14 +94,13 @@ export async function buildWorkloadPage(
   const selection = { namespace: key.namespace, labelSelector: formatLabelSelector(spec.selector) };
   const ownPods = mapSection(sources.list(pods, selection), (all) => all.filter(findRevision));
   const runs = listHookRuns(sources, key.namespace, podHooks, itemsOf(ownPods));
-  const { row, steps, servers, playerWait } = describeWorkload({
+  const { row, steps, servers, phases, playerWait } = describeWorkload({
     ...{ rollout, freshness, hookRuns: itemsOf(runs), commands: selectApplied(itemsOf(applied), metadata.uid) },
     pods: ownPods.state === 'ready' ? ownPods.data : undefined,
+    nowMs: sources.nowMs,
   });
-  const podContext = { findRevision, roleOf: findRole.bind(undefined, rollout), status: podHooks, servers };
-  const podSection = mapSection(ownPods, (all) =>
-    toPods(all, { ...podContext, zones: describeZones(rollout), nowMs: sources.nowMs }),
-  );
+  const podContext = { findRevision, roleOf: findRole.bind(undefined, rollout), status: podHooks, servers, phases };
+  const podSection = mapSection(ownPods, (all) => toPods(all, { ...podContext, zones: describeZones(rollout) }));
   const linkRun = (runId?: string): string | undefined => linkWorkflow(context, rolloutId(key), runId)?.url;
   const { tone } = row.status;
   return {
@@ -231,7 +230,7 @@ function listHookRuns(
 ): Section<HookRun[]> {
   const ofSteps = sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}=canary-step` });
   const waits = [status.preDeleteHookCondition, status.preInplaceHookCondition, status.postInplaceHookCondition];
-  if (!waits.some((conditions) => conditions?.length) && !own.some(mayHavePlayers)) return ofSteps;
+  if (!waits.some((conditions) => conditions?.length) && !own.some(mayHaveStopRun)) return ofSteps;
   const ofPods = itemsOf(sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}!=canary-step` }));
   return mapSection(ofSteps, (runs) => [...runs, ...ofPods.filter((run) => run.status?.phase !== 'Successful')]);
 }

@@ -4,8 +4,8 @@ import { isRestartRequested } from '../../../../core/admission/requests.ts';
 import { isClaimed, isClaimedForPlayers, isOffered, stateOf } from '../../../../core/claims/claim.ts';
 import { isJoined, listHolderIds } from '../../../../core/claims/joins.ts';
 import { listClaimIds } from '../../../../core/claims/matches.ts';
+import type { Phase } from '../../../../core/game-stop/server.ts';
 import { addressOf, readAddress } from '../../../../core/pods/host-ports.ts';
-import { inPlaceStageOf } from '../../../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../../../core/pods/player-state.ts';
 import {
   conditionOf,
@@ -42,11 +42,11 @@ interface PodContext {
   servers?: readonly Server[];
   /** By pod name. */
   zones?: ReadonlyMap<string, string>;
-  nowMs: number;
+  phases?: ReadonlyMap<string, Phase>;
 }
 
 export function toPods(all: readonly Pod[], context: PodContext): Pods {
-  const { findRevision, roleOf, status, zones, nowMs } = context;
+  const { findRevision, roleOf, status, zones, phases } = context;
   const servers = new Map(context.servers?.map((server) => [server.name, server]));
   const hooks = describeHooks(status);
   const rows = all.flatMap((pod): PodRow | [] => {
@@ -58,7 +58,7 @@ export function toPods(all: readonly Pod[], context: PodContext): Pods {
     return {
       name,
       revision,
-      ...judgePod(pod, hooks.get(name) ?? describeStop(pod, server), nowMs),
+      ...judgePod(pod, phases?.get(name) ?? 'Serving', hooks.get(name) ?? { detail: describeStop(pod, server) }),
       players: server && describeGame(server),
       zone: zones?.get(name),
       isRestartable: isActive(pod) && isServer(pod) && !isRestartRequested(pod),
@@ -96,6 +96,8 @@ function describeAddress(pod: Pod): string[] | undefined {
 }
 
 type PodStanding = Pick<PodRow, 'state' | 'detail'>;
+/** What holds up a stop. It has a state only if that overrules the phase. */
+type Holdup = Partial<PodStanding>;
 
 const hasClaimant = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayers(pod);
 
@@ -114,17 +116,17 @@ function describeGame({ state, players }: Server): string {
   return players === 0 ? 'No players' : describePlayers({ count: players, silentServers: 0 });
 }
 
-function describeStop(pod: Pod, server: Server | undefined): PodStanding | undefined {
-  if (server?.wait) return { state: 'Awaited', detail: `Its ${server.wait.cause} waits for its players` };
-  return isRestartRequested(pod) ? { state: 'Awaited', detail: 'It restarts as soon as it may stop' } : undefined;
+function describeStop(pod: Pod, server: Server | undefined): string | undefined {
+  if (server?.wait) return `Its ${server.wait.cause} waits for its players`;
+  return isRestartRequested(pod) ? 'It restarts as soon as it may stop' : undefined;
 }
 
-function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, PodStanding> {
-  const describe = (name: string, conditions: PodHookCondition[] = []): [string, PodStanding][] =>
-    conditions.flatMap(({ podName, phase = 'Pending', waitsForPlayers }): [string, PodStanding][] => {
+function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, Holdup> {
+  const describe = (name: string, conditions: PodHookCondition[] = []): [string, Holdup][] =>
+    conditions.flatMap(({ podName, phase = 'Pending', waitsForPlayers }): [string, Holdup][] => {
       const isOpen = phase === 'Pending' || phase === 'Running' || phase === 'Successful';
       const detail = `${waitsForPlayers ? 'Wait for players' : `${name} hook`}: ${phase}`;
-      return isOpen && waitsForPlayers ? [] : [[podName, { state: isOpen ? 'In hook' : 'Failing', detail }]];
+      return isOpen && waitsForPlayers ? [] : [[podName, { state: isOpen ? undefined : 'Failing', detail }]];
     });
   return new Map([
     ...describe('Pre-delete', status.preDeleteHookCondition),
@@ -133,17 +135,17 @@ function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, PodStan
   ]);
 }
 
-function judgePod(pod: Pod, hook: PodStanding | undefined, nowMs: number): PodStanding {
+function judgePod(pod: Pod, phase: Phase, { state, detail }: Holdup): PodStanding {
   if (isTerminating(pod)) return { state: 'Terminating' };
   if (hasEndedMatch(pod)) return { state: 'Terminating', detail: 'Its match has ended' };
   if (isTerminal(pod)) return { state: 'Failing', detail: `Phase ${pod.status?.phase}` };
   const failure = isReady(pod) ? undefined : (describeInitContainerFailure(pod) ?? describeContainerFailure(pod));
   if (failure !== undefined) return { state: 'Failing', detail: printable(failure) };
-  if (hook !== undefined) return hook;
-  if (inPlaceStageOf(pod, nowMs).stage !== 'none') return { state: 'Updating', detail: 'In place' };
-  if (isReady(pod) && hasClaimant(pod)) return { state: 'Claimed' };
-  if (isReady(pod) && playerStateOf(pod) === 'occupied') return { state: 'Occupied' };
-  if (isReady(pod)) return { state: isOffered(pod) ? 'Free' : 'Ready' };
+  if (state !== undefined) return { state, detail };
+  if (phase !== 'Serving') return { state: phase, detail };
+  if (isReady(pod) && hasClaimant(pod)) return { state: 'Claimed', detail };
+  if (isReady(pod) && playerStateOf(pod) === 'occupied') return { state: 'Occupied', detail };
+  if (isReady(pod)) return { state: isOffered(pod) ? 'Free' : 'Ready', detail };
   const scheduled = conditionOf(pod, 'PodScheduled');
-  return { state: 'Not ready', detail: scheduled?.status === 'False' ? printable(scheduled.reason) : undefined };
+  return { state: 'Not ready', detail: scheduled?.status === 'False' ? printable(scheduled.reason) : detail };
 }

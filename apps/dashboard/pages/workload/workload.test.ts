@@ -109,12 +109,12 @@ test('all pods are counted, and those in trouble are listed first', () => {
       ['old', 'new'].find((each) => each === metadata.labels?.['controller-revision-hash']),
     roleOf: (revision) => (revision === 'new' ? 'update' : 'stable'),
     status: { preDeleteHookCondition: [{ podName: 'z-draining', phase: 'Running' }] },
-    nowMs: NOW,
+    phases: new Map([['z-draining', 'Saving']]),
   });
   expect([total, pods.length]).toEqual([153, 100]);
   expect(revisions.map(({ counts }) => counts)).toEqual([
     { Failing: 1, 'Not ready': 1 },
-    { Ready: 150, 'In hook': 1 },
+    { Ready: 150, Saving: 1 },
   ]);
   expect(pods.slice(0, 3).map(({ name, detail }) => [name, detail])).toEqual([
     ['z-crash', 'game: CrashLoopBackOff'],
@@ -155,7 +155,7 @@ test('the pods of held and named zones say so', () => {
   const steps = [{ ordinals: [0, 1] }, { pause: {} }, { ordinals: [0, 2] }];
   const rollout = { workload: { metadata: { name: 'zone' }, spec: {}, status }, steps } as Rollout;
   const all = [0, 1, 2, 3].map((ordinal) => aPod(ordinal === 1 ? 'r1' : 'r2', `zone-${ordinal}`).build());
-  const context = { findRevision: revisionOf, roleOf: findRole.bind(undefined, rollout), status: {}, nowMs: NOW };
+  const context = { findRevision: revisionOf, roleOf: findRole.bind(undefined, rollout), status: {} };
   const { pods, revisions } = toPods(all, { ...context, zones: describeZones(rollout) });
   expect(Object.fromEntries(pods.map(({ name, zone }) => [name, zone]))).toEqual({
     'zone-0': 'Named in step 0',
@@ -174,7 +174,7 @@ test.each<[Server['state'], number | undefined, string]>([
   const pod = aPod('r1', 'a').build();
   pod.metadata.labels![PLAYERS_LABEL] = state;
   const servers = [{ name: 'a', key: 'a', state, players }];
-  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'old', status: {}, servers, nowMs: NOW });
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'old', status: {}, servers });
   expect(pods[0]?.players).toBe(text);
 });
 
@@ -184,7 +184,7 @@ test('shows free and claimed pods, and takes a finished match for no failure', (
   });
   const ended = aFleetPod('r1', 'claimed').phase('Succeeded').build();
   const all = [claimed.build(), ended, aFleetPod('r2', 'free').build()].map(trimOf(podType)!);
-  const { revisions, pods } = toPods(all, { findRevision: revisionOf, roleOf: () => 'old', status: {}, nowMs: NOW });
+  const { revisions, pods } = toPods(all, { findRevision: revisionOf, roleOf: () => 'old', status: {} });
   expect(revisions.map(({ counts }) => counts)).toEqual([{ Claimed: 1, Terminating: 1 }, { Free: 1 }]);
   expect(pods[1]).toMatchObject({ claim: 'match-of-lobby-a', address: ['PodIP 192.0.2.1'] });
   expect(explainPod(ended, NOW)).toBeUndefined();
@@ -196,7 +196,7 @@ test('names the joins that hold a pod, instead of its released claim', () => {
       .annotated({ [JOINS_ANNOTATION]: 'a b' })
       .build(),
   );
-  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'old', status: {}, nowMs: NOW });
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'old', status: {} });
   expect(pods[0]?.claim).toBe('a and 1 more');
 });
 
@@ -214,7 +214,7 @@ test.each<[string, string | undefined, object]>([
     id && { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: id },
   );
   const servers = addServerPlayers(NO_STALE_STATUSES, 'games', toServers([pod], []));
-  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, servers, nowMs: NOW });
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, servers });
   expect(pods.map(({ state, players, claim }) => ({ state, players, claim }))).toEqual([expected]);
 });
 

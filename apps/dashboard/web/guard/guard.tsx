@@ -20,17 +20,17 @@ const Servers = ({ page: { servers, serverCount, wayOut } }: { page: GuardPage }
       {servers.length === 0 ? (
         <Hint>This guard has no server now.</Hint>
       ) : (
-        <Table label="Server list" headings={['Pod', 'State', 'Players', 'Waiting']}>
-          {servers.map(({ pod, state, players, wait }) => (
+        <Table label="Server list" headings={['Pod', 'State', 'Players', 'Phase']}>
+          {servers.map(({ pod, state, players, phase, wait }) => (
             <tr key={pod}>
               <th scope="row">{pod}</th>
               <td>{state}</td>
               <td>{players}</td>
               <td class="wraps">
-                {wait?.text}
+                {phase}
                 {wait && (
                   <span class="secondary">
-                    for <Elapsed time={wait.since} />, HookRun {wait.hookRun}
+                    {wait.text}, for <Elapsed time={wait.since} />, HookRun {wait.hookRun}
                   </span>
                 )}
               </td>

@@ -11,9 +11,11 @@ import { Elapsed } from '../parts/time.tsx';
 
 const TONES: Readonly<Record<PodState, Tone>> = {
   Failing: 'failed',
-  'In hook': 'waiting',
-  Awaited: 'progressing',
-  Updating: 'progressing',
+  Saving: 'waiting',
+  Waiting: 'progressing',
+  Leaving: 'progressing',
+  Restarting: 'progressing',
+  Reopening: 'progressing',
   'Not ready': 'queued',
   Terminating: 'idle',
   Occupied: 'progressing',
@@ -23,7 +25,7 @@ const TONES: Readonly<Record<PodState, Tone>> = {
 };
 
 const iconOf = (state: PodState): IconName =>
-  ['Claimed', 'Occupied', 'Awaited'].includes(state) ? 'claimed' : TONES[state];
+  ['Claimed', 'Occupied', 'Waiting'].includes(state) ? 'claimed' : TONES[state];
 
 /** Up to this many pods, each gets a tile of its own. */
 const MAX_TILES = 120;
