@@ -53,6 +53,12 @@ export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 export const NODE_LOST_ANNOTATION = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';
 export const COST_SORT_METHOD_ANNOTATION = 'io.tencent.bcs.dev/pod-deletion-cost-sort-method';
 
+/** The controller uses these keys to identify and update pods, so no hook may write them. */
+export const RESERVED_POD_KEYS: ReadonlySet<string> = new Set([
+  ...[REVISION_LABEL, REVISION_HASH_LABEL, INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, INDEX_ID_ANNOTATION],
+  ...[IN_PLACE_STATE_ANNOTATION, IN_PLACE_GRACE_ANNOTATION, HOT_PATCH_STATE_ANNOTATION],
+]);
+
 /** The pod's mark, which records the move chosen for it. The value is a `Mark` as JSON. */
 export const MOVE_ANNOTATION = 'holdfast.dev/move';
 /** On a pod that was updated in place and whose post-update hook is pending: a `Mark` as JSON (docs/adr/0016). */

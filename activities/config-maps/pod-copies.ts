@@ -2,9 +2,9 @@
 
 import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
 import { contentsOf } from '../../core/config-maps/template.ts';
+import { buildFence } from '../../core/pods/in-place/patches.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { shortHash } from '../../core/util/hash.ts';
-import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ConfigMap, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -115,7 +115,7 @@ export const rewriteOwnCopies = (
     if (copy?.metadata.labels?.[COPY_LABEL] !== 'pod')
       return { result: 'refused', message: `ConfigMap ${name} is missing, or lacks the label ${COPY_LABEL}` };
     const patch = mergePatch(copy.metadata, {
-      metadata: { annotations: { [FENCE_ANNOTATION]: resourceVersion } },
+      metadata: { annotations: buildFence(resourceVersion ?? '') },
       data: replacing(copy.data, snapshot.data),
       binaryData: replacing(copy.binaryData, snapshot.binaryData),
     });

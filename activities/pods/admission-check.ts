@@ -1,6 +1,11 @@
 /** Sends the images of an in-place update as a dry run, before the pod leaves service for them. */
+
 import { updatesInPlace } from '../../core/kinds.ts';
-import { findSpoiledRestart, REJECTION_ANNOTATION, restartRejectionOf } from '../../core/pods/in-place/admission.ts';
+import {
+  buildRejectionAnnotation,
+  findSpoiledRestart,
+  restartRejectionOf,
+} from '../../core/pods/in-place/admission.ts';
 import { type ContainerWrite, listContainerWrites } from '../../core/pods/in-place/container-writes.ts';
 import { diffRevisions } from '../../core/pods/in-place/diff.ts';
 import type { ImageChange } from '../../core/pods/in-place/next-step.ts';
@@ -17,7 +22,7 @@ import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import type { CheckContext } from './check-context.ts';
 import { findCurrentPod } from './last-check.ts';
-import { annotate } from './patches.ts';
+import { annotationPatch } from './patches.ts';
 import type { MoveOutcome } from './types.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { patchPod, type WriteTools } from './writes.ts';
@@ -128,12 +133,10 @@ async function findRejection({ pod, change, writes }: Update, tools: WriteTools)
 
 /** Written through the status, which cannot change the spec. A policy that is newer than the pod would restart it. */
 async function recordRejection({ pod, change }: Update, cause: string, tools: WriteTools): Promise<WriteOutcome> {
-  const value = JSON.stringify({ revision: change.to.name, cause: truncateText(cause, MAX_CAUSE_LENGTH) });
+  const rejection = { revision: change.to.name, cause: truncateText(cause, MAX_CAUSE_LENGTH) };
   const outcome = await patchPod(tools, pod, {
-    body: (current) => annotate(current, { [REJECTION_ANNOTATION]: value }),
+    ...annotationPatch(buildRejectionAnnotation(rejection)),
     subresource: 'status',
-    isDone: ({ metadata }) => metadata.annotations?.[REJECTION_ANNOTATION] === value,
-    isDisruptive: false,
     isStillWanted: (current) => revisionOf(current) === revisionOf(pod),
   });
   return outcome.result === 'done' ? { result: 'moved', pod: outcome.pod } : outcome;

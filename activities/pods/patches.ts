@@ -6,9 +6,10 @@
 import { withoutOffer } from '../../core/claims/offer.ts';
 import { mayCutOffPlayers, withPermitRecord } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
-import { HOOKED_ANNOTATION, recordHookedGame } from '../../core/pods/hooked-game.ts';
+import { FORGET_HOOKED_GAME, recordHookedGame } from '../../core/pods/hooked-game.ts';
 import { type ImageChange, type InPlacePolicy, planNextStep } from '../../core/pods/in-place/next-step.ts';
 import {
+  buildFence,
   buildImagePatch,
   buildLeaveServicesPatch,
   buildMetadataPatch,
@@ -16,23 +17,21 @@ import {
   buildReadinessGateOnPatch,
 } from '../../core/pods/in-place/patches.ts';
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
-import { causeOfMark, getMoveMark, getPostUpdateMark, isWaitMark, type Mark } from '../../core/pods/marks.ts';
+import {
+  buildMarkAnnotations,
+  causeOfMark,
+  getMoveMark,
+  getPostUpdateMark,
+  isWaitMark,
+  type Mark,
+  REMOVE_ALL_MARKS,
+  REMOVE_MOVE_MARK,
+  REMOVE_POST_UPDATE_MARK,
+} from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
 import { conditionOf, getReadinessGateState, hasLeftServices, revisionOf } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
-import {
-  FENCE_ANNOTATION,
-  GATE_CLOSED_REASON,
-  GATE_LATE_REASON,
-  READINESS_GATE,
-  UPDATED_ANNOTATION,
-} from '../../core/well-known-keys.ts';
-import {
-  buildMarkAnnotations,
-  REMOVE_ALL_MARKS,
-  REMOVE_MOVE_MARK,
-  withPostUpdateMark,
-} from '../../core/workload/plan/hooks/mark-annotations.ts';
+import { GATE_CLOSED_REASON, GATE_LATE_REASON, READINESS_GATE } from '../../core/well-known-keys.ts';
 import { getHookTypeForMark } from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
@@ -191,23 +190,21 @@ function mark({ mark: wanted }: MoveOf<'mark'>, { workload }: PatchContext): Bas
 
 function unmark({ kind, hasReopened }: MoveOf<'unmark'>): BasePatch {
   const annotations =
-    kind === 'updated'
-      ? { [UPDATED_ANNOTATION]: null, ...(hasReopened && { [HOOKED_ANNOTATION]: null }) }
-      : REMOVE_MOVE_MARK;
-  return {
-    body: (pod) => annotate(pod, annotations),
-    isDone: (pod) => Object.keys(annotations).every((key) => pod.metadata.annotations?.[key] === undefined),
-    isDisruptive: false,
-  };
+    kind === 'updated' ? { ...REMOVE_POST_UPDATE_MARK, ...(hasReopened && FORGET_HOOKED_GAME) } : REMOVE_MOVE_MARK;
+  return annotationPatch(annotations);
+}
+
+/** Adds the move's `postUpdateMark`, if it has one, to the body of its patch. */
+function withPostUpdateMark(body: object, move: Move): object {
+  if (!('uid' in move) || move.postUpdateMark === undefined) return body;
+  const { metadata } = body as { metadata?: { annotations?: object } };
+  const annotations = { ...metadata?.annotations, ...buildMarkAnnotations(move.postUpdateMark) };
+  return { ...body, metadata: { ...metadata, annotations } };
 }
 
 /** Only bumps the pod's resourceVersion. `value` must be unique, or the patch is a no-op. */
 function fence(value: string): BasePatch {
-  return {
-    body: (pod) => annotate(pod, { [FENCE_ANNOTATION]: value }),
-    isDone: (pod) => pod.metadata.annotations?.[FENCE_ANNOTATION] === value,
-    isDisruptive: false,
-  };
+  return annotationPatch(buildFence(value));
 }
 
 /** A strategic merge patch merges `ownerReferences` by UID, so other owners are kept. */
@@ -244,6 +241,13 @@ export function templateOf(revisions: Revision[], name: string): PodTemplateSpec
 
 export const annotate = (pod: Pod, annotations: Record<string, string | null>): object => ({
   metadata: { uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion, annotations },
+});
+
+export const annotationPatch = (annotations: Record<string, string | null>): BasePatch => ({
+  body: (pod) => annotate(pod, annotations),
+  isDone: ({ metadata }) =>
+    Object.entries(annotations).every(([key, value]) => (metadata.annotations?.[key] ?? null) === value),
+  isDisruptive: false,
 });
 
 const isSameMark = (left: Mark | undefined, right: Mark): boolean =>

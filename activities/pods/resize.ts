@@ -1,12 +1,13 @@
 /** Sends the writes of a `resize` move. core/pods/in-place/resize.ts explains their order. */
+
 import { withoutOffer } from '../../core/claims/offer.ts';
 import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import {
+  buildResizeAnnotation,
   buildResizeRecord,
   buildResizeSpec,
   isResizeInSpec,
-  RESIZE_ANNOTATION,
   type ResizeRecord,
 } from '../../core/pods/in-place/resize.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
@@ -16,7 +17,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { annotate, templateOf } from './patches.ts';
+import { annotationPatch, templateOf } from './patches.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { patchPod, type WriteTools } from './writes.ts';
 
@@ -56,11 +57,10 @@ async function sendResize(tools: WriteTools, pod: Pod, record: ResizeRecord): Pr
 }
 
 function writeRecord(tools: WriteTools, pod: Pod, record: ResizeRecord | undefined): Promise<WriteOutcome> {
-  const value = record && JSON.stringify(record);
+  const patch = annotationPatch(buildResizeAnnotation(record));
   return patchPod(tools, pod, {
-    body: (current) => withoutOffer(annotate(current, { [RESIZE_ANNOTATION]: value ?? null }), current),
-    isDone: ({ metadata }) => metadata.annotations?.[RESIZE_ANNOTATION] === value,
-    isDisruptive: false,
+    ...patch,
+    body: (current) => withoutOffer(patch.body(current), current),
     isStillWanted: () => false,
   });
 }

@@ -6,6 +6,7 @@
 import { findLogEntry, listUnshownJoins } from '../../core/claims/allocation-log.ts';
 import {
   buildClaimPatch,
+  buildOwnRetirePatch,
   buildUnclaimPatch,
   isClaimed,
   isClaimedForMatch,
@@ -22,9 +23,8 @@ import { formatClaimKey as keyOf, type Metadata, parseMetadata } from '../../cor
 import { isJoined, labelOf } from '../../core/claims/joins.ts';
 import { buildChangePatch, listClaims, type StoredClaim } from '../../core/claims/matches.ts';
 import { OFFER_ANNOTATION } from '../../core/claims/spent.ts';
-import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { CLAIM_LABEL, OWN_CLAIM_PREFIXES, RETIRED_BY_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import { OWN_CLAIM_PREFIXES } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isGeneratedId } from '../agones-protocol/ids.ts';
 
@@ -174,12 +174,8 @@ export class Game {
       nowMs >= this.#stop.atMs + delayMs &&
       retiredBy(pod) === undefined &&
       !isTerminating(pod)
-    ) {
-      const labels = { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null };
-      return {
-        metadata: { ...preconditions(pod), labels, annotations: { [RETIRED_BY_ANNOTATION]: this.#stop.cause } },
-      };
-    }
+    )
+      return buildOwnRetirePatch(pod, this.#stop.cause);
     if (isRetired(pod) || isTerminating(pod)) return undefined;
     const [wanted, held] = [this.#own, this.#findOwnClaim()];
     if (wanted !== undefined && this.listMatches().length === 0) {

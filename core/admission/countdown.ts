@@ -97,6 +97,10 @@ export function planCountdown(server: WaitingServer, nowMs: number): { announcem
   return { announcement: { secondsLeft: Math.ceil((isLate ? leftMs : dueMs) / 1000), record }, nextInMs };
 }
 
+/** Annotations for a patch. */
+export const recordAnnouncement = ({ record }: Announcement): object => ({ [COUNTDOWN_ANNOTATION]: record });
+export const FORGET_COUNTDOWN = { [COUNTDOWN_ANNOTATION]: null };
+
 const UNITS = [
   ['hour', 3600],
   ['minute', 60],

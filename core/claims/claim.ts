@@ -68,6 +68,15 @@ export function retiredBy(pod: Pod): RetiredBy | undefined {
   return cause === 'shutdown' || cause === 'unhealthy' ? cause : undefined;
 }
 
+/** The merge patch with which the sidecar retires its pod. */
+export const buildOwnRetirePatch = (pod: Pod, cause: RetiredBy): PodPatch => ({
+  metadata: {
+    ...preconditions(pod),
+    labels: { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null },
+    annotations: { [RETIRED_BY_ANNOTATION]: cause },
+  },
+});
+
 /** `podsToDelete` ends a claim on purpose. */
 export const isListedForDeletion = ({ metadata }: Pod, workload: WorkloadOrGuard): boolean =>
   workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(metadata.name) === true;

@@ -13,7 +13,6 @@
  */
 
 import {
-  COUNTDOWN_ANNOTATION,
   GUARD_LABEL,
   HELD_LABEL,
   RESTART_REQUESTED_ANNOTATION,
@@ -24,6 +23,7 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { GuardWait, PlayerGuard } from '../../crds/player-guard.ts';
+import { FORGET_COUNTDOWN } from '../admission/countdown.ts';
 import { isDraining } from '../admission/drains.ts';
 import { removalRunName, requesterOf } from '../admission/removal-run.ts';
 import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
@@ -153,7 +153,8 @@ export function planUnguard(pod: Pod, isDependency = false): object | undefined 
     {
       ...answer.annotations,
       ...FORGET_REFUSALS,
-      ...remove(WAKE_ANNOTATION, COUNTDOWN_ANNOTATION, ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION])),
+      ...FORGET_COUNTDOWN,
+      ...remove(WAKE_ANNOTATION, ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION])),
     },
   );
 }

@@ -68,10 +68,11 @@ function planRetry({ metadata, spec, status }: ReplicaSet, period: number): obje
   const failure = findCondition(status?.conditions, 'ReplicaFailure');
   const isRefused = failure && (status?.replicas ?? 0) < spec.replicas && listWorlds(spec.template.spec).length > 0;
   const value = isRefused && shortHash(`${failure.lastTransitionTime} ${period}`);
-  return value && value !== metadata.labels?.[WAKE_ANNOTATION]
-    ? { metadata: { labels: { [WAKE_ANNOTATION]: value } } }
-    : undefined;
+  return value && value !== metadata.labels?.[WAKE_ANNOTATION] ? buildWakePatch(value) : undefined;
 }
+
+/** For a ReplicaSet or a StatefulSet. */
+export const buildWakePatch = (value: string | undefined) => ({ metadata: { labels: { [WAKE_ANNOTATION]: value } } });
 
 const isOtherRevision = (a: Pod, b: Pod): boolean =>
   deploymentNameOf(a) === deploymentNameOf(b) && controllerOf(a)?.uid !== controllerOf(b)?.uid;

@@ -4,17 +4,7 @@
  */
 
 import { truncateText } from '../util/truncate.ts';
-import {
-  HOT_PATCH_STATE_ANNOTATION,
-  IN_PLACE_GRACE_ANNOTATION,
-  IN_PLACE_STATE_ANNOTATION,
-  INDEX_ID_ANNOTATION,
-  INSTANCE_ID_LABEL,
-  POD_NAME_LABEL,
-  POD_ORDINAL_LABEL,
-  REVISION_HASH_LABEL,
-  REVISION_LABEL,
-} from '../well-known-keys.ts';
+import { RESERVED_POD_KEYS } from '../well-known-keys.ts';
 import { type JsonPath, JsonPathError, parseJsonPath } from './json-path.ts';
 
 export type FieldPath =
@@ -32,11 +22,6 @@ const METADATA = /^metadata\.(annotations|labels)\.(.+)$/su;
 /** A Kubernetes qualified name: an optional DNS prefix and a name. */
 const KEY = /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 const RESERVED_PREFIX = 'holdfast.dev/';
-/** The controller uses these keys to identify and update pods. */
-const RESERVED_KEYS: ReadonlySet<string> = new Set([
-  ...[REVISION_LABEL, REVISION_HASH_LABEL, INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, INDEX_ID_ANNOTATION],
-  ...[IN_PLACE_STATE_ANNOTATION, IN_PLACE_GRACE_ANNOTATION, HOT_PATCH_STATE_ANNOTATION],
-]);
 
 /** @throws FieldPathError */
 export function parseFieldPath(path: string): FieldPath {
@@ -61,7 +46,7 @@ export function parsePatchPath(path: string): FieldPath & { type: 'metadata' } {
   if (parsed.type !== 'metadata') {
     throw new FieldPathError(`a patch may write metadata.annotations.KEY and metadata.labels.KEY, not ${quote(path)}`);
   }
-  if (parsed.key.startsWith(RESERVED_PREFIX) || RESERVED_KEYS.has(parsed.key)) {
+  if (parsed.key.startsWith(RESERVED_PREFIX) || RESERVED_POD_KEYS.has(parsed.key)) {
     throw new FieldPathError(`${parsed.key} belongs to Holdfast, a hook may not write it`);
   }
   return parsed;

@@ -54,3 +54,8 @@ export function findHookedGame(pod: Pod): HookedGame | undefined {
 }
 
 export const isNotReopened = ({ metadata }: Pod): boolean => metadata.labels?.[NOT_REOPENED_LABEL] === 'true';
+
+/** Annotations for a patch, and the command that does the same. */
+export const FORGET_HOOKED_GAME = { [HOOKED_ANNOTATION]: null };
+export const forgetHookCommand = (namespace: string | undefined, pod: string): string =>
+  `kubectl annotate pod ${pod} -n ${namespace} ${HOOKED_ANNOTATION}-`;

@@ -1,7 +1,7 @@
-/** Reads the marks of a pod. See docs/adr/0016-store-hook-state-on-pods-and-hookruns.md. */
+/** Reads and writes the marks of a pod. See docs/adr/0016-store-hook-state-on-pods-and-hookruns.md. */
 import type { HookCause } from '../../crds/hook-cause.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
+import { MOVE_ANNOTATION, POD_DELETING_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
 
 /**
  * A pod annotation that records a chosen move and its HookRun. `scale-in` and `update` marks are written before the
@@ -74,3 +74,26 @@ function readMark(pod: Pod, annotation: string): Mark | undefined {
     return undefined;
   }
 }
+
+/** The BCS operators write only the annotation for autoscalers. */
+export const isDeletingWithoutMark = ({ metadata: { annotations } }: Pod): boolean =>
+  annotations?.[POD_DELETING_ANNOTATION] === 'true' && annotations[MOVE_ANNOTATION] === undefined;
+
+/** `POD_DELETING_ANNOTATION` makes autoscalers ignore a chosen pod. A post-update mark omits it, because the pod stays. */
+export const buildMarkAnnotations = (mark: Mark): Record<string, string> =>
+  mark.kind === 'updated'
+    ? { [UPDATED_ANNOTATION]: JSON.stringify(mark) }
+    : { [MOVE_ANNOTATION]: JSON.stringify(mark), [POD_DELETING_ANNOTATION]: 'true' };
+
+/** Annotations for a patch. */
+export const REMOVE_MOVE_MARK = { [MOVE_ANNOTATION]: null, [POD_DELETING_ANNOTATION]: null };
+export const REMOVE_POST_UPDATE_MARK = { [UPDATED_ANNOTATION]: null };
+export const REMOVE_ALL_MARKS = { ...REMOVE_MOVE_MARK, ...REMOVE_POST_UPDATE_MARK };
+
+/** Empty if the pod has none, to keep a patch minimal. */
+export const removePostUpdateMark = ({ metadata }: Pod): Record<string, null> =>
+  metadata.annotations?.[UPDATED_ANNOTATION] === undefined ? {} : REMOVE_POST_UPDATE_MARK;
+
+/** Unparsed, to tell whether any has changed. */
+export const listMarkTexts = ({ metadata }: Pod): (string | undefined)[] =>
+  Object.keys(REMOVE_ALL_MARKS).map((key) => metadata.annotations?.[key]);

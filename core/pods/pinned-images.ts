@@ -53,3 +53,8 @@ export function withoutPins(pod: Pod): Pod {
     spec: { ...pod.spec, containers: containers.map(restore), initContainers: initContainers?.map(restore) },
   };
 }
+
+/** For a patch. Each entry has a pinned reference and its original. */
+export const buildPinsAnnotation = (originals: string[][]): Record<string, string> => ({
+  [PINS_ANNOTATION]: JSON.stringify(Object.fromEntries(originals)),
+});

@@ -12,6 +12,7 @@ import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
 import { heldOrdinalsOf, isHeldPod, listHolds } from '../pods/held-ordinals.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import type { ReadyReader } from '../pods/in-place/gate-need.ts';
+import { REMOVE_POST_UPDATE_MARK } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
@@ -25,7 +26,7 @@ import {
 } from '../revisions/revisions.ts';
 import { restoreBarePauses } from '../rollout/bare-pauses.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
-import { SUSPEND_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
+import { SUSPEND_ANNOTATION } from '../well-known-keys.ts';
 import { isOrdered } from '../workload/plan/game-stateful-set/limits.ts';
 import type { Blocker, NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
 import { recoverStable } from '../workload/stable-revision.ts';
@@ -36,7 +37,7 @@ import { listPhases } from './phases.ts';
 import { findAwaitedServers, warnAboutPlayers, withPlayerLabels } from './players.ts';
 import { countActions, groupEvents, hasContent } from './pod-groups.ts';
 import { sumUpGates } from './readiness-gate.ts';
-import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
+import { SIMULATED_NODE, withAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
 import { type Finding, type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
 import { warnAboutVolumes } from './volumes.ts';
@@ -151,7 +152,7 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
   // With the offer's annotation, the planner would judge a just released pod by the status, which a preview lacks.
   const pods = state.pods
     .filter(isActive)
-    .map((pod) => withoutAnnotations(pod, [UPDATED_ANNOTATION, OFFER_ANNOTATION]));
+    .map((pod) => withAnnotations(pod, { ...REMOVE_POST_UPDATE_MARK, [OFFER_ANNOTATION]: null }));
   // Hooks are checked apart from the simulation, so that a missing template does not hide what follows its fix.
   const passing = listHooks(workload).map(({ templateName }) => [templateName, { spec: { metrics: [] } }]);
   return {
@@ -186,7 +187,7 @@ function countSurgePods(live: GameWorkload | undefined, pods: Pod[]): number {
 /** The phases have these waits, and then go on as if they had ended. */
 function withoutWaits({ workload, ...input }: Input): Input {
   const spec = { ...workload.spec, updateStrategy: { ...workload.spec.updateStrategy, paused: false } };
-  const running = { ...withoutAnnotations(workload, [SUSPEND_ANNOTATION]), spec } as GameWorkload;
+  const running = { ...withAnnotations(workload, { [SUSPEND_ANNOTATION]: null }), spec } as GameWorkload;
   // The planner reads the progress of a prewarm from these objects, and waits for none without them.
   return { ...input, workload: withoutExpiry(running), controllerRevisions: undefined };
 }

@@ -9,9 +9,10 @@ import { containerStatusOf, isSidecar } from '../pods/containers.ts';
 import { withHostPorts } from '../pods/host-ports.ts';
 import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { withLoader } from '../pods/hot-patch/loader-pod.ts';
-import { buildResizeRecord, RESIZE_ANNOTATION } from '../pods/in-place/resize.ts';
+import { buildResizeAnnotation, buildResizeRecord } from '../pods/in-place/resize.ts';
 import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/resources.ts';
-import { getMoveMark } from '../pods/marks.ts';
+import { FORGET_UPDATE_STATE } from '../pods/in-place/state.ts';
+import { getMoveMark, REMOVE_MOVE_MARK } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
 import { splitImage } from '../pods/pinned-images.ts';
 import { mayHavePlayers, playerStateOf, withPlayerState, withStartingGame } from '../pods/player-state.ts';
@@ -19,30 +20,15 @@ import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { canonicalQuantity } from '../util/quantity.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
-import {
-  ATTEMPT_LABEL,
-  HOT_PATCH_STATE_ANNOTATION,
-  IN_PLACE_GRACE_ANNOTATION,
-  IN_PLACE_STATE_ANNOTATION,
-  MOVE_ANNOTATION,
-  POD_UID_LABEL,
-  READINESS_GATE,
-  REVISION_LABEL,
-} from '../well-known-keys.ts';
+import { ATTEMPT_LABEL, POD_UID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 import type { Move } from '../workload/plan/types.ts';
 
 /** Stands for whichever node the scheduler picks. No real node can have this name. */
 export const SIMULATED_NODE = '(new)';
 
-const UPDATE_STATE = [IN_PLACE_STATE_ANNOTATION, IN_PLACE_GRACE_ANNOTATION, HOT_PATCH_STATE_ANNOTATION];
-
-export const withAnnotation = (pod: Pod, key: string, value: string): Pod => ({
-  ...pod,
-  metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [key]: value } },
-});
-
-export function withoutAnnotations<T extends Pick<Pod, 'metadata'>>(object: T, keys: readonly string[]): T {
-  const entries = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
+/** Applies the annotations of a merge patch. */
+export function withAnnotations<T extends Pick<Pod, 'metadata'>>(object: T, patch: Record<string, string | null>): T {
+  const entries = Object.entries({ ...object.metadata.annotations, ...patch }).filter(([, value]) => value !== null);
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(entries) } };
 }
 
@@ -72,7 +58,7 @@ export function toReadyPod(pod: Pod, nowMs: number): Pod {
   const containerStatuses = spec.containers.map(toStatus);
   const initContainerStatuses = spec.initContainers?.filter(isSidecar).map(toStatus);
   return {
-    ...withoutAnnotations(withAnswer(pod), UPDATE_STATE),
+    ...withAnnotations(withAnswer(pod), FORGET_UPDATE_STATE),
     spec: { ...spec, nodeName: spec.nodeName || SIMULATED_NODE },
     status: { ...status, phase: 'Running', conditions, containerStatuses, initContainerStatuses },
   };
@@ -100,7 +86,11 @@ export function createPod(
 }
 
 export function withRevision(pod: Pod, revision: string): Pod {
-  const { metadata } = withoutAnnotations(pod, [...UPDATE_STATE, MOVE_ANNOTATION, RESIZE_ANNOTATION]);
+  const { metadata } = withAnnotations(pod, {
+    ...FORGET_UPDATE_STATE,
+    ...REMOVE_MOVE_MARK,
+    ...buildResizeAnnotation(),
+  });
   return { ...pod, metadata: { ...metadata, labels: { ...metadata.labels, [REVISION_LABEL]: revision } } };
 }
 
@@ -130,10 +120,9 @@ export function resizePod(pod: Pod, revision: string, values: ResourceValue[], n
       initContainerStatuses: status?.initContainerStatuses?.map(resize),
     },
   };
-  if (revision === revisionOf(pod)) return withoutAnnotations(resized, [RESIZE_ANNOTATION]);
-  if (isGuaranteed(resized) === isGuaranteed(pod))
-    return withAnnotation(resized, RESIZE_ANNOTATION, JSON.stringify(record));
-  return withAnnotation(pod, RESIZE_ANNOTATION, JSON.stringify({ ...record, rejection: 'it changes the QoS class' }));
+  if (revision === revisionOf(pod)) return withAnnotations(resized, buildResizeAnnotation());
+  if (isGuaranteed(resized) === isGuaranteed(pod)) return withAnnotations(resized, buildResizeAnnotation(record));
+  return withAnnotations(pod, buildResizeAnnotation({ ...record, rejection: 'it changes the QoS class' }));
 }
 
 /** The successful HookRun of the pod's mark, with the fields that the planner reads. */

@@ -9,9 +9,9 @@ import { heldOrdinalsOf, isHeldPod, listHolds } from '../pods/held-ordinals.ts';
 import { resizeOf } from '../pods/in-place/diff.ts';
 import { resizeRecordOf } from '../pods/in-place/resize.ts';
 import { inPlaceStageOf } from '../pods/in-place/state.ts';
+import { buildMarkAnnotations, REMOVE_ALL_MARKS } from '../pods/marks.ts';
 import { revisionOf, servingSinceMs } from '../pods/predicates.ts';
 import type { Allowance } from '../rollout/types.ts';
-import { MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { findPodsOutsideBuffer } from '../workload/plan/game-deployment/outside-buffer.ts';
 import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
 import { planGameStatefulSet } from '../workload/plan/game-stateful-set/planner.ts';
@@ -27,8 +27,7 @@ import {
   passedHookRuns,
   resizePod,
   toReadyPod,
-  withAnnotation,
-  withoutAnnotations,
+  withAnnotations,
   withoutPlayers,
   withRevision,
 } from './simulated-pods.ts';
@@ -197,9 +196,9 @@ function applyMove(move: PodMove, { view: { pod, revision }, diff }: MovedPod, n
     case 'resize':
       return resizePod(pod, move.revision, move.revision === revision ? [] : (resizeOf(diff)?.values ?? []), nowMs);
     case 'mark':
-      return withAnnotation(pod, MOVE_ANNOTATION, JSON.stringify(move.mark));
+      return withAnnotations(pod, buildMarkAnnotations(move.mark));
     case 'unmark':
-      return withoutAnnotations(pod, [MOVE_ANNOTATION]);
+      return withAnnotations(pod, REMOVE_ALL_MARKS);
     default:
       return toReadyPod(pod, nowMs);
   }

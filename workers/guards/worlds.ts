@@ -2,10 +2,10 @@
 
 import type { Ports } from '../../activities/ports.ts';
 import { type GuardedPod, WAKE_INTERVAL_MS } from '../../core/guards/pods.ts';
-import { isEarlyReplacement, needsWorldLock, planReplicaSet } from '../../core/guards/shared-volume.ts';
+import { buildWakePatch, isEarlyReplacement, needsWorldLock, planReplicaSet } from '../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
-import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
+import { SHARED_VOLUME_LABEL } from '../../crds/api.ts';
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -43,6 +43,5 @@ export async function wakeSuccessor(client: Ports['client'], pod: Pod): Promise<
   const ref = { namespace: pod.metadata.namespace, name };
   const set = kind === 'StatefulSet' ? await findObject(client, statefulSets, ref) : undefined;
   if (set === undefined || set.metadata.uid === uid) return;
-  const labels = { [WAKE_ANNOTATION]: pod.metadata.uid };
-  await client.patch(statefulSets, ref, mergePatch({ uid: set.metadata.uid }, { metadata: { labels } }));
+  await client.patch(statefulSets, ref, mergePatch({ uid: set.metadata.uid }, buildWakePatch(pod.metadata.uid)));
 }

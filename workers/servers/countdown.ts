@@ -6,12 +6,12 @@ import {
   buildCountdownRun,
   describeCountdown,
   planCountdown,
+  recordAnnouncement,
   type WaitingServer,
 } from '../../core/admission/countdown.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { hasMarkAnnotation } from '../../core/pods/marks.ts';
-import { COUNTDOWN_ANNOTATION } from '../../crds/api.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { recordEvent, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -50,7 +50,7 @@ async function announce(ports: Ports, server: WaitingServer, signal: AbortSignal
   const { announcement, nextInMs } = planCountdown(server, ports.nowMs());
   if (announcement === undefined) return { afterMs: Math.min(nextInMs, RECHECK_MS) };
   const problem = await startHook(ports, server, announcement, signal);
-  const metadata = { annotations: { [COUNTDOWN_ANNOTATION]: announcement.record } };
+  const metadata = { annotations: recordAnnouncement(announcement) };
   await client.patch(pods, pod.metadata, mergePatch(preconditions(pod), { metadata }), { signal });
   recordEvent(recorder, workload, ACTION, { type: 'Normal', ...describeCountdown(pod, announcement) });
   if (problem !== undefined) {

@@ -8,31 +8,28 @@ import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { countFailedAttempts } from '../../core/game-stop/hook-step.ts';
 import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
+import { refusedAtMs } from '../../core/players/drain.ts';
 import { recordedHoldsOf } from '../../core/pods/held-ordinals.ts';
-import { REJECTION_ANNOTATION } from '../../core/pods/in-place/admission.ts';
+import { restartRejectionOf } from '../../core/pods/in-place/admission.ts';
 import { COPIES_CONDITION } from '../../core/pods/in-place/delivery.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
-import { patchStageOf } from '../../core/pods/in-place/state.ts';
+import { listUpdateStateTexts, patchStageOf } from '../../core/pods/in-place/state.ts';
+import { getMoveMark, listMarkTexts } from '../../core/pods/marks.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { SILENT_ANNOTATION } from '../../core/pods/silent-game.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import {
-  HOT_PATCH_STATE_ANNOTATION,
-  IN_PLACE_STATE_ANNOTATION,
   INDEX_ON_ANNOTATION,
   INDEX_RANGE_ANNOTATION,
-  MOVE_ANNOTATION,
   NODE_LOST_ANNOTATION,
-  POD_DELETING_ANNOTATION,
   POD_DELETION_COST_ANNOTATION,
   READINESS_GATE,
   RELEASE_LABEL,
-  UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { AGONES_SDK_PREFIX, EVICTION_REFUSED_ANNOTATION, HELD_LABEL, READY_ANNOTATION } from '../../crds/api.ts';
+import { AGONES_SDK_PREFIX, HELD_LABEL, READY_ANNOTATION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
@@ -40,19 +37,7 @@ import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 /** Prefix of the annotations that users set to control Holdfast. */
 const ANNOTATION_PREFIX = 'holdfast.dev/';
 const WORKLOAD_ANNOTATIONS = new Set([INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION]);
-const POD_ANNOTATIONS = [
-  MOVE_ANNOTATION,
-  UPDATED_ANNOTATION,
-  POD_DELETING_ANNOTATION,
-  POD_DELETION_COST_ANNOTATION,
-  IN_PLACE_STATE_ANNOTATION,
-  HOT_PATCH_STATE_ANNOTATION,
-  NODE_LOST_ANNOTATION,
-  REJECTION_ANNOTATION,
-  EVICTION_REFUSED_ANNOTATION,
-  READY_ANNOTATION,
-  SILENT_ANNOTATION,
-];
+const POD_ANNOTATIONS = [POD_DELETION_COST_ANNOTATION, NODE_LOST_ANNOTATION, READY_ANNOTATION, SILENT_ANNOTATION];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE, COPIES_CONDITION]);
 
 /** Covers generation, deletion, Holdfast's annotations and the release label. Excludes the status, which the controller writes itself. */
@@ -109,10 +94,11 @@ export function podProjection(pod: Pod): string {
     conditions,
     containers,
     annotationValues,
+    [listMarkTexts(pod), listUpdateStateTexts(pod), restartRejectionOf(pod), refusedAtMs(pod)],
     // The first answer after a restart may leave the label as it was.
     playerStateOf(pod),
     // A join cancels the hook of an expired claim. Other joins change no plan.
-    annotations?.[MOVE_ANNOTATION] && lastClaimOf(pod),
+    getMoveMark(pod) && lastClaimOf(pod),
     // Covers status.observedGeneration only when it completes a patch or sets its deadline. Time 0 keeps this pure.
     patchStageOf(pod, 0),
     resize && getResizeProgress(pod, resize, 0),

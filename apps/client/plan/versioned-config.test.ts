@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { withRevisionTemplate } from '../../../core/config-maps/template.ts';
-import { createPod, withAnnotation } from '../../../core/preview/simulated-pods.ts';
+import { createPod, withAnnotations } from '../../../core/preview/simulated-pods.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import { IN_PLACE_STATE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -79,7 +79,7 @@ const INIT = { name: 'init', image: 'init:1', ...MOUNT };
 const inReload = (pod: Pod): Pod => {
   const delivery = { step: 'write', slots: [0], staysInService: true };
   const state = { revision: 'r1', updateTimestamp: new Date(NOW).toISOString(), lastContainerStatuses: {}, delivery };
-  return withAnnotation(pod, IN_PLACE_STATE_ANNOTATION, JSON.stringify(state));
+  return withAnnotations(pod, { [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(state) });
 };
 
 test.for<[string, string, Case]>([

@@ -19,6 +19,10 @@ export interface RestartRejection {
   cause: string;
 }
 
+export const buildRejectionAnnotation = (rejection: RestartRejection): Record<string, string> => ({
+  [REJECTION_ANNOTATION]: JSON.stringify(rejection),
+});
+
 /** Undefined if the annotation is missing or malformed. */
 export function restartRejectionOf({ metadata }: Pod): RestartRejection | undefined {
   const { revision, cause } = parseObject(metadata.annotations?.[REJECTION_ANNOTATION]) ?? {};

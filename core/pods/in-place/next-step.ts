@@ -5,7 +5,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { containerStatusOf, runningContainers } from '../containers.ts';
 import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
 import { hasLoader, loadedContainerOf } from '../hot-patch/loader-status.ts';
-import { PINS_ANNOTATION, unpin } from '../pinned-images.ts';
+import { buildPinsAnnotation, unpin } from '../pinned-images.ts';
 import { getReadinessGateState, revisionOf } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
@@ -123,7 +123,7 @@ export function buildImages(
     .filter(([reference, original]) => reference !== original);
   return {
     images: [...written],
-    annotations: { ...annotations, [PINS_ANNOTATION]: JSON.stringify(Object.fromEntries(originals)) },
+    annotations: { ...annotations, ...buildPinsAnnotation(originals) },
   };
 }
 

@@ -2,26 +2,26 @@
  * Builds the strategic merge patches of an in-place update: readiness gate off, images, readiness gate on.
  * See docs/write-protocol.md.
  */
+
 import type { Condition, KubernetesObject, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import {
+  FENCE_ANNOTATION,
   GATE_CLOSED_REASON,
   GATE_WAITING_REASON,
   HOT_PATCH_ANNOTATION,
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_GRACE_ANNOTATION,
   IN_PLACE_STATE_ANNOTATION,
-  MOVE_ANNOTATION,
-  POD_DELETING_ANNOTATION,
   READINESS_GATE,
   REVISION_LABEL,
-  UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
 import { withManagedKeysDisowned } from '../autoscaler-annotations.ts';
 import { buildContainersPatch } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
 import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
+import { buildMarkAnnotations, REMOVE_MOVE_MARK, removePostUpdateMark } from '../marks.ts';
 import { recordDefaultContainer } from '../own-containers.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
 import { REJECTION_ANNOTATION } from './admission.ts';
@@ -134,6 +134,9 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
   };
 }
 
+/** An annotation that only advances the resourceVersion. `value` must be new. */
+export const buildFence = (value: string): Record<string, string> => ({ [FENCE_ANNOTATION]: value });
+
 /** Removes an annotation only if the pod has it, to keep the patch minimal. */
 const withoutAnnotation = ({ metadata }: Pod, key: string): Record<string, null> =>
   metadata.annotations?.[key] === undefined ? {} : { [key]: null };
@@ -170,11 +173,11 @@ function buildPostUpdateMark(
   nowMs: number,
 ): Record<string, string | null> {
   if (getPendingPatch(pod, nowMs)?.revision === to.name && !conditionOf(pod, COPIES_CONDITION)) return {};
-  if (templateName === undefined || isHot === true) return withoutAnnotation(pod, UPDATED_ANNOTATION);
+  if (templateName === undefined || isHot === true) return removePostUpdateMark(pod);
   const attempt = pod.metadata.resourceVersion ?? '';
   const instanceId = instanceIdOf(pod);
   const hookRun = lifecycleRunName({ gate: 'postinplace', podRevision: to.name, instanceId, templateName, attempt });
-  return { [UPDATED_ANNOTATION]: JSON.stringify({ kind: 'updated', attempt, hookRun }) };
+  return buildMarkAnnotations({ kind: 'updated', attempt, hookRun });
 }
 
 /**
@@ -190,8 +193,7 @@ export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): o
     ...step.annotations,
     ...(revisionOf(pod) === to.name ? {} : withoutUpdateRecords(pod)),
     [IN_PLACE_GRACE_ANNOTATION]: null,
-    [MOVE_ANNOTATION]: null,
-    [POD_DELETING_ANNOTATION]: null,
+    ...REMOVE_MOVE_MARK,
   };
   const containers = step.images.map(([name, image]) => ({ name, image }));
   return {
@@ -240,8 +242,7 @@ export function buildMetadataPatch(
         ...annotations,
         [RELABELED_ANNOTATION]: formatRfc3339(nowMs),
         [IN_PLACE_STATE_ANNOTATION]: null,
-        [MOVE_ANNOTATION]: null,
-        [POD_DELETING_ANNOTATION]: null,
+        ...REMOVE_MOVE_MARK,
       },
     },
   };

@@ -25,6 +25,11 @@ export interface ResizeRecord {
   rejection?: string;
 }
 
+/** For a patch. Without a record, it removes the annotation. */
+export const buildResizeAnnotation = (record?: ResizeRecord): Record<string, string | null> => ({
+  [RESIZE_ANNOTATION]: record ? JSON.stringify(record) : null,
+});
+
 /** Undefined if the annotation is missing or malformed. */
 export function resizeRecordOf({ metadata }: Pod): ResizeRecord | undefined {
   const record = parseObject(metadata.annotations?.[RESIZE_ANNOTATION]);

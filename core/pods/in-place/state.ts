@@ -94,6 +94,20 @@ export function imagePatchOf(pod: Pod): ImagePatch | undefined {
   return hot?.revision === label ? { ...hot, isHot: true } : undefined;
 }
 
+/** Annotations for a patch. */
+export const FORGET_UPDATE_STATE = {
+  [IN_PLACE_STATE_ANNOTATION]: null,
+  [IN_PLACE_GRACE_ANNOTATION]: null,
+  [HOT_PATCH_STATE_ANNOTATION]: null,
+};
+
+/** Unparsed, to tell whether any has changed. */
+export const listUpdateStateTexts = ({ metadata }: Pod): (string | undefined)[] =>
+  Object.keys(FORGET_UPDATE_STATE).map((key) => metadata.annotations?.[key]);
+
+/** For a message about a pod that another operator has left in its grace period. */
+export const END_GRACE_ADVICE = `remove its annotation ${IN_PLACE_GRACE_ANNOTATION}`;
+
 /** When the pod got its revision. A later step of that update does not count, nor does another update that was given up. */
 export function revisionTimestampOf(pod: Pod): string | undefined {
   const patch = imagePatchOf(pod);

@@ -6,11 +6,12 @@
  * in the sandbox would break replay. Biome's `noRestrictedImports` cannot, and dependency-cruiser needs a compiler API
  * that TypeScript 7 lacks.
  */
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { MODULES } from './stop-keys.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
@@ -24,6 +25,7 @@ interface Case {
 
 const value = (path: string) => `import { x } from '${path}';\nexport const y = x;\n`;
 const type = (path: string) => `import type { X } from '${path}';\nexport type Y = X;\n`;
+const MOVE_KEY = "export const key = 'holdfast.dev/move';\n";
 const PACKAGE_FOR_CORE = 'core is pure';
 const PACKAGE_FOR_WORKFLOWS = 'workflows must not import Node built-ins or packages';
 
@@ -361,6 +363,25 @@ const CASES: readonly Case[] = [
     code: 'export const p = process.env.P;\n',
     rejected: 'env',
   },
+  ...Object.entries({
+    'a literal': MOVE_KEY,
+    'a part of a message': 'export const text = `Remove holdfast.dev/move.`;\n',
+    'an import': "import { MOVE_ANNOTATION as key } from '../core/a.ts';\nexport const y = key;\n",
+    'a member': "import * as keys from '../core/a.ts';\nexport const y = keys.MOVE_ANNOTATION;\n",
+    'a re-export': "export { MOVE_ANNOTATION as key } from '../core/a.ts';\n",
+  }).map(([what, code], index) => ({
+    name: `workers name a stop's key as ${what}`,
+    file: `workers/key-${index}.ts`,
+    code,
+    rejected: 'holdfast.dev/move belongs to core/pods/marks.ts',
+  })),
+  { name: "a module names another's key", file: 'core/players/drain.ts', code: MOVE_KEY, rejected: 'belongs to' },
+  ...['core/pods/marks.ts', 'core/well-known-keys.ts', 'workers/key.test.ts', 'tools/key.ts'].map((file) => ({
+    name: `${file} names a stop's key`,
+    file,
+    code: MOVE_KEY,
+  })),
+  { name: "a key begins like a stop's", file: 'workers/key.ts', code: MOVE_KEY.replace('move', 'players-query') },
   { name: 'workers read process.env', file: 'workers/b.ts', code: 'export const p = process.env.P;\n' },
   {
     name: 'a unit test imports packages and test support',
@@ -378,8 +399,8 @@ let report: Report;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'holdfast-import-rule-'));
-  for (const file of ['package.json', '.oxlintrc.json', 'test/integration/lint/core-order.ts'])
-    cpSync(join(ROOT, file), join(folder, file));
+  const plugins = ['core-order', 'stop-keys'].map((name) => `test/integration/lint/${name}.ts`);
+  for (const file of ['package.json', '.oxlintrc.json', ...plugins]) cpSync(join(ROOT, file), join(folder, file));
   for (const { file, code } of CASES) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), code);
@@ -409,4 +430,12 @@ describe('allowed', () => {
   test.each(CASES.filter(({ rejected }) => rejected === undefined))('$name', ({ file }) => {
     expect(diagnosticsFor(file)).toEqual([]);
   });
+});
+
+test("the rule for a stop's keys knows their constants by their current names", () => {
+  const definitions = execFileSync('git', ['grep', '-hE', 'const [A-Z_]+ = ', 'core', 'crds'], {
+    cwd: ROOT,
+  }).toString();
+  for (const [constant, key] of MODULES.flatMap(({ keys }) => Object.entries(keys)))
+    expect(new RegExp(`const ${constant} = .*'${key}'`).test(definitions), constant).toBe(true);
 });

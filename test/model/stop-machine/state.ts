@@ -3,9 +3,9 @@ import { buildRemovalRun, withHookOutcome } from '../../../core/admission/remova
 import { WAIT_NAME } from '../../../core/hooks/names.ts';
 import { WAIT_HOOK, WAIT_TEMPLATE } from '../../../core/players/wait.ts';
 import type { HookOutcome, Mark } from '../../../core/pods/marks.ts';
+import { buildMarkAnnotations } from '../../../core/pods/marks.ts';
 import { type PlayerState, recordAnswer, withMetadata } from '../../../core/pods/player-state.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../../core/well-known-keys.ts';
-import { buildMarkAnnotations } from '../../../core/workload/plan/hooks/mark-annotations.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { PLAYERS } from '../../support/fixtures/game-pods.ts';

@@ -1,13 +1,13 @@
 /** Detects lifecycle hooks that a BCS operator started before the migration to Holdfast. */
+
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import type { HookRunType } from '../../../hooks/new-hook-run.ts';
+import { isDeletingWithoutMark } from '../../../pods/marks.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
 import {
   HOOK_RUN_TYPE_LABEL,
   INSTANCE_LABEL,
-  MOVE_ANNOTATION,
-  POD_DELETING_ANNOTATION,
   POD_UID_LABEL,
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
@@ -17,9 +17,7 @@ import {
  * cannot be reused, because it is not bound to a pod UID.
  */
 export function isSelectedForDeletionByBcs(pod: Pod, hookRuns: HookRun[]): boolean {
-  const { annotations = {} } = pod.metadata;
-  if (annotations[POD_DELETING_ANNOTATION] !== 'true' || annotations[MOVE_ANNOTATION] !== undefined) return false;
-  return findInheritedRuns(pod, hookRuns, ['pre-delete-step']).length > 0;
+  return isDeletingWithoutMark(pod) && findInheritedRuns(pod, hookRuns, ['pre-delete-step']).length > 0;
 }
 
 const PRE_HOOK_TYPES: readonly HookRunType[] = ['pre-delete-step', 'pre-inplace-step'];

@@ -2,7 +2,7 @@
 
 import { getLifecycleHook } from '../../../hooks/lifecycle.ts';
 import type { PodTrouble } from '../../../outcome/pod-trouble.ts';
-import { findHookedGame, HOOKED_ANNOTATION, isNotReopened, NOT_REOPENED_LABEL } from '../../../pods/hooked-game.ts';
+import { findHookedGame, forgetHookCommand, isNotReopened, NOT_REOPENED_LABEL } from '../../../pods/hooked-game.ts';
 import { requestCommand } from '../../../pods/stop-commands.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 
@@ -17,6 +17,6 @@ export function checkReopened({ input: { workload }, views }: PlanSnapshot): Pod
   const more = others.length > 0 ? ` (and ${others.length} more with the label ${NOT_REOPENED_LABEL})` : '';
   const message =
     `Pod ${first.name}${more} may be closed to players: its pre-delete hook ran for the cause ${game.cause}, but container ${game.container} was not stopped. ` +
-    `Replace it with \`${requestCommand(namespace, first.name)}\`, or reopen it and run \`kubectl annotate pod ${first.name} -n ${namespace} ${HOOKED_ANNOTATION}-\`.`;
+    `Replace it with \`${requestCommand(namespace, first.name)}\`, or reopen it and run \`${forgetHookCommand(namespace, first.name)}\`.`;
   return { trouble: { reason: 'PodsNotReopened', message } };
 }
