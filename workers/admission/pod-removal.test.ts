@@ -3,6 +3,7 @@ import { buildAnswerPatch } from '../../core/players/label.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
 import { PLAYERS_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { createClocks } from '../../kubernetes/clocks.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
