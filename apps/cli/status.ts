@@ -2,7 +2,6 @@
 
 import type { Command } from 'commander';
 import { UserFacingError } from '../../core/errors.ts';
-import { parseDurationMs } from '../../core/hooks/duration.ts';
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { printable } from '../../core/util/printable.ts';
 import { waitForReadiness } from '../client/compute-node/backup-readiness.ts';
@@ -28,6 +27,7 @@ import { warnIfUnserved } from './staleness.ts';
 import { parseStatusTarget } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { formatProgressBar, terminalWidth, wrapText } from './terminal.ts';
+import { readTimeoutMs } from './timeout.ts';
 
 interface StatusFlags extends NamespaceFlags, TemporalFlags, BindingFlags {
   timeout: string;
@@ -169,13 +169,6 @@ async function followRelease(
         ? wrapText(`${printable(outcome.message)}.`, terminalWidth())
         : renderActions(result, temporalNamespaceOf(flags), terminalWidth()),
   };
-}
-
-/** Also accepts a number of seconds, as `holdfast vm` does. */
-function readTimeoutMs(text: string): number {
-  const ms = parseDurationMs(/^\d+$/.test(text) ? `${text}s` : text);
-  if (ms !== undefined) return ms === 0 ? Number.POSITIVE_INFINITY : ms;
-  throw new UserFacingError(`--timeout is "${text}": must be a duration such as 90s or 10m`, { exitCode: 2 });
 }
 
 /** Prints the progress only when it has changed. */

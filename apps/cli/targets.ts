@@ -142,7 +142,7 @@ export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKi
 /** It spells out the annotation, because shell completion loads this file and must stay small. */
 const GUARD_ADVICE =
   'use `kubectl rollout` on its Deployment or StatefulSet. `holdfast get playerguards` shows what waits.\n' +
-  'To stop a pod now, and cut off its players: kubectl annotate pod POD holdfast.dev/allow-removal=true';
+  'To let a stop go on after its hook, and cut off the players: kubectl annotate pod POD holdfast.dev/allow-removal=true';
 
 function hasNoRollouts(kind: ObjectKind, others: string): Error {
   const advice = kind === PLAYER_GUARD.kind ? GUARD_ADVICE : `name a gamedeployment, ${others}`;

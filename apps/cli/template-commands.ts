@@ -2,9 +2,13 @@
  * `holdfast set image` and `holdfast restart`. kubectl's own commands refuse custom kinds, and its restart refuses a
  * paused Deployment.
  */
+
 import type { Command } from 'commander';
-import { UserFacingError } from '../../core/errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { exemptClaims } from '../client/claims/describe.ts';
+import { forceRestart } from '../client/workload/force-restart.ts';
 import { readServers, restartPod } from '../client/workload/restart-pods.ts';
 import {
   editTemplate,
@@ -18,6 +22,7 @@ import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption, toTargetArgs, WORKLOAD_HELP } from './options.ts';
 import { printWarnings } from './output.ts';
 import { parseWorkloadTarget } from './targets.ts';
+import { readTimeoutMs } from './timeout.ts';
 
 interface EditFlags extends NamespaceFlags {
   dryRun?: boolean;
@@ -27,6 +32,8 @@ interface RestartFlags extends EditFlags {
   inPlace?: boolean;
   pod?: string[];
   force?: boolean;
+  skipHook?: boolean;
+  timeout: string;
 }
 
 const SET_IMAGE_EXAMPLES = `
@@ -71,11 +78,14 @@ export function addTemplateCommands(program: Command): void {
       'a pod of a game workload or a PlayerGuard; can be repeated',
       (name, names: string[] = []) => [...names, name],
     )
-    .option('--force', 'with --pod: delete it now, without its hook, and cut off its players')
+    .option('--force', 'with --pod: give its hook a last attempt, then delete it and cut off its players')
+    .option('--skip-hook', 'like --force, but at once and without the hook; works while Holdfast is down')
+    .option('--timeout <duration>', 'how long --force waits for the hook; 0 waits without limit', '15m')
     .addHelpText('after', RESTART_EXAMPLES);
   addEditOptions(restart).action((kind: string | undefined, name: string | undefined, flags: RestartFlags) => {
     if (flags.pod !== undefined) return restartPods(flags.pod, flags, kind ? toTargetArgs(kind, name) : undefined);
-    if (flags.force) throw invalid('--force needs --pod: name each server whose players are to be cut off');
+    const flag = flags.skipHook ? '--skip-hook' : flags.force && '--force';
+    if (flag) throw invalid(`${flag} needs --pod: name each server whose players are to be cut off`);
     if (kind === undefined) throw invalid('Missing workload: name one, as in gd/lobby, or a pod with --pod');
     return runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) =>
       (flags.inPlace ? requestInPlaceRestart : requestRestart)(workload, Date.now()),
@@ -89,8 +99,11 @@ async function restartPods(names: string[], flags: RestartFlags, workload: strin
   if (flags.inPlace) throw invalid('--in-place does not apply to --pod, which replaces the pod');
   if (names.includes('')) throw invalid('--pod is "": must be the name of a pod');
   const owner = workload ? parseWorkloadTarget(workload).name : undefined;
+  const timeoutMs = readTimeoutMs(flags.timeout);
   await withCluster(flags, async (client, namespace) => {
-    for (const pod of await readServers(client, namespace, names, owner)) {
+    const servers = await readServers(client, namespace, names, owner);
+    if (flags.force || flags.skipHook) return await forcePods(client, servers, { ...flags, timeoutMs });
+    for (const pod of servers) {
       const { name } = pod.metadata;
       const result = await restartPod(client, pod, flags);
       const note =
@@ -100,6 +113,25 @@ async function restartPods(names: string[], flags: RestartFlags, workload: strin
       process.stdout.write(`pod/${name} ${flags.dryRun ? `${result} (dry run)` : note}\n`);
     }
   });
+}
+
+/** The hooks run side by side, and a pod that stays holds up no other. */
+async function forcePods(
+  client: KubernetesClient,
+  servers: Pod[],
+  flags: RestartFlags & { timeoutMs: number },
+): Promise<void> {
+  const onWait = (message: string): void => void process.stderr.write(`${message}\n`);
+  const results = await Promise.allSettled(
+    servers.map(async (pod) => {
+      const warnings = await forceRestart(client, pod, { ...flags, onWait });
+      process.stdout.write(`pod/${pod.metadata.name} deleted${flags.dryRun ? ' (dry run)' : ''}\n`);
+      printWarnings(warnings);
+    }),
+  );
+  const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as unknown] : []));
+  if (errors.length > 1) throw new UserFacingError(errors.map((error) => formatErrorLine(error)).join('\n'));
+  if (errors.length > 0) throw errors[0];
 }
 
 function addEditOptions(command: Command): Command {

@@ -12,7 +12,7 @@ import type { Cause } from '../cause.ts';
 import { countdownArguments } from '../hooks/arguments.ts';
 import { buildHookRun } from '../hooks/new-hook-run.ts';
 import { isPlayerGuard } from '../kinds.ts';
-import { findDeadlineMs, waitingSinceMsOf } from '../players/deadline.ts';
+import { findDeadlineMs, waitEndOf, waitingSinceMsOf } from '../players/deadline.ts';
 import { RENEW_REFUSAL_MS, refusedAtMs } from '../players/drain.ts';
 import { podArguments } from '../pods/hook-arguments.ts';
 import { getMoveMark } from '../pods/marks.ts';
@@ -70,6 +70,7 @@ const isSpent = (run: HookRun, nowMs: number): boolean =>
 function findOpenDeadlineMs(server: WaitingServer, nowMs: number): number {
   const isOpen = (run: HookRun): boolean =>
     !run.spec.terminate &&
+    waitEndOf(run) === undefined &&
     !isSpent(run, nowMs) &&
     (isRequested(server, nowMs) || (!isRemovalRun(run) && isPlanned(server)));
   return findDeadlineMs(server.pod, server.workload, Math.min(...server.runs.filter(isOpen).map(waitingSinceMsOf)));

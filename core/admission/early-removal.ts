@@ -3,7 +3,7 @@
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
-import { fleetOf, isClaimed, isListedForDeletion } from '../claims/claim.ts';
+import { fleetOf, isClaimed, isClaimedForMatch, isListedForDeletion } from '../claims/claim.ts';
 import { asksBeforeStop, decideStop } from '../game-stop/decide.ts';
 import { describeCutOff, describePlayers, describeUncounted } from '../game-stop/last-check.ts';
 import { readServerState } from '../game-stop/server-state.ts';
@@ -13,9 +13,9 @@ import { hasGivenUp } from '../players/wait.ts';
 import { DRAIN_CAP_REASON } from '../pods/drain-cap.ts';
 import { cannotStart, classifyContainers } from '../pods/game-containers.ts';
 import { conditionOf, isReady } from '../pods/predicates.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
+import { ALLOW_REMOVAL_ANNOTATION, WITHOUT_HOOK_ANNOTATION } from '../pods/stop-commands.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { isRemovalAllowed } from './protection.ts';
+import { isRemovalAllowed, skipsHook } from './protection.ts';
 import { isRemovalRun, isStandIn } from './removal-run.ts';
 
 const RECENT_MS = 60_000;
@@ -26,14 +26,15 @@ export function describeEarlyRemoval(stop: Stop, runs: readonly HookRun[], playe
   const isUncounted =
     conditionOf(stop.pod, 'DisruptionTarget')?.status === 'True' && hasUnseenPlayers(stop.pod, stop.workload);
   const uncounted = isUncounted ? [describeUncounted(stop.pod.metadata.name)] : [];
-  if (decideStop({ ...stop, isOverridden: false }).next === 'stop') return uncounted;
+  if (decideStop({ ...stop, isForced: false, isOverridden: false }).next === 'stop') return uncounted;
   const passed = runs.filter((run) => run.status?.phase === 'Successful' && !isStandIn(run));
   // Holdfast's own deletion has asked the server itself. An eviction's result may be newer than the label.
   const isAccountedFor = (run: HookRun): boolean =>
     !isRemovalRun(run) || (!hasGivenUp(run) && stop.nowMs < parseTimestampMs(run.status?.finishedAt) + RECENT_MS);
-  const isCutOff = readServerState(stop).players === 'occupied' && (stop.isOverridden || !passed.some(isAccountedFor));
+  const isCutOff = readServerState(stop).players === 'occupied' && (stop.isForced || !passed.some(isAccountedFor));
+  const endsMatch = stop.isForced && isClaimedForMatch(stop.pod) && !isListedForDeletion(stop.pod, stop.workload);
   return [
-    ...(passed.length === 0 ? describeUnfinished(stop) : []),
+    ...(passed.length === 0 || endsMatch ? describeUnfinished(stop) : []),
     ...(isCutOff ? [describeCutOff(stop.pod.metadata.name, players || undefined)] : uncounted),
   ];
 }
@@ -45,7 +46,8 @@ export function describeCappedEviction(stop: Stop, runs: readonly HookRun[], pla
   const hasJustPassed = ({ status }: HookRun): boolean =>
     status?.phase === 'Successful' && nowMs < parseTimestampMs(status.finishedAt) + RECENT_MS;
   const isWaiting = runs.some(({ status }) => status?.phase !== 'Successful');
-  if (!isEvicted || decideStop(stop).next === 'stop' || (runs.some(hasJustPassed) && !isWaiting)) return [];
+  if (!isEvicted || stop.isForced || decideStop(stop).next === 'stop' || (runs.some(hasJustPassed) && !isWaiting))
+    return [];
   const isOccupied = readServerState(stop).players === 'occupied';
   const loss = isOccupied ? `cut off ${describePlayers(players || undefined)}` : 'ended the wait for its game';
   const message = `Pod ${pod.metadata.name} was evicted because the administrator's cap on drains had passed. That ${loss}.`;
@@ -70,7 +72,8 @@ function describeUnfinished({ pod, workload, hookCause }: Stop): Cause[] {
 }
 
 function describeCause(pod: Pod): string {
-  if (isRemovalAllowed(pod)) return `, as its annotation ${ALLOW_REMOVAL_ANNOTATION} allowed`;
+  const annotation = skipsHook(pod) ? WITHOUT_HOOK_ANNOTATION : ALLOW_REMOVAL_ANNOTATION;
+  if (isRemovalAllowed(pod)) return `, as its annotation ${annotation} allowed`;
   const disruption = conditionOf(pod, 'DisruptionTarget');
   return disruption?.status === 'True' ? ` (${disruption.reason})` : '';
 }

@@ -7,22 +7,29 @@ import { hookCauseOf } from '../game-stop/hook.ts';
 import { describePlayers, listStopWarnings } from '../game-stop/last-check.ts';
 import { coversOccasion, type Occasion, occasionOfMark, toOccasion } from '../game-stop/occasion.ts';
 import { readServer } from '../game-stop/server.ts';
-import type { Count, Stop, StopRun } from '../game-stop/types.ts';
+import type { Stop, StopRun } from '../game-stop/types.ts';
 import { getHookPath } from '../hooks/lifecycle.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { isPlayerGuard } from '../kinds.ts';
-import { waitingSinceOf, withWaitingSince } from '../players/deadline.ts';
+import { waitingSinceOf, withWaitEnd, withWaitingSince } from '../players/deadline.ts';
 import { findDrainStart, hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
 import { getMoveMark } from '../pods/marks.ts';
-import { forceCommand, overrideCommand, requestCommand } from '../pods/stop-commands.ts';
+import {
+  forceCommand,
+  overrideCommand,
+  overrideHookCommand,
+  requestCommand,
+  skipHookCommand,
+} from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { POD_UID_LABEL } from '../well-known-keys.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
+import { isRemovalAllowed } from './protection.ts';
 import {
   buildRemovalRun,
   findRemovalHook,
@@ -71,7 +78,7 @@ type RemovalDecision =
 export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const input = hasAbandonedRun(observed) ? { ...observed, removalRun: undefined } : observed;
   const { stop, workloadRun, removalRun, requester } = input;
-  const { pod, count = 'silent' } = stop;
+  const { pod, count = stop.workload.spec.players ? 'silent' : 0 } = stop;
   const [runs, problem] = [listRuns(input), findHookProblem(input)];
   const step = advanceStop(readServer(pod, { isNodeReady: stop.isNodeReady, removalRun }, stop.nowMs), {
     ...stop,
@@ -81,14 +88,15 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
     isHookBlocked: problem !== undefined,
   });
   if (step.next === 'stop') {
-    const warning = listStopWarnings(step.permit, pod.metadata.name, count)
+    const warning = listStopWarnings(step.permit, pod.metadata.name, count, stop.isForced)
       .map(({ message }) => message)
       .join(' ');
     return { action: 'allow', ...(warning && { warning }) };
   }
   if ('hookRun' in step && step.hookRun !== undefined) return refuse(describeAwaited(input, step.hookRun));
   if (requester === undefined || step.next === 'claim') return refuse(describeRequest(pod));
-  if (isCutOffFromGame(input)) return refuse('It has just answered a controller, so check the network policies.');
+  if (!stop.isForced && isCutOffFromGame(input))
+    return refuse('It has just answered a controller, so check the network policies.');
   if (step.next !== 'start') return refuse(problem ?? describeRequest(pod));
   const started = startRun(input, requester, step.run);
   return step.run.isStandIn && problem ? { ...started, reason: problem } : started;
@@ -197,14 +205,23 @@ export const describeForce = (pod: Pod, requester: Requester | undefined): strin
 export const describeRequest = ({ metadata: { name, namespace } }: Pod): string =>
   `To stop it as soon as it may: \`${requestCommand(namespace, name)}\`.`;
 
+/** A force would run the hook again, so a refusal that is due to the hook alone names what gets past it. */
+export function describeHookRefusal(pod: Pod, requester: Requester | undefined, reason: string): string {
+  const finding = isRemovalAllowed(pod)
+    ? 'goes after a last attempt of its hook'
+    : 'must pass its pre-delete hook first';
+  const skip = requester === undefined ? skipHookCommand(pod) : overrideHookCommand(pod);
+  return `Pod ${pod.metadata.name} ${finding}. ${reason} To skip the hook: ${skip}`;
+}
+
 /** A request that anybody could have sent learns no count. */
-export function describeRefusal(pod: Pod, requester: Requester | undefined, reason: string, count: Count = 0): string {
-  const { name } = pod.metadata;
-  const force = describeForce(pod, requester);
-  if (count === 0) return `Pod ${name} must pass its pre-delete hook first. ${reason} To skip the hook: ${force}`;
+export function describeRefusal(stop: Stop, requester: Requester | undefined, reason: string): string {
+  const { pod, count = 0, isForced } = stop;
+  if (count === 0 || isForced) return describeHookRefusal(pod, requester, reason);
+  const hook = findRemovalHook(stop) ? ' after a last attempt of its hook' : '';
   const players = requester === undefined ? 'players' : describePlayers(count);
   const finding = count === 'silent' ? 'does not answer the admission server, and may have players' : `has ${players}`;
-  return `Pod ${name} ${finding}. ${reason} To cut them off: ${force}`;
+  return `Pod ${pod.metadata.name} ${finding}. ${reason} To cut them off${hook}: ${describeForce(pod, requester)}`;
 }
 
 export const describeClaimRefusal = (pod: Pod, requester: Requester | undefined): string =>
@@ -239,7 +256,8 @@ function startRun(
   const built = buildRemovalRun(pod, hook, template, input.cause, occasionOf(stop));
   if ('unresolved' in built) return refuse(built.message);
   const since = workload.spec.players && findWaitStart(input);
-  const run = withWaitingSince(withHookOutcome(built.hookRun, next.isStandIn ? 'blocked' : next.afterHook), since);
+  const outcome = next.isStandIn ? 'blocked' : next.afterHook;
+  const run = withWaitEnd(withWaitingSince(withHookOutcome(built.hookRun, outcome), since), next.waitEnd);
   const hookRun = withRequester(input.isDependency ? forDependency(run) : run, workload, requester);
   hookRun.metadata.name = removalRunName(pod, workload);
   const again = removalRun && hasFailed(removalRun) ? ` again, after it ended as ${removalRun.status?.phase}` : '';

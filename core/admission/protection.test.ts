@@ -5,7 +5,7 @@ import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aCountingRun, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { ownerReference } from '../pods/new-pod.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
+import { ALLOW_REMOVAL_ANNOTATION, WITHOUT_HOOK_ANNOTATION } from '../pods/stop-commands.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
 import { describeEarlyRemoval } from './early-removal.ts';
 import { getProtection, toEviction } from './protection.ts';
@@ -36,7 +36,8 @@ test.each([
   ['is not ready, as a draining server often is', pod().notReady()],
   ['restarts for an in-place update', waiting('ContainerCreating').condition(GATE_CLOSED)],
   ['survived an earlier eviction', disrupted('EvictionByEvictionAPI')],
-  ['has the override set to false', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'false' })],
+  ['has the override set to false', pod().annotated({ [WITHOUT_HOOK_ANNOTATION]: 'false' })],
+  ['is forced, and still has its hook', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'true' })],
 ])('protects a pod that %s', (_, builder) => {
   expect(protectionOf(builder.build(), workload, node('True'))).toEqual({ mustAsk: true });
 });
@@ -48,7 +49,7 @@ test.each([
   ['is crash-looping', waiting('CrashLoopBackOff')],
   ['is stuck in an in-place update', waiting('ImagePullBackOff').condition(GATE_CLOSED)],
   ['is preempted', disrupted('PreemptionByScheduler')],
-  ['has the override', pod().annotated({ [ALLOW_REMOVAL_ANNOTATION]: 'true' })],
+  ['may go without its hook', pod().annotated({ [WITHOUT_HOOK_ANNOTATION]: 'true' })],
 ])('does not protect a pod that %s', (_, builder) => {
   for (const state of STATES)
     expect(protectionOf(builder.with(inState(state)).build(), workload, node('True'))).toEqual({});

@@ -2,15 +2,17 @@
  * Rejects a `skip` or `retry` for a pod whose hook or wait still runs. The workflow cannot: it knows only that some hook has failed,
  * which may be that of another pod.
  */
+
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isRemovalRun } from '../admission/removal-run.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
+import { waitsForPlayers } from '../players/wait.ts';
 import { getMarkedHookRunNames } from '../pods/marks.ts';
 import { instanceIdOf } from '../pods/predicates.ts';
-import { overrideCommand } from '../pods/stop-commands.ts';
+import { overrideCommand, overrideHookCommand } from '../pods/stop-commands.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { INSTANCE_LABEL, POD_UID_LABEL } from '../well-known-keys.ts';
@@ -58,9 +60,12 @@ export function findIdleRejection(
   if ([...marked, ...inherited].some(hasFailed)) return undefined;
   const running = marked.find(isRunning);
   if (running === undefined) {
-    const isEvicted = runs.some((run) => isOwn(run) && isRemovalRun(run) && isRunning(run));
+    const removal = runs.find((run) => isOwn(run) && isRemovalRun(run) && isRunning(run));
     const problem = `Nothing to ${command}: ${command} does not apply to the eviction that waits for pod ${name}`;
-    return isEvicted ? `${problem}. To let it go on, even with players, run \`${overrideCommand(pod)}\`` : undefined;
+    if (removal === undefined) return undefined;
+    return removal.spec.metrics.some(waitsForPlayers)
+      ? `${problem}. To let it go on, even with players, run \`${overrideCommand(pod)}\``
+      : `${problem}. To let it go on without its hook, even with players, run \`${overrideHookCommand(pod)}\``;
   }
   const [subject, toSkip] = isWaitRun(running)
     ? [`the wait for the players of pod ${name}`, 'To cut them off']

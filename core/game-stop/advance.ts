@@ -11,7 +11,7 @@ import { findUnansweredMetric } from '../hooks/unanswered.ts';
 import { getFoundPlayersAtMs } from '../players/wait.ts';
 import { classifyContainers, isAnyRunning } from '../pods/game-containers.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import type { HookOutcome } from '../pods/marks.ts';
+import type { HookOutcome, WaitEnd } from '../pods/marks.ts';
 import { getReadinessGateState } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { decideStop } from './decide.ts';
@@ -43,6 +43,8 @@ export interface NextRun {
   afterHook?: HookOutcome;
   /** The wait stands in for a hook that cannot start, so that the deadline has a run to count from. */
   isStandIn?: true;
+  /** On the last attempt of the user's hook, after a person has ended the wait. */
+  waitEnd?: WaitEnd;
 }
 
 export type Step =
@@ -140,13 +142,18 @@ function pursue(server: Server, wish: Wish): Step {
   };
   const [works, isStepping] = [(run: HookRun) => isAtWork(run, wish), (run: HookRun) => isInStep(run, nowMs)];
   const isHookMissing = step.next === 'follow' && runs.some(({ kind, hookRun }) => kind === 'hook' && !hookRun);
+  const hookRun = hookRuns.find(isStepping);
+  // A force waits only for the step that is under way. Its last attempt then takes the place of every other hook.
+  if (wish.isForced && step.next === 'start') return hookRun ? { next: 'follow', hookRun } : step;
   if (isHookMissing || (step.next === 'start' && step.run.kind === 'hook'))
     return yieldTo(works) ?? yieldTo((run) => hasJustPassed(run, nowMs)) ?? step;
   const isAlone = hookRuns.length === 0 && !isRivalStarting;
   if (step.next !== 'stop' || isAlone || wish.isOverridden || !stopsGame(stop)) return step;
-  const hookRun = hookRuns.find(isStepping);
   // A deadline waits only for the step that is under way.
-  return yieldTo(isWaiver(step.permit) ? isStepping : works) ?? (hookRun ? { next: 'follow', hookRun } : step);
+  return (
+    yieldTo(isWaiver(step.permit) || wish.isForced ? isStepping : works) ??
+    (hookRun ? { next: 'follow', hookRun } : step)
+  );
 }
 
 const stopsGame = (stop: Stop): boolean =>
@@ -187,7 +194,8 @@ function choose(stop: Stop, runs: readonly StopRun[]): Step {
   if (followed !== undefined) return { next: 'follow', hookRun: followed.hookRun };
   const [wait] = options.flatMap((option) => (option.next === 'players' ? option : []));
   if (wait !== undefined) return { next: 'start', run: { kind: 'wait', afterHook: wait.afterHook } };
-  if (!isHookBlocked) return { next: 'start', run: { kind: 'hook' } };
+  const [waitEnd] = options.flatMap((option) => (option.next === 'hook' && option.waitEnd) || []);
+  if (!isHookBlocked) return { next: 'start', run: { kind: 'hook', ...(waitEnd && { waitEnd }) } };
   const hasBegun = runs.some(({ state }) => state !== 'retried');
   if (hasBegun || workload.spec.players?.maxWaitSeconds === undefined) return { next: 'blocked' };
   return { next: 'start', run: { kind: 'wait', isStandIn: true } };

@@ -7,6 +7,7 @@ import { aCountingRun, aGamePod, COUNT, PLAYERS } from '../../test/support/fixtu
 import { aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
 import { WAIT_NAME } from '../hooks/names.ts';
+import { withWaitEnd } from '../players/deadline.ts';
 import { HOST_PORTS_ANNOTATION } from '../pods/host-ports.ts';
 import type { PlayerState } from '../pods/player-state.ts';
 import { decideStop } from './decide.ts';
@@ -64,7 +65,8 @@ const ONLY_RECORDS = { ...TWO, spec: { metrics: [{ ...COUNT, successCondition: u
 it.each([
   ['has given up waiting', 'passed', TWO, 'waived'],
   ['only records the count', 'passed', ONLY_RECORDS, 'players'],
-  ['was aborted while it waited, and skipped', 'skipped', aCountingRun(0, 'Terminated'), 'waived'],
+  ['was aborted while it waited, and skipped', 'skipped', aCountingRun(0, 'Terminated'), 'hook'],
+  ['was skipped in its last attempt', 'skipped', withWaitEnd(aCountingRun(0, 'Terminated'), 'skip'), 'waived'],
   ['ran out of time, and was skipped', 'skipped', aCountingRun(0, 'Error'), 'players'],
 ] as const)('a hook that counts players and %s', (_, state, hookRun, expected) => {
   expect(outcomeOf(HOOKS['pre-delete'], { run: { kind: 'hook', state, hookRun } })).toBe(expected);

@@ -6,8 +6,9 @@
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookCause } from '../../crds/hook-cause.ts';
 import { claimExpiresAtMs, fleetOf, isListedForDeletion } from '../claims/claim.ts';
+import { waitEndOf } from '../players/deadline.ts';
 import { hasFoundEmpty, hasGivenUp, skipEndsWait } from '../players/wait.ts';
-import type { HookOutcome } from '../pods/marks.ts';
+import type { HookOutcome, WaitEnd } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { findStopHookType, judgeHook } from './hook.ts';
 import { isRunOutdated } from './outdated-run.ts';
@@ -18,7 +19,7 @@ import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './typ
 const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check as StopPermit });
 
 export function decideStop(asked: Stop): StopDecision {
-  const stop = asked.run?.hookRun && isRunOutdated(asked.run.hookRun, asked.pod) ? { ...asked, run: undefined } : asked;
+  const stop = hasOutdatedRun(asked) ? { ...asked, run: undefined } : asked;
   const { workload, run } = stop;
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');
@@ -26,9 +27,9 @@ export function decideStop(asked: Stop): StopDecision {
   // A plan asks about every old pod, and most workloads have nothing to wait for.
   if (!asksBeforeStop(workload, stop.cause, stop.hookCause) && !hasMatch(stop)) return allow('none');
   const server = readServerState(stop);
-  if (isBlockedByClaim(stop, server)) return { next: 'claim' };
+  if (!stop.isForced && isBlockedByClaim(stop, server)) return { next: 'claim' };
   const hook = judgeHook(stop, server);
-  if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due' };
+  if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due', waitEnd: findWaitEnd(stop) };
   if (hook === 'overdue') return allow(server.players === 'none' ? 'stopped' : 'overdue');
   const check = countsPlayers ? judgePlayers(stop, server, hook) : 'none';
   // The last check may get the game's first answer, and then its hook must run after all.
@@ -37,6 +38,13 @@ export function decideStop(asked: Stop): StopDecision {
   if (check !== undefined) return allow(check);
   const isWaiting = run?.kind === 'wait' && (run.state === 'open' || run.state === 'missing');
   return { next: 'players', needsRun: !isWaiting, afterHook: hook };
+}
+
+/** A forced stop counts only its last attempt, which no later join may repeat. Once the force is taken back, that one does not count. */
+function hasOutdatedRun({ run, pod, isForced = false }: Stop): boolean {
+  const hookRun = run?.hookRun;
+  if (hookRun === undefined) return false;
+  return waitEndOf(hookRun) === 'force' ? !isForced : isForced || isRunOutdated(hookRun, pod);
 }
 
 function needsHookIfAnswering(stop: Stop, hook: HookOutcome | undefined): boolean {
@@ -74,11 +82,14 @@ function judgePlayers(stop: Stop, server: ServerState, hook: HookOutcome | undef
   return seemsEmpty({ ...stop, run }, hook) ? 'empty' : undefined;
 }
 
-function isWaived({ run }: Stop): boolean {
+function findWaitEnd({ isForced, run }: Stop): WaitEnd | undefined {
   const { state, hookRun } = run ?? {};
-  if (hookRun === undefined) return false;
-  return state === 'skipped' ? skipEndsWait(hookRun) : state === 'passed' && hasGivenUp(hookRun);
+  if (isForced) return 'force';
+  return state === 'skipped' && hookRun && skipEndsWait(hookRun) ? 'skip' : waitEndOf(hookRun);
 }
+
+const isWaived = (stop: Stop): boolean =>
+  findWaitEnd(stop) !== undefined || (stop.run?.state === 'passed' && hasGivenUp(stop.run.hookRun));
 
 /** Whether the last check is worth trying. Once a stop has a HookRun, its result says so, and until then the label. */
 function seemsEmpty({ pod, run, count }: Stop, hook: HookOutcome | undefined): boolean {

@@ -1,4 +1,4 @@
-/** The part of `decideStop` that concerns the user's hook. Only `maxWaitSeconds` can waive the check for players here. */
+/** The part of `decideStop` that concerns the user's hook. Only `maxWaitSeconds` and a force can waive the check for players here. */
 
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookCause } from '../../crds/hook-cause.ts';
@@ -8,8 +8,15 @@ import { getHookForCause } from '../hooks/lifecycle.ts';
 import type { LifecycleHookType } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { findUnansweredMetric, getsNoAnswers, hasReachedGame } from '../hooks/unanswered.ts';
-import { hasWaitedTooLong, waitingSinceMsOf, waitingSinceOf } from '../players/deadline.ts';
-import { hasFoundEmpty, hasGivenUp, lastCountOf, waitsForPlayers, wasOutlastedByPlayers } from '../players/wait.ts';
+import { hasWaitedTooLong, waitEndOf, waitingSinceMsOf, waitingSinceOf } from '../players/deadline.ts';
+import {
+  hasFoundEmpty,
+  hasGivenUp,
+  lastCountOf,
+  waitsForPlayers,
+  wasAbortedInWait,
+  wasOutlastedByPlayers,
+} from '../players/wait.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { listFinishedHelpers } from '../pods/finished-helpers.ts';
 import { classifyContainers, findExitedContainers, isAnyRunning } from '../pods/game-containers.ts';
@@ -83,11 +90,12 @@ function isSavedByEarlierStep({ pod, workload, finishesUpdate, run }: Stop, { pl
 
 /** Nobody may be there to retry a hook, so one that fails gets a last attempt, which begins after the deadline. */
 function judgeAtDeadline(stop: Stop, progress: 'due' | 'open'): HookProgress | undefined {
-  const { pod, workload, run, nowMs } = stop;
-  if (run === undefined) return undefined;
-  const { hookRun } = run;
+  const { pod, workload, run, nowMs, isForced } = stop;
+  if (run === undefined && !isForced) return undefined;
+  const hookRun = run?.hookRun;
   const since = hookRun ? waitingSinceOf(hookRun) : getMoveMark(pod)?.waitingSince;
-  const isOverAt = (atMs: number): boolean => hasWaitedTooLong(pod, workload, parseTimestampMs(since), atMs);
+  const isOverAt = (atMs: number): boolean =>
+    isForced || hasWaitedTooLong(pod, workload, parseTimestampMs(since), atMs);
   if (!isOverAt(nowMs)) return undefined;
   if (progress === 'due' || hookRun === undefined) return stop.isHookBlocked ? 'overdue' : undefined;
   if (!isFailing(hookRun, nowMs)) return undefined;
@@ -106,10 +114,13 @@ function readProgress(stop: Stop, { process, players }: ServerState): HookProgre
     // The stop of a game that has called Shutdown, or that seems to be down, does not need the wait to pass.
     const isMoot =
       process === 'shutDown' ? !isOccupied : players === 'uncounted' && ['crashing', 'down', 'lost'].includes(process);
-    const isOver = run.state === 'passed' || stop.workload.spec.players === undefined || isMoot;
+    const isOver = run.state !== 'open' || stop.workload.spec.players === undefined || isMoot;
     return isOver && isOutdated(stop, run) ? 'due' : 'passed';
   }
   if (run.state === 'retried' || (run.state === 'passed' && isOutdated(stop, run))) return 'due';
+  // That skip is meant for the players, and the save that follows the hook's own wait has not run.
+  const isCutShort = run.state === 'skipped' && wasAbortedInWait(run.hookRun) && !waitEndOf(run.hookRun);
+  if (isCutShort && stop.workload.spec.players !== undefined) return 'due';
   return run.state === 'missing' ? 'open' : run.state;
 }
 
@@ -124,7 +135,7 @@ const answersAgain = ({ pod, count }: Stop, { hookRun }: StopRun): boolean =>
 function isOutdated(stop: Stop, { kind, hookRun }: StopRun): boolean {
   const { workload, cause, count = 0, nowMs } = stop;
   if (wasOutlastedByPlayers(hookRun)) return true;
-  if (workload.spec.players === undefined || hasGivenUp(hookRun)) return false;
+  if (workload.spec.players === undefined || hasGivenUp(hookRun) || waitEndOf(hookRun)) return false;
   const finishedMs = parseTimestampMs(hookRun?.status?.finishedAt);
   const createdMs = parseTimestampMs(hookRun?.metadata.creationTimestamp);
   if (kind === 'wait' ? wasSeenDuringWait(stop, createdMs) : wasSeenAfterHook(stop, finishedMs)) return true;

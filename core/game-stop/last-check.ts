@@ -49,14 +49,14 @@ export const describeUncounted = (pod: string): Cause => ({
   message: `The game in pod ${pod} is stopped without a count of its players, because it does not answer the query of spec.players.`,
 });
 
-const describeOverdue = (pod: string): Cause => ({
+const describeOverdue = (pod: string, isForced: boolean): Cause => ({
   reason: 'StoppedWithoutHook',
-  message: `The game in pod ${pod} is stopped although its hook has not passed, because spec.players.maxWaitSeconds is over.`,
+  message: `The game in pod ${pod} is stopped although its hook has not passed, because ${isForced ? 'its stop is forced' : 'spec.players.maxWaitSeconds is over'}.`,
 });
 
 /** The Warnings for a stop that has passed its last check. */
-export function listStopWarnings(check: LastCheck, pod: string, count: Count): Cause[] {
-  const hook = check === 'overdue' ? [describeOverdue(pod)] : [];
+export function listStopWarnings(check: LastCheck, pod: string, count: Count, isForced = false): Cause[] {
+  const hook = check === 'overdue' ? [describeOverdue(pod, isForced)] : [];
   if (count === 0 || !needsQuery(check)) return hook;
   return [...hook, mayCutOffPlayers(check) ? describeCutOff(pod, count) : describeUncounted(pod)];
 }

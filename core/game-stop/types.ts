@@ -2,7 +2,7 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookCause } from '../../crds/hook-cause.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import type { HookOutcome } from '../pods/marks.ts';
+import type { HookOutcome, WaitEnd } from '../pods/marks.ts';
 
 export type StopCause =
   /** Any patch of an in-place update. */
@@ -48,7 +48,9 @@ export interface Stop {
   foundPlayersAtMs?: number;
   /** The server's answer just now, if the caller can ask before it decides. */
   count?: Count;
-  /** A person has annotated the pod for its removal, or this update has been allowed to cut the players off. */
+  /** A person has ended the wait for the claim and the players. The hook gets a last attempt, as after `maxWaitSeconds`. */
+  isForced?: boolean;
+  /** Nothing waits, not even the hook: a person or Kubernetes says so, or this update has been allowed to cut the players off. */
   isOverridden?: boolean;
   /** The hook lacks its template or an argument. */
   isHookBlocked?: boolean;
@@ -76,4 +78,4 @@ export type StopDecision =
   | { next: 'stop'; permit: StopPermit }
   | { next: 'claim' }
   /** With `needsRun`, a new HookRun must take the place of the stop's current one. */
-  | { next: 'hook' | 'players'; needsRun: boolean; afterHook?: HookOutcome };
+  | { next: 'hook' | 'players'; needsRun: boolean; afterHook?: HookOutcome; waitEnd?: WaitEnd };

@@ -146,7 +146,7 @@ function listGaps({ guard, servers, isEnforced }: GuardState, around: GuardSurro
     if (world)
       add(
         'WorldRunsTwice',
-        `A second server runs on ${world}. To stop the old one at once: \`${forceCommand(namespace, [name])}\`.`,
+        `A second server runs on ${world}. To stop the old one even with players: \`${forceCommand(namespace, [name])}\`.`,
       );
     else if (hasOwnWorld(server) && !needsWorldLock(server))
       add(
@@ -188,7 +188,7 @@ function listStalls(state: GuardState, around: GuardSurroundings, listed: Guarde
   });
   if (failing !== undefined) {
     const { pod } = failing;
-    const message = `HookRun ${removalRunName(pod, asWorkload(guard))} has failed, and is repeated. To stop pod ${pod.metadata.name} anyway: \`${forceCommand(guard.metadata.namespace, [pod.metadata.name])}\`.`;
+    const message = `HookRun ${removalRunName(pod, asWorkload(guard))} has failed, and is repeated. To stop pod ${pod.metadata.name} after one more attempt, even if that fails: \`${forceCommand(guard.metadata.namespace, [pod.metadata.name])}\`.`;
     findings.push({ reason: 'HookFailed', message });
   }
   const silent = servers.filter((server) => needsPerson(state, server, listed)).map(({ pod }) => pod.metadata.name);
@@ -209,7 +209,7 @@ function listStalls(state: GuardState, around: GuardSurroundings, listed: Guarde
 /** A server that has not answered since its start stays `starting`, which is normal until a stop waits for it. */
 function needsPerson({ guard, nowMs }: GuardState, { pod, node, runs }: GuardedPod, listed: GuardedServer[]): boolean {
   const stop = toGuardedStop(pod, guard, { node, nowMs });
-  if (stop === undefined || stop.isOverridden || !isUnanswered(playerStateOf(pod))) return false;
+  if (stop === undefined || stop.isForced || !isUnanswered(playerStateOf(pod))) return false;
   const isAwaited = listed.some((each) => each.pod === pod.metadata.name && each.waiting !== undefined);
   if (!isAwaited) return playerStateOf(pod) === 'silent';
   const [hookRun] = runs;

@@ -1,4 +1,5 @@
 /** The HookRun that waits for a server's players, and what any HookRun has found out about them. */
+
 import { API_VERSION, HOOK_TEMPLATE } from '../../crds/api.ts';
 import type { HookRun, MetricResult } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
@@ -7,6 +8,7 @@ import type { Metric } from '../../crds/metric.ts';
 import { findMetricResult } from '../hooks/find-result.ts';
 import { isWaitRun, WAIT_NAME } from '../hooks/names.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { waitEndOf } from './deadline.ts';
 
 export const WAIT_HOOK: HookStep = { templateName: WAIT_NAME };
 
@@ -58,11 +60,12 @@ export function hasGivenUp(run: HookRun | undefined): boolean {
   return count.name !== WAIT_NAME || count.measurements?.at(-1)?.value !== undefined;
 }
 
-/** Whether skipping this failed run cuts the players off: it is the wait, or its own wait has given up or was aborted. */
-export function skipEndsWait(run: HookRun): boolean {
-  const wasAborted = run.status?.phase === 'Terminated' && findCount(run)?.phase === 'Terminated';
-  return isWaitRun(run) || hasGivenUp(run) || wasAborted;
-}
+export const wasAbortedInWait = (run: HookRun | undefined): boolean =>
+  run?.status?.phase === 'Terminated' && findCount(run)?.phase === 'Terminated';
+
+/** Whether skipping this failed run cuts the players off: it is the wait, or its wait is over. */
+export const skipEndsWait = (run: HookRun): boolean =>
+  isWaitRun(run) || hasGivenUp(run) || wasAbortedInWait(run) || waitEndOf(run) !== undefined;
 
 /** Whether people went on playing during the wait, so that a save from before it is out of date. */
 export const wasOutlastedByPlayers = (run: HookRun | undefined): boolean =>

@@ -29,6 +29,8 @@ export interface Mark {
   onlyWaits?: true;
   /** The run is that wait, and has followed the user's hook. */
   afterHook?: HookOutcome;
+  /** The run is the hook's last attempt, because a person has ended the wait. */
+  waitEnd?: WaitEnd;
   /** With `spec.players`: when the pod got the first mark of this stop. */
   waitingSince?: string;
   /** The time of the pod's latest claim or join, if it has had one. See core/game-stop/outdated-run.ts. */
@@ -45,6 +47,9 @@ export interface Mark {
 
 /** A person has `skipped` the hook. Holdfast has `bypassed` it, because the game gave no answer. */
 export type HookOutcome = 'passed' | 'skipped' | 'bypassed';
+
+/** How a person has ended a wait: by forcing the pod's removal, or with `holdfast abort` and `skip`. */
+export type WaitEnd = 'force' | 'skip';
 
 export const causeOfMark = ({ kind, cause }: Pick<Mark, 'kind' | 'cause'>): HookCause =>
   cause ?? (kind === 'scale-in' ? 'ScaleIn' : 'Update');

@@ -17,8 +17,15 @@ export function listWaysOut(workload: Workload, pod: string, cause: WaitCause): 
   const { namespace } = workload.metadata;
   if (cause === 'drain') return [overrideCommand({ metadata: { name: pod, namespace } })];
   const { preDeleteUpdateStrategy, preInplaceUpdateStrategy } = workload.spec;
-  // `--force` would also pass over a hook, which may save the game.
+  // `--force` would run the hook of a restart, which need not be that of this stop.
   if (cause === 'restart' || !(preDeleteUpdateStrategy?.hook ?? preInplaceUpdateStrategy?.hook))
     return [forceCommand(namespace, [pod])];
   return ['abort', 'skip'].map((verb) => holdfastCommand(verb, workload, `--pod ${pod}`));
+}
+
+/** Says what those commands do. */
+export function describeWaysOut({ spec }: Workload, pod: string, cause: WaitCause): string {
+  const hook =
+    spec.preDeleteUpdateStrategy?.hook ?? (cause === 'update' ? spec.preInplaceUpdateStrategy?.hook : undefined);
+  return `To go on ${hook ? 'after its hook' : 'now'}, and cut off the players of ${pod}:`;
 }

@@ -1,4 +1,4 @@
-import { ALLOW_REMOVAL_ANNOTATION } from '../../core/pods/stop-commands.ts';
+import { WITHOUT_HOOK_ANNOTATION } from '../../core/pods/stop-commands.ts';
 import type { Commands } from './commands.ts';
 
 /** Deletes all game workloads of a namespace, without waiting for the matches, hooks and players that a test has left. */
@@ -6,6 +6,6 @@ export async function deleteGames(kubectl: Commands['kubectl'], ...flags: string
   const args = ['delete', 'gamedeployments,gamestatefulsets', '--all', ...flags];
   await kubectl(...args, '--wait=false');
   // Fails for a pod that is gone by then, and still annotates the others.
-  await kubectl('annotate', 'pods', '--all', '--overwrite', `${ALLOW_REMOVAL_ANNOTATION}=true`).catch(() => {});
+  await kubectl('annotate', 'pods', '--all', '--overwrite', `${WITHOUT_HOOK_ANNOTATION}=true`).catch(() => {});
   await kubectl(...args);
 }

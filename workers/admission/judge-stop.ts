@@ -5,6 +5,7 @@ import type { Ports } from '../../activities/ports.ts';
 import {
   decideRemoval,
   describeClaimRefusal,
+  describeHookRefusal,
   describeRefusal,
   describeRequest,
   hasAbandonedRun,
@@ -28,7 +29,7 @@ import { readHookRecord, recordHookedGame } from '../../core/pods/hooked-game.ts
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { forceCommand, overrideCommand } from '../../core/pods/stop-commands.ts';
+import { forceCommand, overrideHookCommand } from '../../core/pods/stop-commands.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -70,7 +71,7 @@ export async function judgeStop(
   const { signal } = review;
   const protection = getProtection(stop);
   if (protection.isBlockedByClaim) return await judgeClaim(ports, pod, review);
-  if (protection.mustAsk && !review.mayQuery)
+  if (protection.mustAsk && !review.mayQuery && !stop.isForced)
     return refuseUnrequested(pod, 'is asked for its players only while a stop waits');
   const failure = protection.mustRetire ? await retire(ports, stop, review, mayRetry) : undefined;
   if (failure !== undefined) return failure;
@@ -85,7 +86,7 @@ export async function judgeStop(
 
 const refuseUnrequested = (pod: Pod, finding: string): AdmissionResponse => ({
   allowed: false,
-  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To stop it now: ${forceCommand(pod.metadata.namespace, [pod.metadata.name])}`,
+  message: `Pod ${pod.metadata.name} ${finding}. ${describeRequest(pod)} To stop it even with players: ${forceCommand(pod.metadata.namespace, [pod.metadata.name])}`,
 });
 
 /** Returns undefined if the pod cannot be claimed between the review and its removal. */
@@ -116,12 +117,12 @@ const FAILURES = {
     log: 'failed to retire a pod',
     describe: (pod: Pod, problem: string): string =>
       `Pod ${pod.metadata.name} could still be claimed, because it could not be retired: ${problem}. ` +
-      `To remove it anyway: ${overrideCommand(pod)}`,
+      `To remove it anyway, without any hook: ${overrideHookCommand(pod)}`,
   },
   hook: {
     log: 'failed to check a pre-delete hook',
     describe: (pod: Pod, problem: string): string =>
-      describeRefusal(pod, 'User', `The hook could not be checked: ${problem}.`),
+      describeHookRefusal(pod, 'User', `The hook could not be checked: ${problem}.`),
   },
 };
 
@@ -161,7 +162,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   // An override must work even if these reads do not.
   const runs: Hooks = stop.isOverridden ? {} : await readHooks(ports, stop, signal);
   // The query comes last, to leave a player the least time to join.
-  const count = workload.spec.players && (await countPlayers(ports, pod, workload));
+  const count = workload.spec.players && review.mayQuery ? await countPlayers(ports, pod, workload) : undefined;
   const asked = {
     ...stop,
     count,
@@ -182,12 +183,9 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const labeled = (isWaitDue ? undefined : await labelIfOccupied(ports, pod, workload, count)) ?? pod;
   // While the workload's own run waits for these players, an earlier result must not let the pod go without their save.
   const hasPassedEmpty = runs.removalRun?.status?.phase === 'Successful' && hasFoundEmpty(runs.removalRun);
-  const isOutdated = hasPassedEmpty && typeof count === 'number' && count > 0;
+  const isOutdated = hasPassedEmpty && !stop.isForced && typeof count === 'number' && count > 0;
   if (decision.action === 'start' && !(await recordHook(ports, { ...stop, pod: labeled }, decision.hookRun, signal)))
-    return {
-      allowed: false,
-      message: describeRefusal(pod, requester, 'Its workload has just begun to stop it.', count),
-    };
+    return { allowed: false, message: describeRefusal(asked, requester, 'Its workload has just begun to stop it.') };
   // The planner repeats this hook after the removal's. It would otherwise wake up beside it.
   if (decision.action === 'start' && !isWaitDue) await replaceRun(ports, runs.openHook, undefined, signal);
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
@@ -200,7 +198,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
     requester && (buildRefusalPatch(pod, workload, serverNowMs, requester === 'Drain') as PatchBody | undefined);
   if (refusal !== undefined)
     await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal }).catch(ignoreLostRace);
-  return { allowed: false, message: describeRefusal(pod, requester, decision.reason, count) };
+  return { allowed: false, message: describeRefusal(asked, requester, decision.reason) };
 }
 
 const RECORD_ATTEMPTS = 5;

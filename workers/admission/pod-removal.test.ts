@@ -168,7 +168,7 @@ describe('a request that anybody could have sent', () => {
   }
   const namesCommands = {
     allowed: false,
-    message: expect.stringMatching(/restart --pod a -n .*restart --pod a -n \S+ --force$/),
+    message: expect.stringMatching(/restart --pod a -n .*restart --pod a -n \S+ --force( --skip-hook)?$/),
   };
 
   test.each([

@@ -90,7 +90,7 @@ export async function reviewRemoval(
   const guards = await readGuards(client, pod, signal);
   const own = findGuard(guards, pod);
   const dependents = listDependents(guards, pod);
-  // Who asks for a router's stop, and whether that is overridden, is read as for a server.
+  // Who asks for a router's stop, and whether that is forced, is read as for a server.
   const guard = own ?? dependents[0];
   if (key === undefined && guard === undefined) return free;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
@@ -109,7 +109,7 @@ export async function reviewRemoval(
     : workload && toEviction(pod, workload, node, nowMs);
   if (stop === undefined || (kind === 'stored' && stored === undefined)) return free;
   // The review is forged, or the controller has yet to see a rollback.
-  if (kind === 'owner' && owner !== undefined && !isByOwner && stored === undefined && !stop.isOverridden) {
+  if (kind === 'owner' && owner !== undefined && !isByOwner && stored === undefined && !stop.isForced) {
     const message = `${owner.kind} ${owner.metadata.name} does not show that this pod must go.`;
     return { response: { allowed: false, message }, pod };
   }
@@ -119,7 +119,7 @@ export async function reviewRemoval(
   const mayQuery = requester !== undefined || guard === undefined || isQueried(guard, []);
   const review = { isDryRun, isEviction: kind === 'eviction', cause, requester, mayQuery, signal } as const;
   // A router in which nothing runs carries nobody.
-  const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isOverridden;
+  const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const isServer = guard === own;
   const response =

@@ -2,7 +2,7 @@
 
 import { describePlayers } from '../../../core/game-stop/last-check.ts';
 import { WAIT_NAME } from '../../../core/hooks/names.ts';
-import { hasWaitedTooLong } from '../../../core/players/deadline.ts';
+import { hasWaitedTooLong, waitEndOf } from '../../../core/players/deadline.ts';
 import { UNKNOWN_COUNT } from '../../../core/players/wait.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { askServer } from '../../players/ask-server.ts';
@@ -27,8 +27,10 @@ export const measurePlayers: MeasureProvider<object> = async (_provider, context
   const count = 'players' in answer ? answer.players : 'silent';
   await labelIfOccupied(context.ports, pod, workload, count);
   const { waitingSinceMs = Number.POSITIVE_INFINITY } = context.run;
-  if (count !== 0 && hasWaitedTooLong(pod, workload, waitingSinceMs, nowMs())) {
-    const message = `spec.players.maxWaitSeconds has passed, so the stop cuts off ${describePlayers(count)}`;
+  const isEnded = waitEndOf(context.run) !== undefined;
+  if (count !== 0 && (isEnded || hasWaitedTooLong(pod, workload, waitingSinceMs, nowMs()))) {
+    const cause = isEnded ? 'a person has ended the wait' : 'spec.players.maxWaitSeconds has passed';
+    const message = `${cause}, so the stop cuts off ${describePlayers(count)}`;
     return { phase: 'Successful', message, displayValue: count === 'silent' ? UNKNOWN_COUNT : String(count) };
   }
   if ('problem' in answer) throw new ProviderError(FIELD, `the server does not answer: ${answer.problem}`);

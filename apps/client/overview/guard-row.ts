@@ -4,7 +4,7 @@ import type { Phase } from '../../../core/game-stop/server.ts';
 import { NO_SERVER, nameWaiter, PROTECTED } from '../../../core/guards/status.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
-import { overrideCommand } from '../../../core/pods/stop-commands.ts';
+import { overrideCommand, overrideHookCommand } from '../../../core/pods/stop-commands.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { formatLabelSelector } from '../../../core/util/label-selector.ts';
 import { printable } from '../../../core/util/printable.ts';
@@ -87,15 +87,21 @@ export const listGuardServers = ({ status }: PlayerGuard, stale: Staleness | und
 export function describeWayOut(guard: PlayerGuard): { advice: string; command: string } | undefined {
   const [first] = listWaits(guard);
   if (first === undefined) return undefined;
-  const { players } = guard.spec;
+  const { players, preDeleteHook } = guard.spec;
   const bound = players?.maxWaitSeconds
     ? `spec.players.maxWaitSeconds ends a wait for players after ${players.maxWaitSeconds} s.`
     : players
       ? 'To limit the wait, set spec.players.maxWaitSeconds.'
       : 'The hook alone ends the wait.';
   const name = first.waiting.dependency ?? first.pod;
+  const hasHook = preDeleteHook !== undefined && first.waiting.dependency === undefined;
+  // A hook that is the wait would go on waiting in its last attempt.
+  const skipsHook = hasHook && players === undefined;
+  const when = skipsHook ? 'without its hook' : hasHook ? 'after its hook' : 'now';
   return {
-    advice: `${bound} To stop ${name} now, and cut off its players:`,
-    command: overrideCommand({ metadata: { name, namespace: guard.metadata.namespace } }),
+    advice: `${bound} To stop ${name} ${when}, and cut off its players:`,
+    command: (skipsHook ? overrideHookCommand : overrideCommand)({
+      metadata: { name, namespace: guard.metadata.namespace },
+    }),
   };
 }

@@ -1,6 +1,6 @@
 /** Says which servers a stop waits for, and how that ends. */
 
-import { listWaysOut } from '../../../core/workload/ways-out.ts';
+import { describeWaysOut, listWaysOut } from '../../../core/workload/ways-out.ts';
 import { describePlayers } from '../overview/types.ts';
 import type { PlayerWait } from './description-types.ts';
 import type { Server, WorkloadView } from './view.ts';
@@ -22,7 +22,7 @@ export function describePlayerWait(workload: WorkloadView, all: readonly Server[
   return {
     summary: `Waiting for ${whom} on ${name}${more}`,
     servers,
-    advice: `${bound} To go on now, and cut off the players of ${name}:`,
+    advice: `${bound} ${describeWaysOut(workload, name, first.cause)}`,
     commands: listWaysOut(workload, name, first.cause),
   };
 }

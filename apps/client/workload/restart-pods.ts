@@ -4,12 +4,10 @@ import { UserFacingError } from '../../../core/errors.ts';
 import { isGuarded } from '../../../core/guards/select.ts';
 import { deploymentNameOf } from '../../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/pods/stop-commands.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { API_GROUP, RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
@@ -38,20 +36,14 @@ export const readServers = (
     }),
   );
 
-/** With `force` it deletes the pod itself, which the webhook lets pass even while Holdfast is down. */
 export async function restartPod(
   client: KubernetesClient,
   pod: Pod,
-  { force = false, dryRun = false }: { force?: boolean; dryRun?: boolean },
+  { dryRun = false }: { dryRun?: boolean },
 ): Promise<'deleted' | 'requested'> {
   const { metadata } = pod;
   if (isTerminating(pod)) return 'deleted';
-  const annotations = force ? { [ALLOW_REMOVAL_ANNOTATION]: 'true' } : { [RESTART_REQUESTED_ANNOTATION]: metadata.uid };
+  const annotations = { [RESTART_REQUESTED_ANNOTATION]: metadata.uid };
   await client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, { metadata: { annotations } }), { dryRun });
-  if (!force) return 'requested';
-  await client.delete(pods, metadata, { uid: metadata.uid, dryRun }).catch((error: unknown) => {
-    // The annotation has let whoever waited for the pod remove it first.
-    if (!isApiError(error, 'notFound', 'conflict')) throw error;
-  });
-  return 'deleted';
+  return 'requested';
 }

@@ -83,7 +83,7 @@ webhooks:
           !oldObject.status.?conditions.orValue([]).exists(each, each.type == 'DisruptionTarget' && each.?status.orValue('') == 'True' &&
           each.?reason.orValue('') in ['PreemptionByScheduler', 'DeletionByPodGC', 'TerminationByKubelet', 'DeletionByDeviceTaintManager'])
       - name: pod-has-no-override
-        expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
+        expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal-without-hook'].orValue('') != 'true'
   # An Eviction has only the pod's name, so the leader adds a match condition with the namespaces that have servers.
   - name: game-pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}

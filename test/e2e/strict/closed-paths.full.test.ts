@@ -123,7 +123,13 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
     expect(await drain).toContain('failed calling webhook');
     expect(await player.send('still here')).toBe('still here');
 
-    await cluster.kubectl('annotate', 'pod', empty.metadata.name, game.inNamespace, 'holdfast.dev/allow-removal=true');
+    await cluster.kubectl(
+      'annotate',
+      'pod',
+      empty.metadata.name,
+      game.inNamespace,
+      'holdfast.dev/allow-removal-without-hook=true',
+    );
     await cluster.kubectl('delete', 'pod', empty.metadata.name, game.inNamespace);
     await Promise.all([unblock(), cluster.kubectl('uncordon', 'real-1')]);
     await game.untilOpen();

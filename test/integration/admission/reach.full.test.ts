@@ -89,7 +89,7 @@ describe('with no admission server', () => {
     ]);
     await createPod('games', 'other');
     await game.kubectl('delete', 'pod/other', '--wait=false');
-    await game.patchMetadata({ annotations: { 'holdfast.dev/allow-removal': 'true' } });
+    await game.patchMetadata({ annotations: { 'holdfast.dev/allow-removal-without-hook': 'true' } });
     expect(await game.delete()).toMatchObject({ status: 200 });
   });
 

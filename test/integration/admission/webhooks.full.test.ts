@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { stateOf } from '../../../core/claims/claim.ts';
+import { waitEndOf } from '../../../core/players/deadline.ts';
 import { CLAIMED_AT_ANNOTATION } from '../../../crds/api.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { readMetrics } from '../../../tools/devstack/metrics.ts';
@@ -43,6 +44,7 @@ const newGame = (namespace: string, options = {}) => createGame(installation, ta
 const refused = (status: number, text: string) => ({ status, body: { message: expect.stringContaining(text) } });
 const EVICTED = { status: 201 };
 const OVERRIDE = 'holdfast.dev/allow-removal=true';
+const SKIP_HOOK = 'holdfast.dev/allow-removal-without-hook=true';
 
 function backdate({ metadata: { name, namespace } }: HookRun) {
   const patch = `--patch=${JSON.stringify({ status: { finishedAt: new Date(Date.now() - 61_000) } })}`;
@@ -53,7 +55,7 @@ describe.concurrent('pod removal', () => {
   test.each(['GameDeployment', 'GameStatefulSet'])('requests for a pod of a %s wait for one run', async (kind) => {
     const game = await newGame(kind.toLowerCase(), { kind });
     const replies = await Promise.all([game.evict(), game.evict(), game.delete(), game.deleteCollection()]);
-    expect(replies).toMatchObject([429, 429, 403, 403].map((status) => refused(status, OVERRIDE)));
+    expect(replies).toMatchObject([429, 429, 403, 403].map((status) => refused(status, SKIP_HOOK)));
     expect(await game.runs()).toHaveLength(1);
     game.setPlayers(0);
     await game.untilRun('Successful');
@@ -80,7 +82,7 @@ describe.concurrent('pod removal', () => {
     await game.kubectl('delete', 'pod', game.name, '--dry-run=server');
     await game.kubectl('drain', 'node-4', '--dry-run=server');
     expect(await game.evict({ preconditions: { uid: 'other' } })).toMatchObject({ status: 409 });
-    await game.kubectl('annotate', 'pod', game.name, OVERRIDE);
+    await game.kubectl('annotate', 'pod', game.name, SKIP_HOOK);
     expect(await game.evict()).toMatchObject(EVICTED);
     expect(await game.runs()).toEqual([]);
     const warnings = () => game.kubectl('get', 'events', '--field-selector=reason=RemovedBeforeHook');
@@ -129,7 +131,7 @@ describe.concurrent('pod removal', () => {
     await game.untilRemoved();
   });
 
-  test('restart --pod checks every name first, and with --force needs no hook', async () => {
+  test('restart --pod checks every name first, and with --force runs the hook once more, unless --skip-hook is added', async () => {
     const game = await newGame('forced');
     const restart = (...args: string[]) => cluster.holdfast('restart', '--namespace=forced', ...args);
     await expect(restart('--pod', game.name, '--pod=typo', '--force')).rejects.toThrow('Pod typo does not exist');
@@ -137,9 +139,28 @@ describe.concurrent('pod removal', () => {
     await expect(restart('gd/game', '--force')).rejects.toThrow('--force needs --pod');
     expect(await restart('--pod', game.name, '--force', '--dry-run')).toContain('(dry run)');
     expect((await game.read()).metadata.annotations).not.toHaveProperty(['holdfast.dev/allow-removal']);
-    expect(await restart('gd/game', '--pod', game.name, '--force')).toBe(`pod/${game.name} deleted\n`);
+    await game.evict();
+    await game.untilRun('Running');
+    await expect(restart('--pod', game.name, '--force', '--timeout=1s')).rejects.toThrow(/still runs.*--skip-hook/s);
+    await eventually('the last attempt runs', async () =>
+      (await game.runs()).some((run) => waitEndOf(run) && run.status),
+    );
+    expect(await game.delete()).toMatchObject(refused(403, SKIP_HOOK));
+    // The attempt ends with an error.
+    game.setPlayers('not a number');
     await game.untilRemoved();
-    expect(await game.runs()).toEqual([]);
+
+    const saved = await newGame('saved');
+    saved.setPlayers(0);
+    expect(await cluster.holdfast('restart', '--namespace=saved', '--pod', saved.name, '--force')).toBe(
+      `pod/${saved.name} deleted\n`,
+    );
+    expect(target.requestCount('/saved')).toBe(1);
+
+    const skipped = await newGame('skipped');
+    await cluster.holdfast('restart', '--namespace=skipped', '--pod', skipped.name, '--skip-hook');
+    await skipped.untilRemoved();
+    expect(target.requestCount('/skipped')).toBe(0);
   });
 
   test('does not block the drain of a dead node', async () => {
@@ -313,6 +334,8 @@ describe('outages', () => {
     await cluster.kubectl('run', 'unrelated', '--image=plain');
     await cluster.kubectl('delete', 'pod/unrelated', '--wait=false');
     await game.kubectl('annotate', 'pod', game.name, OVERRIDE);
+    expect(await game.delete()).toMatchObject({ status: 500 });
+    await game.kubectl('annotate', 'pod', game.name, SKIP_HOOK);
     expect(await game.delete()).toMatchObject({ status: 200 });
   });
 

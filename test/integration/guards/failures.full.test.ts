@@ -12,7 +12,7 @@ test('a version that never answers is kept until the named command, and so is on
   // The next pod may get any address.
   const idle = node.servers.filter((each) => each.players === 0);
   for (const each of idle) each.isSilent = true;
-  await world.kubectl('annotate', 'pod', world.pod.metadata.name, 'holdfast.dev/allow-removal=true');
+  await world.kubectl('annotate', 'pod', world.pod.metadata.name, 'holdfast.dev/allow-removal-without-hook=true');
   world.game.isSilent = true;
   await world.setImage('game:hangs');
   const hung = await world.running('game:hangs');
@@ -77,13 +77,13 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
   await unguarded.running('game:2');
   await rolling.kubectl('wait', rolling.workload, '--for=condition=ReplicaFailure');
   expect(await rolling.list()).toMatchObject([{ metadata: { uid: rolling.pod.metadata.uid } }]);
-  await rolling.kubectl('annotate', 'pod', rolling.pod.metadata.name, 'holdfast.dev/allow-removal=true');
+  await rolling.kubectl('annotate', 'pod', rolling.pod.metadata.name, 'holdfast.dev/allow-removal-without-hook=true');
   await rolling.kubectl('delete', 'pod', rolling.pod.metadata.name);
   await rolling.running('game:2');
   await world.kubectl('wait', world.workload, '--for=condition=ReplicaFailure');
   expect(await world.evict()).toMatchObject({ status: 500 });
   expect(await world.current()).toBeDefined();
-  await world.kubectl('annotate', 'pod', world.pod.metadata.name, 'holdfast.dev/allow-removal=true');
+  await world.kubectl('annotate', 'pod', world.pod.metadata.name, 'holdfast.dev/allow-removal-without-hook=true');
   await world.running('game:2');
   await cluster.kubectl('delete', 'namespace', 'doomed');
 

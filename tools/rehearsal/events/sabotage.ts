@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../../core/pods/stop-commands.ts';
+import { WITHOUT_HOOK_ANNOTATION } from '../../../core/pods/stop-commands.ts';
 import { podSelectorOf } from '../../../crds/api.ts';
 import type { Commands } from '../../../test/support/commands.ts';
 import { deletePods } from '../../../test/support/delete-pods.ts';
@@ -29,7 +29,7 @@ const sabotage = (
 });
 
 async function forceOut(user: Commands, pod: string): Promise<void> {
-  await user.kubectl('annotate', 'pod', pod, `${ALLOW_REMOVAL_ANNOTATION}=true`);
+  await user.kubectl('annotate', 'pod', pod, `${WITHOUT_HOOK_ANNOTATION}=true`);
   await deletePods(user, pod);
 }
 

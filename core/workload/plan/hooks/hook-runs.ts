@@ -6,7 +6,7 @@ import type { Metric } from '../../../../crds/metric.ts';
 import { withLastClaim } from '../../../game-stop/outdated-run.ts';
 import { resolveMetricRules } from '../../../hooks/metric-defaults.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
-import { withWaitingSince } from '../../../players/deadline.ts';
+import { withWaitEnd, withWaitingSince } from '../../../players/deadline.ts';
 import { getMoveMark, type Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
@@ -67,6 +67,6 @@ export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSource
   });
   if ('unresolved' in built) return built;
   const { hookRun, dropped } = built;
-  const named = { ...hookRun, metadata: { ...hookRun.metadata, name: mark.hookRun } };
+  const named = withWaitEnd({ ...hookRun, metadata: { ...hookRun.metadata, name: mark.hookRun } }, mark.waitEnd);
   return { hookRun: withLastClaim(withWaitingSince(named, mark.waitingSince), mark.claimedAt), dropped };
 }
