@@ -21,6 +21,7 @@ export const excuses = new Excuses({
   evictedFromLostNode: 'An eviction there ignores claims and hooks',
   hostPortExited: 'or once its containers with host ports have exited for good.',
   // Hooks
+  hookSkipped: 'You can stop a game without its hook, even in the middle of a save.',
   laterStep: 'An update in several steps runs the hook before the first, and again only if it finds players.',
   idleOnLostNode: 'a fleet removes unclaimed pods without their hook.',
   hookOfGameThatIsDown: 'is skipped if it gets no answer.',

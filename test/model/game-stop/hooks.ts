@@ -7,6 +7,7 @@ import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
 import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
+import { isTerminal } from '../../../core/hooks/phases.ts';
 import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
 import { deadlineMs, planMeasurements } from '../../../core/hooks/schedule.ts';
 import { hasGivenUp as isGivenUp } from '../../../core/players/wait.ts';
@@ -137,5 +138,9 @@ export async function advanceRun(
   }
   const attempt = server.attempts.get(key);
   if (attempt && run.spec.terminate && !isWaitRun(run)) attempt.hasFailed = true;
-  world.api.update({ ...run, status: settleRun(run.spec, status, nowMs) });
+  status = settleRun(run.spec, status, nowMs);
+  const isAfterForce = !isWaitRun(run) && server.runsBeforeForce?.has(run.metadata.uid) === false;
+  const hasErred = status.metricResults?.some(({ measurements }) => measurements?.at(-1)?.phase === 'Error');
+  if (isAfterForce && (isTerminal(status.phase) || hasErred)) server.lastAttemptAtMs = nowMs;
+  world.api.update({ ...run, status });
 }

@@ -7,6 +7,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
 import { excuses } from './excuses.ts';
 import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
+import { isAnnotated, skipsHook } from './webhooks.ts';
 import { isUp, type World } from './world.ts';
 
 /** A write that stops a running game, or a running container that its players depend on. */
@@ -17,12 +18,17 @@ export interface Stop {
   isLaterStep?: boolean;
   isOutdated?: boolean;
   isUnreviewed?: boolean;
+  /** A ReplicaSet or a StatefulSet deletes the pod. */
+  isByOwner?: boolean;
   /** The pod's ordinal is beyond `replicas`, in a workload that stays. */
   isBeyondReplicas?: boolean;
 }
 
-const isOverridden = ({ pod, cause }: Stop) =>
-  cause === 'eviction' && pod.metadata.annotations?.['holdfast.dev/allow-removal'] === 'true';
+/** An annotation allows only what others ask for, and none of Holdfast's own moves. */
+const isForced = ({ pod, cause, isByOwner = false }: Stop) => (cause === 'eviction' || isByOwner) && isAnnotated(pod);
+
+/** How long the result of a removal's hook counts, and the second that its timestamp may lack. */
+const RESULT_MS = 61_000;
 
 /** From outside, a relay with the only host port looks like the game. */
 const looksDown = ({ draw }: World, pod: Pod) => draw.players !== 'named' && !isUp(pod, rolesOf(draw).exposed);
@@ -49,7 +55,7 @@ function checkPlayers(world: World, stop: Stop): string | undefined {
   const { pod } = stop;
   const { players, lastCheck, isWaived, hasShutDown, countedAtMs = 0 } = world.serverOf(pod);
   if (world.draw.players === 'none' || (lastCheck === 0 && players.length === 0)) return undefined;
-  const chosen = { annotated: isOverridden(stop), waived: isWaived, overdue: isOverdue(world, pod) };
+  const chosen = { annotated: isForced(stop), waived: isWaived, overdue: isOverdue(world, pod) };
   if (excuses.apply({ joinedAfterLastCheck: lastCheck === 0, ...chosen })) return undefined;
   if (typeof lastCheck === 'number') return 'the last query found players';
   if (lastCheck === undefined && isUp(pod, rolesOf(world.draw).queried)) return 'the server was not queried';
@@ -78,7 +84,7 @@ function checkClaim(world: World, stop: Stop): string | undefined {
   const protectedMs = (claimSecondsOf(world.draw) ?? Number.POSITIVE_INFINITY) * 1000;
   const isExcused = excuses.apply({
     claimExpired: Math.max(...startsMs) + protectedMs <= world.api.nowMs,
-    annotated: isOverridden(stop),
+    annotated: isForced(stop),
     evictedFromLostNode: stop.cause === 'eviction' && world.has('kubeletOutage'),
     hostPortExited: hasExitedForGood(world, stop.pod),
   });
@@ -107,7 +113,7 @@ function mayOmitHook(world: World, stop: Stop): boolean {
   const { draw } = world;
   const isLost = world.has('kubeletOutage');
   return excuses.apply({
-    annotated: isOverridden(stop),
+    hookSkipped: isForced(stop) && skipsHook(pod),
     // A claim there keeps no matchmaker away, so a join can follow the hook.
     evictedFromLostNode: cause === 'eviction' && isLost && world.serverOf(pod).outdatedRuns.size > 0,
     idleOnLostNode: isFleetCleanup(world, stop) && isLost,
@@ -155,10 +161,15 @@ function mayBypassHook(world: World, stop: Stop): boolean {
 
 /** Also for the first patch of an update, whose later steps may stop the game. */
 export function checkHook(world: World, stop: Stop): string | undefined {
-  const { hooks, isHookSettled } = world.serverOf(stop.pod);
+  const { hooks, isHookSettled, lastAttemptAtMs = Number.NEGATIVE_INFINITY } = world.serverOf(stop.pod);
   const hook = findDueHook(world, stop);
-  if (hook === undefined || [...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started'))
-    return undefined;
+  if (hook === undefined) return undefined;
+  if (isForced(stop)) {
+    const isTried = excuses.apply({ annotated: world.api.nowMs < lastAttemptAtMs + RESULT_MS });
+    const isExcused = isTried || mayOmitHook(world, stop) || (hooks.size > 0 && mayBypassHook(world, stop));
+    return isExcused ? undefined : `the ${hook} hook has had no last attempt`;
+  }
+  if ([...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started')) return undefined;
   const isExcused =
     excuses.apply({ laterStep: stop.isLaterStep && isHookSettled }) ||
     mayOmitHook(world, stop) ||

@@ -1,10 +1,12 @@
 /** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end by itself. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
 import { isClaimed, isClaimedForMatch, isClaimedForPlayers, isShared } from '../../../core/claims/claim.ts';
 import { listHolderIds, takesJoins } from '../../../core/claims/joins.ts';
 import { buildChangePatch, countRoom, listClaimIds } from '../../../core/claims/matches.ts';
 import { findMetricResult } from '../../../core/hooks/find-result.ts';
+import { isWaitRun } from '../../../core/hooks/names.ts';
 import { findExitedContainers } from '../../../core/pods/game-containers.ts';
 import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { imagePatchOf, isPatchPending } from '../../../core/pods/in-place/state.ts';
@@ -242,7 +244,7 @@ export class Run {
       holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
     if (draw.maxDrainSeconds && random.chance(0.02)) Object.assign(this.world, { cordonedAtMs: api.nowMs, drain: {} });
     const pod = random.chance(0.03) ? random.pick(api.pods) : undefined;
-    const { sdkRandom } = this.world;
+    const { sdkRandom, forceRandom } = this.world;
     if (draw.admissionOutage && sdkRandom.chance(0.1)) this.world.isAdmissionDown = !this.world.isAdmissionDown;
     if (draw.removal !== 'prune') this.#draining.add(pod?.metadata.uid);
     else if (pod !== undefined && !this.#isPruned) {
@@ -250,8 +252,10 @@ export class Run {
       holdfast.workload = api.update(holdfast.workload, { metadata });
       for (const each of api.pods) this.#draining.add(each.metadata.uid);
     }
-    if (pod && random.chance(0.1))
-      api.update(pod, { metadata: { annotations: { 'holdfast.dev/allow-removal': 'true' } } });
+    if (pod && random.chance(0.1)) this.world.annotate(pod, forceRandom.chance(0.3) ? 'skipHook' : 'force');
+    // People also lose their patience in the middle of a wait or a hook.
+    for (const each of api.pods)
+      if (this.#draining.has(each.metadata.uid) && forceRandom.chance(0.02)) this.world.annotate(each, 'force');
   }
 
   #abortsHalfway(): boolean {
@@ -273,11 +277,9 @@ export class Run {
       this.world.log(`${command} ${pod.metadata.name}`);
     };
     const runs = getMarkedHookRunNames(pod).flatMap((name) => (api.objects.get(name) as HookRun | undefined) ?? []);
-    const isWaiting = ({ spec, status = {} }: HookRun) =>
-      spec.metrics.some(
-        ({ name, provider }) => provider.players && findMetricResult(status, name)?.phase === 'Running',
-      );
-    if (isOpen && runs.some(isWaiting) && random.chance(0.02)) send('abortedAtMs');
+    const hasCountIn = ({ spec, status = {} }: HookRun, phase: string) =>
+      spec.metrics.some(({ name, provider }) => provider.players && findMetricResult(status, name)?.phase === phase);
+    if (isOpen && runs.some((run) => hasCountIn(run, 'Running')) && random.chance(0.02)) send('abortedAtMs');
     const failed = runs.filter(hasFailed);
     const isUnanswered = failed.every(({ status }) => status?.phase === 'Error');
     const needsNobody = !isOpen && isUnanswered && (server.hasShutDown || (server.isFrozen && this.#goesByItself(pod)));
@@ -285,7 +287,9 @@ export class Run {
     if (random.chance(0.3)) send('retriedAtMs');
     else {
       send('skippedAtMs');
-      for (const run of failed) server.hooks.set(hookKeyOf(run), 'skipped');
+      // The skip of a wait is no skip of the save.
+      const isWait = (run: HookRun) => isWaitRun(run) || hasCountIn(run, 'Terminated');
+      for (const run of failed.filter((each) => !isWait(each))) server.hooks.set(hookKeyOf(run), 'skipped');
       if (failed.some(({ spec }) => spec.terminate)) server.isWaived = true;
     }
   }

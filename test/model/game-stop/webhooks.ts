@@ -6,11 +6,19 @@ import { LOST } from './connection.ts';
 /** Those by which the chart's deletion webhook selects pods. */
 const LABELS = ['holdfast.dev/guard', 'holdfast.dev/protected'];
 
-export const isAnnotated = ({ metadata }: Pod): boolean =>
-  metadata.annotations?.['holdfast.dev/allow-removal'] === 'true';
+/** The annotations by which a person lets a pod go. */
+export const ALLOWANCES = {
+  force: 'holdfast.dev/allow-removal',
+  skipHook: 'holdfast.dev/allow-removal-without-hook',
+};
+
+export const skipsHook = ({ metadata }: Pod): boolean => metadata.annotations?.[ALLOWANCES.skipHook] === 'true';
+
+export const isAnnotated = (pod: Pod): boolean =>
+  skipsHook(pod) || pod.metadata.annotations?.[ALLOWANCES.force] === 'true';
 
 export const isDeletionReviewed = (pod: Pod): boolean =>
-  !isAnnotated(pod) && LABELS.some((key) => pod.metadata.labels?.[key] !== undefined);
+  !skipsHook(pod) && LABELS.some((key) => pod.metadata.labels?.[key] !== undefined);
 
 export const UNANSWERED: AdmissionResponse = { allowed: false, message: 'failed calling webhook' };
 

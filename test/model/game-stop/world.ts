@@ -1,4 +1,5 @@
 /** What is true, whatever any label says: the processes that run, the people who play, and the faults. */
+
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import { digestOf } from '../../../core/pods/images.ts';
@@ -16,6 +17,7 @@ import type { Draw, Fault } from './draw.ts';
 import { filterUnderWay, type HookStep } from './hook-steps.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
 import { ServiceProxy } from './service-proxy.ts';
+import { ALLOWANCES } from './webhooks.ts';
 
 export interface Server {
   /** A player is counted once any query has reported them. */
@@ -38,6 +40,10 @@ export interface Server {
   wasSilentAtUpdate?: boolean;
   /** A person or a deadline has said that the players may be cut off. */
   isWaived?: boolean;
+  /** Once its stop is forced: the UIDs of the HookRuns that existed by then. */
+  runsBeforeForce?: Set<string | undefined>;
+  /** When a hook that began after that has last ended, or got an error. */
+  lastAttemptAtMs?: number;
   /** Since when somebody has wanted to stop the server. */
   wantedSinceMs?: number;
   /** The game's process will never answer again. */
@@ -97,6 +103,7 @@ export class World {
   readonly proxy: ServiceProxy;
   readonly syncRandom: Random;
   readonly stepRandom: Random;
+  readonly forceRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
@@ -131,6 +138,7 @@ export class World {
     this.sdkRandom = new Random(seed + 1_000_000);
     this.syncRandom = new Random(seed + 2_000_000);
     this.stepRandom = new Random(seed + 4_000_000);
+    this.forceRandom = new Random(seed + 5_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
     // Real UIDs have one length, so none is a part of another. The cache of EndpointSlices relies on that.
     const { newUid } = this.api.server;
@@ -160,6 +168,12 @@ export class World {
       });
     }
     return this.#servers.get(uid)!;
+  }
+
+  annotate(pod: Pod, how: keyof typeof ALLOWANCES): void {
+    this.log(`a person lets ${pod.metadata.name} go, by ${how}`);
+    this.serverOf(pod).runsBeforeForce ??= new Set(this.api.list('HookRun').map(({ metadata }) => metadata.uid));
+    this.api.update(pod, { metadata: { annotations: { [ALLOWANCES[how]]: 'true' } } });
   }
 
   has(fault: Fault, pod?: Pod): boolean {

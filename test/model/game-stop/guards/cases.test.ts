@@ -80,7 +80,7 @@ test('a total outage holds an update and a drain, until a person lets the pod go
   cluster.drain();
   await run(cluster, 30);
   expect(listVersions(cluster)).toEqual([0]);
-  cluster.annotate(cluster.pods[0]!);
+  cluster.world.annotate(cluster.pods[0]!, 'skipHook');
   await run(cluster, 3);
   expect(listVersions(cluster)).toEqual([1]);
 });
@@ -144,7 +144,7 @@ test('a world whose pod goes during an outage starts again', async () => {
   cluster.apply({ version: 1 });
   await run(cluster, 10);
   cluster.setFault('totalOutage', true);
-  cluster.annotate(cluster.pods[0]!);
+  cluster.world.annotate(cluster.pods[0]!, 'skipHook');
   await run(cluster, 20);
   expect(listVersions(cluster)).toEqual([1]);
 });
@@ -152,7 +152,7 @@ test('a world whose pod goes during an outage starts again', async () => {
 test('a forged deletion of an annotated pod does not wake its game', async () => {
   const cluster = await start({ queryWhen: 'StopPending' });
   const pod = cluster.pods[0]!;
-  cluster.annotate(pod);
+  cluster.world.annotate(pod, 'force');
   await cluster.forgeReview(pod, 'owner');
   expect(cluster.world.serverOf(pod).lastCheck).toBeUndefined();
 });
@@ -247,9 +247,37 @@ test('a later version that fails its probe is not Protected, needs no attention,
   expect(listVersions(cluster)).toEqual([2]);
 });
 
+test.each([
+  ['an update', 'force', 2],
+  ['a drain', 'force', 2],
+  ['an update', 'skipHook', 1],
+] as const)('%s that a person lets go on by %s has saved %i times', async (cause, how, saves) => {
+  const cluster = await start();
+  const { uid } = cluster.pods[0]!.metadata;
+  if (cause === 'a drain') cluster.drain();
+  else cluster.apply({ version: 2 });
+  await run(cluster, 30);
+  cluster.world.annotate(cluster.pods[0]!, how);
+  await run(cluster, 15);
+  expect(cluster.pods.map(({ metadata }) => metadata.uid)).not.toContain(uid);
+  expect(cluster.world.trace.filter((line) => line.endsWith('save is Successful'))).toHaveLength(saves);
+});
+
+test('a forced update goes on although the last attempt of its hook fails', async () => {
+  const cluster = await start();
+  cluster.setFault('hookFailure', true);
+  cluster.apply({ version: 2 });
+  await run(cluster, 20);
+  expect(attentionOf(cluster)).toBeDefined();
+  cluster.world.annotate(cluster.pods[0]!, 'force');
+  await run(cluster, 15);
+  expect(listVersions(cluster)).toEqual([2]);
+  expect(cluster.world.trace.filter((line) => line.endsWith('save is Failed'))).toHaveLength(2);
+});
+
 test('a guard is not Protected while the removal of its server is allowed', async () => {
   const cluster = await start();
-  cluster.annotate(cluster.pods[0]!);
+  cluster.world.annotate(cluster.pods[0]!, 'force');
   await run(cluster, 35);
   expect(protectionOf(cluster)).toMatchObject({ status: 'False', reason: 'RemovalAllowed' });
 });

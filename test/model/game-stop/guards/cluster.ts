@@ -183,11 +183,6 @@ export class Cluster {
     for (const pod of this.pods) this.promises.noteRequest(pod, 'owner');
   }
 
-  annotate(pod: Pod): void {
-    this.world.log(`a person lets ${pod.metadata.name} go`);
-    this.world.api.update(pod, { metadata: { annotations: { 'holdfast.dev/allow-removal': 'true' } } });
-  }
-
   /** Anybody who reaches the admission server can send this, and the API server does not act on the answer. */
   async forgeReview(pod: Pod, by: Removal['by']): Promise<void> {
     if (this.isAdmissionDown) return;

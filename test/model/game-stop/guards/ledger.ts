@@ -1,5 +1,7 @@
 /** What the invariants of servers, routers and countdowns share: time limits, facts about pods, and the violations. */
+
 import type { Pod } from '../../../../crds/kubernetes.ts';
+import { ALLOWANCES } from '../webhooks.ts';
 import type { Cluster } from './cluster.ts';
 
 /** In seconds, while nothing fails. */
@@ -35,7 +37,7 @@ interface Facts {
 
 export const listMarks = ({ metadata }: Pod): string[] =>
   Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
-    (key) => key.startsWith('holdfast.dev/') && key !== 'holdfast.dev/allow-removal',
+    (key) => key.startsWith('holdfast.dev/') && !Object.values(ALLOWANCES).includes(key),
   );
 
 export class Ledger {

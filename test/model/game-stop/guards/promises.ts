@@ -175,12 +175,14 @@ export class Promises {
     // With StopPending, a server that has never answered need not have a label.
     const labels = { 'holdfast.dev/players': 'starting', ...pod.metadata.labels };
     const judged = { ...pod, metadata: { ...pod.metadata, labels } };
-    const broken = findBrokenPromises(world, { pod: judged, cause, isOutdated: true });
-    if (broken.length === 0 || excuses.apply({ annotated: isAnnotated(pod) })) return [];
+    const broken = findBrokenPromises(world, { pod: judged, cause, isOutdated: true, isByOwner: by === 'owner' });
+    if (broken.length === 0) return [];
     const isExcused = guardExcuses.apply({
       notLabeled: !isLabeled && !isReviewed && !facts.mustBeLabeled,
       hookMissingAtDeadline:
-        faults.has('hookMissing') && isOverdue(world, pod) && broken.every((each) => each.includes('hook')),
+        faults.has('hookMissing') &&
+        (isOverdue(world, pod) || isAnnotated(pod)) &&
+        broken.every((each) => each.includes('hook')),
     });
     return isExcused ? [] : broken;
   }
@@ -279,7 +281,7 @@ export class Promises {
     const isWanted = by !== undefined || this.#cluster.runsOf(pod).length > 0;
     if (isWanted && needsPerson && !isAnnotated(pod) && this.#asksForPerson(pod)) {
       guardExcuses.apply({ personLetsSilentPodGo: isMute, personLetsCrashedPodGo: isUnknown });
-      this.#cluster.annotate(pod);
+      world.annotate(pod, 'force');
     }
     const own = by === 'drain' ? LIMITS.eviction : LIMITS.stop;
     // The hook `deadline` waits 16 seconds for players, before the limit and again after it.
@@ -293,6 +295,10 @@ export class Promises {
     const key = `stop ${uid}`;
     if (facts.progress !== `${by} ${state}`) this.#ledger.restart(key);
     facts.progress = `${by} ${state}`;
+    const isForced = by !== undefined && isAnnotated(pod);
+    if (this.#ledger.lasts(`forced ${uid} ${by}`, isForced, LIMITS.brokenVersion))
+      this.#ledger.report(`the ${by} cannot remove a server whose stop is forced`, pod);
+    for (const other of ['owner', 'drain']) if (other !== by) this.#ledger.restart(`forced ${uid} ${other}`);
     if (this.#ledger.lasts(key, by !== undefined, seconds[state]))
       this.#ledger.report(`the ${by} cannot remove a server that is ${state}`, pod);
   }

@@ -88,7 +88,9 @@ export class Run {
       cluster.apply({ replicas: random.below(hasOneWorld(draw) ? 2 : draw.replicas + 2) });
     if (random.chance(0.008)) cluster.removeAll();
     else if (random.chance(cluster.isCordoned ? 0.03 : 0.003)) cluster.cordon(!cluster.isCordoned);
-    if (pod && random.chance(0.002)) cluster.annotate(pod);
+    if (pod && random.chance(0.002)) cluster.world.annotate(pod, random.chance(0.3) ? 'skipHook' : 'force');
+    if (pod && cluster.runsOf(pod).length > 0 && cluster.world.forceRandom.chance(0.01))
+      cluster.world.annotate(pod, 'force');
     if (pod && random.chance(0.03)) await cluster.forgeReview(pod, random.pick(['owner', 'drain'] as const)!);
     if (router && random.chance(0.04)) router.apply(random.pick([undefined, router.podVersion]));
     if (draw.editsGuards && random.chance(0.03)) this.#editGuard();
