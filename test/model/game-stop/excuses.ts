@@ -18,11 +18,12 @@ export const excuses = new Excuses({
   countNotStored: 'If Holdfast cannot record a count on the pod, and the game never answers again',
   // Claims
   claimExpired: 'A match can be ended once its claim has expired',
-  evictedFromLostNode: 'An eviction there ignores claims and hooks',
+  evictedFromLostNode: 'An eviction there ignores claims, and a hook that gets no answer.',
   hostPortExited: 'or once its containers with host ports have exited for good.',
   // Hooks
   hookSkipped: 'You can stop a game without its hook, even in the middle of a save.',
-  laterStep: 'An update in several steps runs the hook before the first, and again only if it finds players.',
+  laterStep:
+    'An update in several steps runs the hook before the first, and again only if it has counted a player since.',
   idleOnLostNode: 'a fleet removes unclaimed pods without their hook.',
   hookOfGameThatIsDown: 'is skipped if it gets no answer.',
   hookOutlastsFix: 'An update waits only 30 seconds for the hook of a game that is down or fails its probe',
