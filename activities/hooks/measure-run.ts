@@ -3,7 +3,7 @@
  * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
 
-import { countFailedAttempts } from '../../core/game-stop/hook-step.ts';
+import { describeSteps } from '../../core/game-stop/hook-step.ts';
 import { findMetricResult } from '../../core/hooks/find-result.ts';
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
@@ -262,7 +262,6 @@ class MeasurementLoop {
 
   #mustWrite(nowMs: number): boolean {
     if (transitionKey(this.#status) !== transitionKey(this.#run.status)) return true;
-    if (countFailedAttempts({ ...this.#run, status: this.#status }) !== countFailedAttempts(this.#run)) return true;
     return this.#isDirty && nowMs - this.#writtenAtMs >= WRITE_INTERVAL_MS;
   }
 
@@ -355,8 +354,7 @@ function ended(outcome: HookRunOutcome): HookAttemptResult {
 
 /** A change in this key is a transition, which is written immediately. */
 function transitionKey(status: HookRunStatus | undefined): string {
-  const metrics = (status?.metricResults ?? []).map(({ name, phase }) => `${name}=${phase}`);
-  return [status?.startedAt === undefined ? '' : 'started', status?.phase ?? '', ...metrics].join();
+  return [status?.startedAt === undefined ? '' : 'started', status?.phase ?? '', describeSteps(status)].join();
 }
 
 function withDroppedArguments(run: HookRun, status: HookRunStatus): HookRunStatus {

@@ -23,6 +23,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { createWithOwnCopies } from '../config-maps/pod-copies.ts';
+import { listControlled } from '../ports.ts';
 import { withAdmissionCheck } from './admission-check.ts';
 import { injectSdk, prepareSdk } from './agones-sdk.ts';
 import type { CheckContext } from './check-context.ts';
@@ -69,7 +70,10 @@ async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   if (item.act === 'delete') return { item, outcome: await performDelete(item, context) };
   if (!context.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
   if (item.act === 'end-hook') {
-    const hookRun = findPodHookRun(item.hookRun, item.uid, context.observed.input.hookRuns);
+    const owned = listControlled(context.ports.stores.hookRuns, {
+      metadata: { namespace: context.namespace, uid: item.uid },
+    });
+    const hookRun = findPodHookRun(item.hookRun, item.uid, [...context.observed.input.hookRuns, ...owned]);
     if (hookRun === undefined) return { item, outcome: { result: 'moved' } };
     return { item, outcome: await terminateHookRun(context.tools, hookRun, context.results) };
   }

@@ -1,9 +1,9 @@
 /** Tells from a HookRun's status whether one of its steps is under way. The status shows a request only once it has ended. */
-import type { HookRun } from '../../crds/hook-run.ts';
+import type { HookRun, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { findMetricResult } from '../hooks/find-result.ts';
-import { resolveMetricRules } from '../hooks/metric-defaults.ts';
-import { finishedMeasurements } from '../hooks/metric-result.ts';
+import { DEFAULT_ERROR_LIMIT, resolveMetricRules } from '../hooks/metric-defaults.ts';
+import { findRunningMeasurement } from '../hooks/metric-result.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { planMeasurements } from '../hooks/schedule.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -22,38 +22,44 @@ function timeoutMsOf({ provider }: Metric): number {
   return 1000 * (provider?.job ? JOB_SECONDS : timeoutSeconds || DEFAULT_TIMEOUT_SECONDS);
 }
 
-/** Each attempt of an action counts. Of a metric that repeats only the first does, or there might never be a gap. */
-function isUnderWay({ spec, status = {} }: HookRun, metric: Metric, nowMs: number): boolean {
+/** A step's attempts count until its first answer, and no longer than the default limit. Later there might never be a gap. */
+const MAX_ATTEMPTS = DEFAULT_ERROR_LIMIT + 1;
+
+const countErrors = ({ count = 0, consecutiveError = 0 }: Partial<MetricResult> = {}): number =>
+  count > 0 ? MAX_ATTEMPTS : Math.min(consecutiveError, MAX_ATTEMPTS);
+
+/** The latest time at which the attempt that is under way has begun. Undefined if there is none. */
+function findBeginMs({ metadata, spec, status = {} }: HookRun, metric: Metric, nowMs: number): number | undefined {
   const result = findMetricResult(status, metric.name);
-  const isAction = resolveMetricRules(metric).mode === 'one-shot';
-  if (metric.provider?.players || (!isAction && result && finishedMeasurements(result).length > 0)) return false;
-  const isDue = planMeasurements(spec, status, nowMs + LEAD_MS).due.includes(metric);
-  return result?.measurements?.at(-1)?.phase === 'Running' || isDue;
+  if (metric.provider?.players || countErrors(result) === MAX_ATTEMPTS) return undefined;
+  const running = result && findRunningMeasurement(result);
+  if (running !== undefined) return parseTimestampMs(running.startedAt) || 0;
+  if (!planMeasurements(spec, status, nowMs + LEAD_MS).due.includes(metric)) return undefined;
+  const before = spec.policy === 'Ordered' ? (status.metricResults ?? []) : [result];
+  const ends = before.map((each) => each?.measurements?.at(-1)?.finishedAt);
+  const times = [metadata.creationTimestamp, status.startedAt, ...ends].map((time) => parseTimestampMs(time) || 0);
+  const { initialDelayMs, intervalMs } = resolveMetricRules(metric);
+  return Math.max(...times) + Math.max(initialDelayMs, intervalMs);
 }
 
 /** Until when the step that is under way may last. 0 if there is none. */
 export function getStepEndMs(run: HookRun, nowMs: number): number {
-  const { metadata, spec, status = {} } = run;
-  if (isTerminal(status.phase) || spec.terminate) return 0;
-  const measurements = (status.metricResults ?? []).flatMap((result) => result.measurements ?? []);
-  const times = [metadata.creationTimestamp, status.startedAt, ...measurements.map(({ finishedAt }) => finishedAt)];
-  const lastProgressMs = Math.max(...times.map((time) => parseTimestampMs(time) || 0));
-  const endsMs = spec.metrics.flatMap((metric) => {
-    const { initialDelayMs, intervalMs } = resolveMetricRules(metric);
-    const beginsByMs = lastProgressMs + Math.max(initialDelayMs, intervalMs);
-    return isUnderWay(run, metric, nowMs) ? beginsByMs + timeoutMsOf(metric) + OVERDUE_MS : [];
+  if (isTerminal(run.status?.phase) || run.spec.terminate) return 0;
+  const endsMs = run.spec.metrics.flatMap((metric) => {
+    const beginMs = findBeginMs(run, metric, nowMs);
+    return beginMs === undefined ? [] : beginMs + timeoutMsOf(metric) + OVERDUE_MS;
   });
   return Math.max(0, ...endsMs);
 }
 
+/** Such as a Job that cannot start. */
+export function isStepOverdue(run: HookRun, nowMs: number): boolean {
+  const endMs = getStepEndMs(run, nowMs);
+  return run.status?.startedAt !== undefined && endMs > 0 && endMs <= nowMs;
+}
+
 export const isInStep = (run: HookRun, nowMs: number): boolean => nowMs < getStepEndMs(run, nowMs);
 
-/** Changes with each attempt of an action that ends without a result. A stop that waits for the attempt must hear of that. */
-export function countFailedAttempts({ spec, status }: Pick<HookRun, 'spec' | 'status'>): number {
-  const isAction = (name: string): boolean =>
-    spec.metrics.some((metric) => metric.name === name && resolveMetricRules(metric).mode === 'one-shot');
-  return (status?.metricResults ?? []).reduce(
-    (sum, { name, consecutiveError = 0 }) => sum + (isAction(name) ? consecutiveError : 0),
-    0,
-  );
-}
+/** Changes whenever a step or one of its attempts ends. A stop that waits for that must hear of it. */
+export const describeSteps = (status: HookRunStatus | undefined): string =>
+  (status?.metricResults ?? []).map((result) => `${result.name}=${result.phase}/${countErrors(result)}`).join();

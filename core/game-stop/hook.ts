@@ -24,6 +24,7 @@ import { getMoveMark, type HookOutcome } from '../pods/marks.ts';
 import { answerOf, hasHadPlayers, isUnanswered, playerStateOf } from '../pods/player-state.ts';
 import { isReady } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { isStepOverdue } from './hook-step.ts';
 import { findHookNeed, type HookNeed } from './rules.ts';
 import type { ServerState } from './server-state.ts';
 import type { Stop, StopCause, StopRun } from './types.ts';
@@ -98,7 +99,7 @@ function judgeAtDeadline(stop: Stop, progress: 'due' | 'open'): HookProgress | u
     isForced || hasWaitedTooLong(pod, workload, parseTimestampMs(since), atMs);
   if (!isOverAt(nowMs)) return undefined;
   if (progress === 'due' || hookRun === undefined) return stop.isHookBlocked ? 'overdue' : undefined;
-  if (!isFailing(hookRun, nowMs)) return undefined;
+  if (!isFailing(hookRun, nowMs) && !(isForced && isStepOverdue(hookRun, nowMs))) return undefined;
   return stop.isHookBlocked || isOverAt(parseTimestampMs(hookRun.metadata.creationTimestamp)) ? 'overdue' : 'due';
 }
 

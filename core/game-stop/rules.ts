@@ -12,9 +12,9 @@ import type { StopCause } from './types.ts';
  */
 export type HookNeed = 'passed' | 'ifAnswered' | 'briefly' | 'once' | 'nothing';
 
-/** A bad version must not hold up its revert or its fix. A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume. */
+/** A bad version must not hold up its revert or its fix. A removal fixes nothing, so it waits for a hook that works, such as a Job that copies the volume. On a lost node, that may never be. */
 const RULES: Record<ProcessState, Record<'update' | 'scaleIn' | 'eviction', HookNeed> & { silenceIsEmpty: boolean }> = {
-  lost: { update: 'passed', scaleIn: 'passed', eviction: 'ifAnswered', silenceIsEmpty: true },
+  lost: { update: 'passed', scaleIn: 'passed', eviction: 'once', silenceIsEmpty: true },
   unstarted: { update: 'nothing', scaleIn: 'nothing', eviction: 'nothing', silenceIsEmpty: true },
   down: { update: 'once', scaleIn: 'ifAnswered', eviction: 'nothing', silenceIsEmpty: true },
   crashing: { update: 'once', scaleIn: 'ifAnswered', eviction: 'ifAnswered', silenceIsEmpty: true },

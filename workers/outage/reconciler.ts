@@ -59,7 +59,7 @@ export class OutageReconciler {
     const observed = await this.#observe(signal);
     if (observed === undefined) return false;
     const { workload } = observed;
-    const plan = this.#plan(observed);
+    const plan = this.#plan(observed, finding);
     const counted = withPodCounts(workload, observed.input.pods, plan.counts);
     const areCountsCurrent = equalStatus(workload.status, counted);
     if (!hasOutageCondition(workload)) {
@@ -117,14 +117,16 @@ export class OutageReconciler {
     return { isOutage: true, allowance: null, unresolved, issued, backOff, startFailures, gates: {} };
   }
 
-  #plan({ input, fence, ...pending }: ObservedState): Plan {
+  #plan({ input, fence, ...pending }: ObservedState, finding: OutageFinding): Plan {
     const plan = planByKind(input);
     const { retired, counts } = plan;
     const unresolved = pruneUnresolvedWrites(pending.unresolved, input.pods, retired);
     const issued = pruneIssuedPods(pending.issued, input.pods, { unresolved, isQuorum: false, retired });
     recordObservation(this.#state, { fence, unresolved, issued, counts });
     resetBackoffs(this.#state, plan);
-    return plan;
+    // A workflow that is only late goes on with its updates, and the condition locks only its creates.
+    if (finding !== DELAY_FINDING) return plan;
+    return { ...plan, moves: plan.moves.filter(({ act }) => act === 'create' || act === 'delete') };
   }
 
   async #apply({ workload, input, asOfMs }: ObservedState, plan: Plan, signal: AbortSignal): Promise<void> {

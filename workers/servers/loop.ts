@@ -5,6 +5,7 @@
 import { listControlled } from '../../activities/ports.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { describeSteps } from '../../core/game-stop/hook-step.ts';
 import { getLifecycleHookType } from '../../core/hooks/new-hook-run.ts';
 import { listEvictingTaints } from '../../core/pods/node-taints.ts';
 import { holdsUpDrains } from '../../core/pods/protected.ts';
@@ -66,7 +67,10 @@ export function watchServers(ports: LoopPorts, duties: readonly Duty[]): () => v
     ...podStores.map((store) => store.onChange(({ object }) => visit(object.metadata))),
     stores.hookRuns.onChange((change) => {
       const { namespace, labels } = change.object.metadata;
-      if (getLifecycleHookType(change.object) && hasChanged(change, ({ status }) => status?.phase))
+      if (
+        getLifecycleHookType(change.object) &&
+        hasChanged(change, ({ status }) => `${status?.phase} ${describeSteps(status)}`)
+      )
         visit({ namespace, uid: labels?.[POD_UID_LABEL] });
     }),
     ...[stores.gameDeployments, stores.gameStatefulSets].map((store) =>

@@ -5,7 +5,7 @@
 
 import { isSharedClaimKey } from '../../core/claims/matches.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
-import { countFailedAttempts } from '../../core/game-stop/hook-step.ts';
+import { describeSteps } from '../../core/game-stop/hook-step.ts';
 import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { refusedAtMs } from '../../core/players/drain.ts';
@@ -126,7 +126,7 @@ export const hookRunProjection = (run: HookRun): string =>
     run.status?.phase,
     findUnansweredMetric(run)?.name,
     getsNoAnswers(run),
-    countFailedAttempts(run),
+    describeSteps(run.status),
   ]);
 
 /** Covers only whether the node is Ready and whether it is being emptied, so that heartbeats are ignored. */

@@ -102,7 +102,7 @@ export type Move =
   | (PodItem & { act: 'mark'; mark: Mark; template: string })
   /** Removes the mark, and terminates and deletes its HookRun. `hasReopened` also removes the record of a pre-delete hook. */
   | (PodItem & { act: 'unmark'; hookRun: string; kind?: 'updated'; hasReopened?: true })
-  /** Terminates a HookRun that the user aborted. Does not write to the pod. */
+  /** Terminates a HookRun that the user aborted, or that nobody waits for. Does not write to the pod. */
   | (PodItem & { act: 'end-hook'; hookRun: string })
   /** Bumps the pod's resourceVersion, so that an unresolved write can no longer be applied. */
   | (PodItem & { act: 'fence' })

@@ -18,7 +18,7 @@ export const excuses = new Excuses({
   countNotStored: 'If Holdfast cannot record a count on the pod, and the game never answers again',
   // Claims
   claimExpired: 'A match can be ended once its claim has expired',
-  evictedFromLostNode: 'An eviction there ignores claims, and a hook that gets no answer.',
+  evictedFromLostNode: 'An eviction there ignores claims, and gives the hook one attempt.',
   hostPortExited: 'or once its containers with host ports have exited for good.',
   // Hooks
   hookSkipped: 'You can stop a game without its hook, even in the middle of a save.',

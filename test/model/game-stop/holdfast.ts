@@ -109,7 +109,7 @@ export class Holdfast {
       stores: {
         pods: this.connection.pods.store,
         controllerRevisions: byName,
-        hookRuns: byName,
+        hookRuns: { ...byName, in: (namespace: string) => this.connection.hookRuns.store.in(namespace) },
         nodes: byName,
         gameDeployments: workloads,
         gameStatefulSets: workloads,

@@ -24,6 +24,7 @@ export const HOOK_TEMPLATES = Object.fromEntries(
     kick: { policy: 'Ordered', metrics: [action('kick'), action('save')] },
     deadline: { policy: 'Ordered', metrics: [action('announce'), DEADLINE, action('save')] },
     told: { metrics: [{ name: 'save', provider: { exec: { command: ['{{ args.Cause }}', '{{ args.Replicas }}'] } } }] },
+    poll: { metrics: [{ ...DEADLINE, count: undefined, exhaustedResult: undefined }] },
     reopen: { metrics: [action('reopen')] },
   }).map(([name, spec]) => [name, { kind: 'HookTemplate', metadata: { name }, spec } as HookTemplate]),
 );

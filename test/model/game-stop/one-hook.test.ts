@@ -55,6 +55,17 @@ it('an update during a drain starts no hook, and says what it waits for', async 
   expect(listSteps(script)).toEqual(['predelete begins', 'predelete is Successful']);
 });
 
+it('an update ends the polling hook of a drain that was given up', async () => {
+  const script = await start({ sidecar: 'none', preDelete: 'poll' as never, causes: 'notUpdate' }, 1);
+  script.setPlayers(1);
+  await script.holdfast.evict(script.pod);
+  script.holdfast.target = 'r2';
+  script.edit({ preInplaceUpdateStrategy: { hook: { templateName: 'kick' } } });
+  for (let round = 0; round < 3; round += 1) await script.run();
+  expect([script.revisions, script.cutOff]).toEqual([['r2'], 0]);
+  expect(script.world.trace).toContainEqual(expect.stringMatching(/end-hook .* its drain was given up: done/));
+});
+
 it('a save that blocks the probe and the query does not make the game count as hung', async () => {
   const script = await beginUpdate({ preDelete: 'timed', probe: 'deep', preUpdate: 'kick' });
   await script.run(() => script.revisions.includes('r2'));

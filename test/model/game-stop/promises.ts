@@ -151,7 +151,8 @@ function mayBypassHook(world: World, stop: Stop): boolean {
     hookFailsAtDeadline: attempts.some(
       (each) => (each.hasErred || each.hasFailed) && isOverdue(world, pod, each.createdAtMs),
     ),
-    evictedFromLostNode: cause === 'eviction' && world.has('kubeletOutage') && hasHookErred,
+    evictedFromLostNode:
+      cause === 'eviction' && world.has('kubeletOutage') && (hasHookErred || hasHookFailed || isSlow),
     hookAfterShutdown: hasShutDown && hasHookErred,
     hookOfFailedPod:
       isFleetCleanup(world, stop) && ((hasHookErred && hasFailed) || (hasHookFailed && isUnready('game'))),

@@ -288,7 +288,8 @@ export class Run {
     else {
       send('skippedAtMs');
       // The skip of a wait is no skip of the save.
-      const isWait = (run: HookRun) => isWaitRun(run) || hasCountIn(run, 'Terminated');
+      const isWait = (run: HookRun) =>
+        isWaitRun(run) || (this.world.draw.players !== 'none' && hasCountIn(run, 'Terminated'));
       for (const run of failed.filter((each) => !isWait(each))) server.hooks.set(hookKeyOf(run), 'skipped');
       if (failed.some(({ spec }) => spec.terminate)) server.isWaived = true;
     }
