@@ -55,7 +55,7 @@ function readStored(pod: Pod): StoredAnswer | undefined {
   return stored?.state === labelOf(pod) ? stored : undefined;
 }
 
-const NO_ANSWER: Answer = {};
+const NO_ANSWER: Answer = Object.freeze({});
 /** Stores replace a pod object when it changes. */
 const answers = new WeakMap<Pod, Answer>();
 

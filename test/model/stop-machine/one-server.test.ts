@@ -9,9 +9,13 @@ import type { Setup } from './moves.ts';
 
 const SETUPS: Setup[] = [
   { remover: 'scaleIn', hasGate: true },
-  { remover: 'scaleIn', hasGate: false },
   { remover: 'drain', hasGate: false },
-  ...(IS_FULL ? [{ remover: 'drain', hasGate: true } as const] : []),
+  ...(IS_FULL
+    ? ([
+        { remover: 'scaleIn', hasGate: false },
+        { remover: 'drain', hasGate: true },
+      ] as const)
+    : []),
 ];
 
 it.each(SETUPS)('no player or save is lost, one hook runs at a time, and each stop ends (%j)', (setup) => {
