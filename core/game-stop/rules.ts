@@ -27,7 +27,6 @@ const RULES: Record<ProcessState, Record<'update' | 'scaleIn' | 'eviction', Hook
 };
 
 export function findHookNeed({ process, players }: ServerState, cause: StopCause): HookNeed {
-  if (process === 'lost' && players === 'none') return 'nothing';
   const need = RULES[process][cause === 'scaleIn' || cause === 'eviction' ? cause : 'update'];
   return players === 'occupied' || (players === 'silent' && need !== 'nothing') ? 'passed' : need;
 }

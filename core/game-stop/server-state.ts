@@ -31,7 +31,7 @@ export type ProcessState =
   | 'lost'
   /** The pod is Pending, and the game does not run yet. */
   | 'unstarted'
-  /** The game has exited for good, or it keeps failing to start and none of the pod's containers runs. */
+  /** The game has exited for good, or it keeps failing to start or has lost its node, and none of the pod's containers runs. */
   | 'down'
   /** What seems to be the game keeps failing to start, beside a container that runs. */
   | 'crashing'
@@ -99,7 +99,8 @@ const hasOnlyHook = (workload: Stop['workload']): boolean =>
 
 function readProcess(stop: Stop, isAllRunning: boolean): ProcessState {
   const { pod, workload, cause, count, isNodeReady, nowMs } = stop;
-  if (!isNodeReady && (cause === 'eviction' || cause === 'cleanup')) return 'lost';
+  if (!isNodeReady && (cause === 'eviction' || cause === 'cleanup'))
+    return isAnyRunning(pod, classifyContainers(pod, workload).all) ? 'lost' : 'down';
   if (hasOnlyHook(workload) && isAnyRunning(pod, classifyContainers(pod, workload).possible)) return 'running';
   const hasAnswered = typeof count === 'number';
   const isPending = !hasStarted(pod) && (playerStateOf(pod) ?? 'starting') === 'starting' && !hasAnswered;
