@@ -186,8 +186,9 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const isOutdated = hasPassedEmpty && !stop.isForced && typeof count === 'number' && count > 0;
   if (decision.action === 'start' && !(await recordHook(ports, { ...stop, pod: labeled }, decision.hookRun, signal)))
     return { allowed: false, message: describeRefusal(asked, requester, 'Its workload has just begun to stop it.') };
-  // The planner repeats this hook after the removal's. It would otherwise wake up beside it.
-  if (decision.action === 'start' && !isWaitDue) await replaceRun(ports, runs.openHook, undefined, signal);
+  // They would otherwise wake up beside this hook. The planner repeats its own afterwards.
+  if (decision.action === 'start' && !isWaitDue)
+    for (const run of runs.openHooks ?? []) await replaceRun(ports, run, undefined, signal);
   if (decision.action === 'start') await replaceRun(ports, runs.removalRun, decision.hookRun, signal);
   // The record of this refusal would revive an abandoned run.
   else if (isOutdated || (requester && hasAbandonedRun(input)))
@@ -236,8 +237,8 @@ async function recordHook(
 }
 
 type Hooks = Pick<RemovalInput, 'template' | 'workloadRun' | 'removalRun' | 'formerRun'> & {
-  /** The hook of the pod's mark, if it has not ended. */
-  openHook?: HookRun;
+  /** The pod's other hooks that have not ended. */
+  openHooks?: (HookRun | undefined)[];
 };
 
 async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop, signal: AbortSignal): Promise<Hooks> {
@@ -259,11 +260,12 @@ async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop,
     markedRun.status?.phase !== 'Successful' &&
     !(markedRun.status?.startedAt && isInStep(markedRun, nowMs)) &&
     ((isTerminating(workload) && hasFailed(markedRun)) || (await isWithoutTemporal(ports, signal)));
-  const isOpenHook =
-    markedRun && isOfPod(markedRun, pod) && !isWaitRun(markedRun) && !isTerminal(markedRun.status?.phase);
+  const openHooks = [markedRun, formerRun].filter(
+    (run) => run && isOfPod(run, pod) && !isWaitRun(run) && !isTerminal(run.status?.phase),
+  );
   return {
     template,
-    openHook: isOpenHook ? markedRun : undefined,
+    openHooks,
     workloadRun: isStuck ? undefined : markedRun,
     removalRun,
     formerRun,
