@@ -216,6 +216,7 @@ export interface ServiceRef {
 export interface Webhook {
   name: string;
   namespaceSelector?: LabelSelector;
+  rules?: object[];
   matchConditions?: { name: string; expression: string }[];
   clientConfig: { service?: ServiceRef; caBundle?: string };
 }

@@ -16,6 +16,8 @@ import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
 import type { AdmissionConfig } from './admission/config.ts';
 import { repairCertificate, startCertificateRepair } from './admission/repair-certificate.ts';
+import { playerGuards } from '../kubernetes/resource-types.ts';
+import { noteBareSelector } from './bare-selectors.ts';
 import { Caches, watchSharedStores } from './caches.ts';
 import { checkCrdsInstalled, checkLeaderLocks, mayReadLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import type { ControllerConfig } from './config.ts';
@@ -97,7 +99,10 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   const stores = watchSharedStores(sharedCaches);
   state.stores = stores;
   metrics.watchStores(stores);
-  const ports = createPorts(config, { client, clocks, log, metrics, stores, namespaces, served }, shutdown);
+  const guardCaches = new Caches({ client, log, metrics, namespaces, served }, shutdown.signal);
+  shutdown.add(() => guardCaches.stop());
+  const guards = guardCaches.watch(playerGuards, { trim: noteBareSelector });
+  const ports = createPorts(config, { client, clocks, log, metrics, stores, guards, namespaces, served }, shutdown);
   const staleStatusTracker = new StaleStatusTracker();
   const election = startLeaderElection(openCluster(config, clocks, shutdown), config, {
     ...ports,
@@ -155,7 +160,7 @@ async function serveWebhooks(
 /** The ports that need no Temporal connection. */
 function createPorts(
   config: ControllerConfig,
-  parts: Pick<FeaturePorts, 'client' | 'clocks' | 'stores' | 'log' | 'metrics' | 'namespaces' | 'served'>,
+  parts: Pick<FeaturePorts, 'client' | 'clocks' | 'stores' | 'guards' | 'log' | 'metrics' | 'namespaces' | 'served'>,
   shutdown: Shutdown,
 ): FeaturePorts {
   const { identity, busyboxImage, agonesSdk, listName, hooks } = config;

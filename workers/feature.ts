@@ -9,6 +9,7 @@ import type { RecorderPorts } from '../activities/ports.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
 import type { Clocks } from '../kubernetes/clocks.ts';
+import type { PlayerGuard } from '../crds/player-guard.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
 import type { ControllerConfig } from './config.ts';
@@ -32,6 +33,8 @@ export interface FeaturePorts extends RecorderPorts {
   /** The source of `nowMs` and `monotonicMs`. */
   clocks: Clocks;
   queryPlayers: QueryPlayers;
+  /** No probe waits for this cache. */
+  guards: StoreReader<PlayerGuard>;
   /** Those of `--namespaces`, for watches. */
   namespaces?: readonly string[];
   served?: ServedNamespaces;

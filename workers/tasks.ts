@@ -43,7 +43,7 @@ export const TASKS = {
   },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
   'webhook-check': { runsOn: 'leader', file: 'paths/webhook-check.ts' },
-  'eviction-namespaces': { runsOn: 'leader', file: 'protection/namespace-list.ts', writes: "a webhook's namespaces" },
+  'webhook-reach': { runsOn: 'leader', file: 'protection/reach.ts', writes: 'which pods the webhooks hold' },
   'disruption-budgets': { runsOn: 'leader', file: 'protection/budgets.ts', writes: 'the budget `holdfast-in-use`' },
   'readiness-gates': {
     runsOn: 'everyReplica',

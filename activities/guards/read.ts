@@ -1,7 +1,7 @@
-/** Reads a pod's guard and owners from the API server, for processes that have no caches of them. */
+/** Reads a pod's guard and owners from the API server, for decisions that a lagging cache must not make. */
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { NativeOwner } from '../../core/guards/owner.ts';
-import { findGuard, nativeOwnerOf } from '../../core/guards/select.ts';
+import { findGuard, isGuarded, listDependents, nativeOwnerOf } from '../../core/guards/select.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -16,13 +16,33 @@ import {
   replicaSets,
   statefulSets,
 } from '../../kubernetes/resource-types.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
 
 type Reader = Pick<KubernetesClient, 'get'>;
-type Lister = Pick<KubernetesClient, 'list'>;
 
-/** The guards of the pod's namespace. None if no guard could select the pod. @throws ApiError */
-export async function readGuards(client: Lister, pod: Pod, signal: AbortSignal): Promise<PlayerGuard[]> {
+export interface GuardReader {
+  client: Pick<KubernetesClient, 'get' | 'list'>;
+  /** Without it, each call lists the guards of the namespace. */
+  guards?: StoreReader<PlayerGuard>;
+}
+
+/**
+ * The guards of the pod's namespace. None if no guard could select the pod. The cache is used if the API server confirms the
+ * guard that decides, so the cost does not grow with the others. @throws ApiError
+ */
+export async function readGuards(
+  { client, guards }: GuardReader,
+  pod: Pod,
+  signal: AbortSignal,
+): Promise<readonly PlayerGuard[]> {
   if (nativeOwnerOf(pod) === undefined) return [];
+  const cache = guards?.in(pod.metadata.namespace);
+  if (cache?.isFresh()) {
+    const cached = cache.list();
+    const deciding = findGuard(cached, pod) ?? listDependents(cached, pod)[0];
+    const stored = deciding && (await findObject(client, playerGuards, deciding.metadata, { signal }));
+    if (deciding ? versionOf(stored) === versionOf(deciding) : !isGuarded(pod)) return cached;
+  }
   try {
     return (await client.list(playerGuards, { namespace: pod.metadata.namespace, signal })).items;
   } catch (error) {
@@ -32,9 +52,11 @@ export async function readGuards(client: Lister, pod: Pod, signal: AbortSignal):
   }
 }
 
+const versionOf = (guard: PlayerGuard | undefined): string => `${guard?.metadata.uid} ${guard?.metadata.generation}`;
+
 /** Goes by the selectors, because a pod that was created while no controller ran has no label yet. @throws ApiError */
-export const readGuard = async (client: Lister, pod: Pod, signal: AbortSignal): Promise<PlayerGuard | undefined> =>
-  findGuard(await readGuards(client, pod, signal), pod);
+export const readGuard = async (reader: GuardReader, pod: Pod, signal: AbortSignal): Promise<PlayerGuard | undefined> =>
+  findGuard(await readGuards(reader, pod, signal), pod);
 
 /** @throws ApiError */
 export const readNativeOwner = (client: Reader, pod: Pod, signal: AbortSignal): Promise<NativeOwner | undefined> =>

@@ -181,16 +181,19 @@ export function rbacObjects({ jobHooks = false, agonesSdk = true } = {}): Kubern
   ];
 }
 
-/** For the eviction webhook's check and its list of namespaces, and for the budgets. The role that has these rules owns the budgets. */
+/**
+ * For the eviction webhook's check, the webhooks' reach and the budgets. The role that has these rules owns the budgets.
+ * It and the webhooks get an owner, which needs `delete` if the OwnerReferencesPermissionEnforcement admission plugin is on.
+ */
 export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] => [
   { ...rule('', ['pods/eviction'], ['create']), resourceNames: [DOCTOR_PROBE.podName] },
   {
-    ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch']),
+    ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch', 'delete']),
     resourceNames: [NAME],
   },
   rule('policy', ['poddisruptionbudgets'], ['create']),
   { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [IN_USE_BUDGET] },
-  { ...rule(RBAC_GROUP, [owner], ['get']), resourceNames: [PROTECTION_ROLE] },
+  { ...rule(RBAC_GROUP, [owner], ['get', 'patch', 'delete']), resourceNames: [PROTECTION_ROLE] },
 ];
 
 /** To scale the old ReplicaSet of a guarded world to zero, and to wake the new one or a StatefulSet. */

@@ -1,5 +1,6 @@
 /** Answers the review of one protected pod: retires it, asks for its players, and starts its pre-delete hook. */
 
+import type { GuardReader } from '../../activities/guards/read.ts';
 import { countPlayers, labelIfOccupied, tryLabel } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
 import {
@@ -44,6 +45,7 @@ import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface PodRemovalPorts
   extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
+    Pick<GuardReader, 'guards'>,
     Pick<AdmissionConfig, 'resultValidMs' | 'trustsRequests' | 'maxDrainMs'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
   ownNamespace: string;

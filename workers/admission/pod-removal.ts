@@ -87,7 +87,7 @@ export async function reviewRemoval(
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');
   if (isDrain) ports.onDrain?.();
   const key = ownerKeyOf(pod);
-  const guards = await readGuards(client, pod, signal);
+  const guards = await readGuards(ports, pod, signal);
   const own = findGuard(guards, pod);
   const dependents = listDependents(guards, pod);
   // Who asks for a router's stop, and whether that is forced, is read as for a server.

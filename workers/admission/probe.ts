@@ -1,5 +1,5 @@
 /** Answers the dry runs with which the leader and the doctor check their paths. See core/admission/doctor-probe.ts. */
-import { readGuard } from '../../activities/guards/read.ts';
+import { type GuardReader, readGuard } from '../../activities/guards/read.ts';
 import { countPlayers } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
@@ -14,7 +14,7 @@ import { runWithTimeout } from './timeout.ts';
 
 /** True only if the request names a game server, and that was asked in vain. The caller learns no count. */
 export async function isProbedGameSilent(
-  ports: Pick<Ports, 'client' | 'queryPlayers'>,
+  ports: Pick<Ports, 'client' | 'queryPlayers'> & GuardReader,
   { namespace, object }: AdmissionRequest,
 ): Promise<boolean> {
   const name = fieldsOf(fieldsOf(object?.metadata).annotations)[GAME_PROBE.annotation];
@@ -22,7 +22,7 @@ export async function isProbedGameSilent(
   const ask = async (signal: AbortSignal): Promise<boolean> => {
     const pod = await findObject(ports.client, pods, { namespace, name }, { signal });
     const owner = pod && ownerKeyOf(pod);
-    const guard = pod && (await readGuard(ports.client, pod, signal));
+    const guard = pod && (await readGuard(ports, pod, signal));
     // Anybody can send this request, and must not keep a game awake with it.
     const workload = owner
       ? await findObject(ports.client, workloadTypeOf(owner.kind), owner, { signal })

@@ -4,6 +4,8 @@ import type { Logger } from 'pino';
 import { Registry } from 'prom-client';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { createProcessClocks } from '../../kubernetes/clocks.ts';
+import { playerGuards } from '../../kubernetes/resource-types.ts';
+import { Caches } from '../caches.ts';
 import type { AdmissionProcessConfig } from '../config.ts';
 import { startHealthServer } from '../health-server.ts';
 import { createAccessCheck } from '../metrics/access.ts';
@@ -33,8 +35,11 @@ export async function startAdmissionProcess(
   const registry = new Registry();
   const temporalAddress = process.env.TEMPORAL_ADDRESS ?? 'localhost';
   const queryPlayers = openPlayerQuerier({ client, nowMs }, config.hooks, temporalAddress, shutdown);
+  const caches = new Caches({ client, log, namespaces: config.namespaces, metrics: { watchFailed() {} } }, shutdown.signal);
+  shutdown.add(() => caches.stop());
   const ports = {
     client,
+    guards: config.admission.plugins.includes('pod-removal') ? caches.watch(playerGuards) : undefined,
     log,
     queryPlayers,
     clocks,

@@ -1,4 +1,4 @@
-/** Registers the admission plugins and serves the enabled ones. They need neither Temporal nor a cache. */
+/** Registers the admission plugins and serves the enabled ones. They need no Temporal, and work without their one cache. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';

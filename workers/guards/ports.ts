@@ -21,6 +21,8 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   watched: NamespaceStores | undefined;
   /** Since when this leader has watched the guard's current selector. */
   selectsSinceMs(guard: PlayerGuard): number;
+  /** Gets the patterns for the pods of the workloads that the guard selects or depends on. */
+  onPodNames(guard: PlayerGuard, names: string[]): void;
   checkPaths(guard: PlayerGuard): Pick<GuardState & GuardSurroundings, 'isEnforced' | 'closedPath'>;
 }
 

@@ -3,11 +3,13 @@
 import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { GuardedPod } from '../../core/guards/pods.ts';
-import { nativeOwnerOf } from '../../core/guards/select.ts';
+import { dependsOn, nativeOwnerOf, selects } from '../../core/guards/select.ts';
 import { isActive } from '../../core/pods/predicates.ts';
+import { podNamesOf } from '../../core/protection/pod-names.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { LabelSelector, Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { listRemovalRuns } from '../players/servers.ts';
@@ -25,6 +27,21 @@ export const listReplicas = ({ deployments, statefulSets }: NamespaceStores, sel
   [...deployments.list(), ...statefulSets.list()].flatMap(({ spec }) =>
     matchesLabelSelector(selector, spec.template.metadata?.labels) ? (spec.replicas ?? 1) : [],
   );
+
+/** Also for a workload that has no pod now, because it may get one while Holdfast is down. */
+export function listPodNames({ deployments, statefulSets, replicaSets }: NamespaceStores, guard: PlayerGuard): string[] {
+  const workloads = {
+    Deployment: deployments.list(),
+    StatefulSet: statefulSets.list(),
+    ReplicaSet: replicaSets.list().filter((set) => controllerOf(set)?.kind !== 'Deployment'),
+  };
+  return Object.entries(workloads).flatMap(([kind, list]) =>
+    list.flatMap(({ metadata, spec }) => {
+      const labels = spec.template.metadata?.labels;
+      return selects(guard, labels) || dependsOn(guard, labels) ? podNamesOf(kind, metadata) : [];
+    }),
+  );
+}
 
 /** Only an active pod that has yet to get its label needs a request. Any other without one is left out. */
 export async function readWhole(ports: GuardPorts, some: readonly Pod[], signal: AbortSignal): Promise<Pod[]> {

@@ -22,7 +22,7 @@ import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
-import { listReplicas, listSelected, readOwners, readWhole } from './read.ts';
+import { listPodNames, listReplicas, listSelected, readOwners, readWhole } from './read.ts';
 import { unguardPods } from './unguard.ts';
 import type { NamespaceStores } from './watches.ts';
 import { syncWorlds } from './worlds.ts';
@@ -46,6 +46,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const guard = guardStores.guards.get(key);
   if (guard === undefined || watched === undefined) return undefined;
   const { selector, dependencies = [] } = guard.spec;
+  ports.onPodNames(guard, listPodNames(watched, guard));
   const selected = await readWhole(ports, listSelected(watched, selector), signal);
   const unselected = listLabeled(guardStores, key).filter(
     (pod) => !selected.includes(pod) && listGuards(guards, pod).length === 0,

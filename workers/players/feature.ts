@@ -7,8 +7,8 @@ import { GUARD_LABEL } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { playerGuards, pods } from '../../kubernetes/resource-types.ts';
-import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepFinalizers } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
@@ -17,7 +17,7 @@ import { exposePlayers } from '../metrics/players.ts';
 import { findClosedPaths, reportPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
 import { keepBudgets, watchBudgets } from '../protection/budgets.ts';
-import { keepNamespaceList } from '../protection/namespace-list.ts';
+import { WebhookReach } from '../protection/reach.ts';
 import { announceStops } from '../servers/countdown.ts';
 import { keepLabels } from '../servers/labels.ts';
 import { watchServers } from '../servers/loop.ts';
@@ -32,16 +32,16 @@ export function setUpPlayers(context: FeatureContext): Feature {
   const { config, caches, isStandby } = context;
   const { hasWebhooks, hasBudget, maxDrainMs, resultValidMs, leaderElectionNamespace: ownNamespace } = config;
   const guardStores = {
-    guards: caches.watch(playerGuards, { trim: noteBareSelector }),
+    guards: context.ports.guards,
     pods: caches.watch<Pod>(pods, { labelSelector: GUARD_LABEL, indexes: GUARDED_POD_INDEXES }),
   };
   const poller = new PlayerPoller({ ...context.ports, guardStores });
   const players = poller.records;
   const ports = { ...context.ports, guardStores, players, ownNamespace, maxDrainMs, isStandby };
   const check = new WebhookCheck(ports);
-  const unlisted = new Set<string | undefined>();
+  const reach = new WebhookReach(ports);
   const isEnforced = (workload: WorkloadOrGuard): boolean =>
-    hasWebhooks && check.covers(workload) && !unlisted.has(workload.metadata.namespace);
+    hasWebhooks && check.covers(workload) && reach.isListed(workload.metadata.namespace);
   const countPlayers = () => poller.totals();
   exposePlayers(ports.metrics, countPlayers);
   exposeClosedPaths(ports.metrics.registry, () => listCachedWorkloads(ports.stores));
@@ -62,7 +62,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
     onLeader('servers', () => watchServers(ports, duties)),
-    onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths })),
+    onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths, onPodNames: reach.noteGuardedNames })),
     onLeader('finalizers', () => keepFinalizers({ ...ports, hasWebhooks })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];
@@ -70,7 +70,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
   if (budgets)
     tasks.push(
       onLeader('webhook-check', () => check.start()),
-      onLeader('eviction-namespaces', () => keepNamespaceList(ports, unlisted)),
+      onLeader('webhook-reach', () => reach.lead()),
       onLeader('disruption-budgets', () => keepBudgets(ports, budgets)),
     );
   return { tasks, workers: () => [], controllers: () => [] };

@@ -17,13 +17,14 @@ import type { Caches } from '../caches.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { ServerPorts } from '../players/servers.ts';
 import { type Key, startLoop } from '../reconcile-loop.ts';
+import { tieToNamespace } from './owner.ts';
 
 /** A busy fleet costs one write in this time. */
 const DELAY_MS = 1_000;
 const RESYNC_MS = 10_000;
 const CONCURRENT_WRITES = 4;
 
-type BudgetPorts = Pick<Ports, 'client' | 'log' | 'served'> & Required<ServerPorts>;
+type BudgetPorts = Pick<Ports, 'client' | 'log' | 'served'> & Required<ServerPorts> & { ownNamespace: string };
 type Budgets = StoreReader<DisruptionBudget>;
 
 export const watchBudgets = (caches: Caches): Budgets =>
@@ -62,13 +63,16 @@ export function keepBudgets(ports: BudgetPorts, budgets: Budgets): () => void {
 
 /** With a list of namespaces, the budget of one goes with its Role when it is taken off the list. */
 async function createBudget(
-  { client, served }: BudgetPorts,
+  ports: BudgetPorts,
   key: Key,
   spec: object,
   signal: AbortSignal,
 ): Promise<void> {
+  const { client, served } = ports;
   const [type, name] = [served ? roles : clusterRoles, PROTECTION_ROLE];
-  const { uid = '' } = (await client.get(type, served ? { ...key, name } : { name }, { signal })).metadata;
+  const role = await client.get(type, served ? { ...key, name } : { name }, { signal });
+  await tieToNamespace(ports, type, role, signal);
+  const { uid = '' } = role.metadata;
   const ownerReferences = [{ apiVersion: apiVersionOf(type), kind: type.kind, name, uid }];
   const metadata = { ...key, labels: { [COMPONENT_LABEL]: IN_USE_BUDGET }, ownerReferences };
   const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec };

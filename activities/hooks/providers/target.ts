@@ -60,7 +60,7 @@ export async function findOwner(
   pod: Pod,
 ): Promise<WorkloadOrGuard | undefined> {
   const { ports, signal } = context;
-  const guard = await translateErrors(context, target, () => readGuard(ports.client, pod, signal));
+  const guard = await translateErrors(context, target, () => readGuard(ports, pod, signal));
   if (guard !== undefined) return asWorkload(guard);
   return ports.stores && getCachedController(ports.stores, pod);
 }

@@ -8,6 +8,7 @@ import type { Dialect } from '../../../crds/metric.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
+import type { GuardReader } from '../../guards/read.ts';
 import type { QueryPlayers } from '../../players/types.ts';
 import type { Logger, Stores } from '../../ports.ts';
 import type { HookAgents } from '../http/agents.ts';
@@ -74,7 +75,7 @@ export interface SecretValues {
 }
 
 /** Dependencies shared by all providers in the process. */
-export interface ProviderPorts {
+export interface ProviderPorts extends Pick<GuardReader, 'guards'> {
   /** Epoch milliseconds. */
   nowMs: () => number;
   log: Pick<Logger, 'warn'>;

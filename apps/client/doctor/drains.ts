@@ -5,7 +5,7 @@ import { asWorkload } from '../../../core/guards/select.ts';
 import { isPlayerGuard } from '../../../core/kinds.ts';
 import { isSkippedByKarpenter } from '../../../core/pods/autoscaler-annotations.ts';
 import { holdsUpDrains } from '../../../core/pods/protected.ts';
-import { findList, parseList } from '../../../core/protection/namespace-list.ts';
+import { type Lists, readLists } from '../../../core/protection/reach.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import type { WorkloadOrGuard } from '../../../crds/game-workload.ts';
 import type { LabelSelector, WebhookConfiguration } from '../../../crds/kubernetes.ts';
@@ -21,7 +21,7 @@ import { evictionWebhookOf } from './webhook.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-type Protection = { isOn: true; selector: LabelSelector; list?: string } | { isOn: false; fix: string };
+type Protection = { isOn: true; selector: LabelSelector; lists?: Lists } | { isOn: false; fix: string };
 
 export async function checkDrains(
   context: DoctorContext,
@@ -58,7 +58,7 @@ async function checkWebhook(
   const names = listSome(workloads.map(argsOf));
   if (protection?.isOn) {
     const leftOut = await findLeftOut(context, protection.selector, workloads);
-    const findings = [...checkList(protection.list, workloads), ...leftOut];
+    const findings = [...checkLists(protection.lists, workloads), ...leftOut];
     return orOk(findings, 'Evictions and deletions wait for matches and pre-delete hooks');
   }
   if (workloads.length === 0) return [ok('No workload has a fleet or a pre-delete hook for a drain to wait for')];
@@ -66,20 +66,18 @@ async function checkWebhook(
   return [warning(`Drains do not wait, so they end the matches and skip the hooks of ${names}`, protection.fix)];
 }
 
-function checkList(list: string | undefined, workloads: WorkloadOrGuard[]): Finding[] {
-  if (list === undefined) return [];
-  const listed = parseList(list);
-  const lacking = workloads.map(({ metadata }) => metadata.namespace ?? '').filter((name) => !listed.includes(name));
+function checkLists(lists: Lists | undefined, workloads: WorkloadOrGuard[]): Finding[] {
+  const lacking = workloads.map(({ metadata }) => metadata.namespace ?? '').filter((name) => lists?.has(name) === false);
   if (lacking.length === 0) return [];
-  const message = `The eviction webhook's list of namespaces lacks ${listSome([...new Set(lacking)])}, so evictions there do not wait`;
-  return [problem(message, 'The leader keeps that list. See that a controller runs, and read its log.')];
+  const message = `The eviction webhook names no server in ${listSome([...new Set(lacking)])}, so evictions there may not wait`;
+  return [problem(message, 'The leader writes those names. See that a controller runs, and read its log.')];
 }
 
 function readProtection(installation: Installation, configuration: WebhookConfiguration | undefined): Protection {
   const webhook = evictionWebhookOf(configuration);
   if (webhook === undefined)
     return { isOn: false, fix: describeSetValues(installation, 'admission.podRemoval.enabled=true') };
-  return { isOn: true, selector: webhook.namespaceSelector ?? {}, list: findList(webhook) };
+  return { isOn: true, selector: webhook.namespaceSelector ?? {}, lists: webhook.rules ? readLists(webhook) : new Map() };
 }
 
 async function listVulnerable(list: List): Promise<WorkloadOrGuard[]> {

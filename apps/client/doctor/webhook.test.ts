@@ -16,7 +16,7 @@ test('one webhook without a caBundle is a problem, and the fix covers the certif
 });
 
 test.each([
-  [EVICTION_WEBHOOK, 'evictions in namespaces with game servers, and deletions of those servers, are refused'],
+  [EVICTION_WEBHOOK, 'evictions and deletions of game servers are refused'],
   ['hook-templates.holdfast.dev', 'requests pass without its review'],
 ])('without an endpoint for %s, %s', async (name, effect) => {
   const clientConfig = { service: { namespace: 'holdfast-system', name: 'holdfast-admission' } };

@@ -47,7 +47,7 @@ export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]):
     : `deployment/${service.name}`;
   const fix = `See why its pods are not ready: \`kubectl describe --namespace ${service.namespace} service/${service.name} ${server}\`.`;
   const effect = webhooks.some(({ name }) => name === EVICTION_WEBHOOK)
-    ? 'evictions in namespaces with game servers, and deletions of those servers, are refused'
+    ? 'evictions and deletions of game servers are refused'
     : 'requests pass without its review';
   return [problem(`${subject} has no ready endpoint, so ${effect}`, fix)];
 }

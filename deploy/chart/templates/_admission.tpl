@@ -44,13 +44,14 @@
 {{- end }}
 {{- end }}
 
-{{/* Fields common to all webhooks. Takes root, path and caBundle, and optionally namespaceSelector. */}}
+{{/* Fields common to all webhooks. Takes root, path and caBundle, and optionally namespaceSelector and failsOpen. */}}
 {{- define "holdfast.webhook" -}}
 {{- $admission := .root.Values.admission | default dict -}}
+{{- $isLock := and (eq .path "pod-removal") (not .failsOpen) -}}
 admissionReviewVersions: [v1]
-failurePolicy: {{ eq .path "pod-removal" | ternary "Fail" "Ignore" }}
+failurePolicy: {{ $isLock | ternary "Fail" "Ignore" }}
 {{- /* A timeout on a busy node would fail a drain. */}}
-timeoutSeconds: {{ eq .path "pod-removal" | ternary 25 10 }}
+timeoutSeconds: {{ $isLock | ternary 25 10 }}
 {{- $default := dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system"))) }}
 namespaceSelector:
   {{- with .namespaceSelector }}
@@ -135,7 +136,7 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 # The patch retires an unclaimed pod of a fleet before its removal.
 - { apiGroups: [""], resources: [pods], verbs: [get, patch] }
 # For a guarded pod: its guard, whether its owner wants it gone, and whether its replacement runs on its volume.
-- { apiGroups: [holdfast.dev], resources: [playerguards], verbs: [list] }
+- { apiGroups: [holdfast.dev], resources: [playerguards], verbs: [get, list, watch] }
 - { apiGroups: [apps], resources: [replicasets, statefulsets], verbs: [get] }
 - { apiGroups: [""], resources: [pods], verbs: [list] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }

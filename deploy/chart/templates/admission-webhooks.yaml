@@ -52,9 +52,11 @@ webhooks:
     {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
   {{- end }}
   {{- $users = concat $users $exempt (((.Values.admission).podRemoval).deletionExemptUsers | default list) }}
-  - name: pod-deletion.holdfast.dev
+  {{- range $name := list "pod-deletion" "unlabeled-pod-deletion" }}
+  - name: {{ $name }}.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
+    {{- if eq $name "pod-deletion" }}
     rules:
       - { operations: [DELETE], apiGroups: [""], apiVersions: [v1], resources: [pods] }
     matchConditions:
@@ -66,6 +68,16 @@ webhooks:
           oldObject.metadata.?labels[?'holdfast.dev/guard'].hasValue() ||
           owner.apiVersion.startsWith('tkex.tencent.com/') && owner.kind in ['GameDeployment', 'GameStatefulSet'] &&
           ['protected', 'players', 'state'].exists(key, oldObject.metadata.?labels[?('holdfast.dev/' + key)].hasValue())))
+    {{- else }}
+    # The leader adds a rule, and a match condition with the selectors of the guards.
+    objectSelector:
+      matchExpressions: [{ key: holdfast.dev/guard, operator: DoesNotExist }]
+    matchConditions:
+      - name: pod-can-have-a-guard
+        expression: >-
+          oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+          owner.apiVersion == 'apps/v1' && owner.kind in ['ReplicaSet', 'StatefulSet'])
+    {{- end }}
       - name: user-is-not-exempt
         expression: {{ printf "!(request.userInfo.username in %s) && !request.userInfo.username.startsWith('system:node:')" (toJson $users) | quote }}
       # Where all controllers have one name. Only this one names no pod, and after an error it repeats the same request.
@@ -84,16 +96,34 @@ webhooks:
           each.?reason.orValue('') in ['PreemptionByScheduler', 'DeletionByPodGC', 'TerminationByKubelet', 'DeletionByDeviceTaintManager'])
       - name: pod-has-no-override
         expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal-without-hook'].orValue('') != 'true'
-  # An Eviction has only the pod's name, so the leader adds a match condition with the namespaces that have servers.
+  {{- end }}
+  # An Eviction has only the pod's name. The leader adds a rule, and a match condition with the names of servers.
   - name: game-pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
-    rules:
-      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    {{- /* Helm would remove a rule that an earlier chart has rendered. */}}
+    {{- range $webhook := (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" "holdfast").webhooks }}
+    {{- range .matchConditions }}
+    {{- if and (eq $webhook.name "game-pod-eviction.holdfast.dev") (eq .name "namespace-has-servers") $webhook.rules }}
+    rules: {{ toJson $webhook.rules }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
     matchConditions:
       # Nodes are not exempt, because Talos drains with a kubelet's credentials.
       - name: user-is-not-exempt
         expression: {{ printf "request.name == 'holdfast-doctor-probe' || !(request.userInfo.username in %s)" (toJson $exempt) | quote }}
+      - name: pod-is-not-holdfast
+        expression: request.name == 'holdfast-doctor-probe' || request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  # For a server that the leader has yet to name. It fails open, because it also gets the neighbors of servers.
+  - name: other-pod-eviction.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "path" "pod-removal" "caBundle" $caBundle "failsOpen" true) | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      - name: user-is-not-exempt
+        expression: {{ printf "!(request.userInfo.username in %s)" (toJson $exempt) | quote }}
       - name: pod-is-not-holdfast
         expression: request.name == 'holdfast-doctor-probe' || request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
   {{- if $exempt }}

@@ -131,11 +131,11 @@ test.each(['surge', 'unavailable', 'both'] as const)(
       cluster.setFault('totalOutage', isDown);
       cluster.apply({ version });
       await run(cluster, 70);
-      expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v0-0']);
+      expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v0xxx-00000']);
     }
     setPlayers(cluster, 0);
     await run(cluster, 17);
-    expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v3-1']);
+    expect(cluster.pods.map(({ metadata }) => metadata.name)).toEqual(['world-v3xxx-00001']);
   },
 );
 
@@ -184,7 +184,7 @@ test('the status asks for a person if a first version is ready and never answers
   cluster.setFault('versionMute', false);
   cluster.apply({ version: 1 });
   await run(cluster, 90);
-  expect(cluster.world.trace.join('\n')).toContain('a person lets world-v0-0 go');
+  expect(cluster.world.trace.join('\n')).toContain('a person lets world-v0xxx-00000 go');
   expect(listVersions(cluster)).toEqual([1]);
 });
 

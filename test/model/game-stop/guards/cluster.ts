@@ -15,7 +15,7 @@ import { iso } from '../../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../../api-server.ts';
 import type { Random } from '../../random.ts';
 import { HOOK_TEMPLATES, MAX_WAIT_SECONDS, QUERY_PORT } from '../manifests.ts';
-import { isDeletionReviewed, UNANSWERED } from '../webhooks.ts';
+import { UNANSWERED } from '../webhooks.ts';
 import { World } from '../world.ts';
 import { isRefusedByBudget } from './api-server.ts';
 import { type GuardDraw, type GuardFault, isGameFault, toGameDraw } from './draw.ts';
@@ -23,6 +23,7 @@ import { Holdfast } from './holdfast.ts';
 import { NativeControllers } from './native.ts';
 import { Promises, type Removal } from './promises.ts';
 import { ROUTER, ROUTER_USER, Router } from './router.ts';
+import { NEIGHBORS } from './webhooks.ts';
 
 const STEP_MS = 1_000;
 /** As `kubectl drain` does. */
@@ -49,8 +50,6 @@ export class Cluster {
   readonly evicting = new Set<string | undefined>();
   /** Those of them for which the cluster has stored the request. */
   readonly requested = new Set<string | undefined>();
-  /** The leader has put the namespace into the eviction webhook. */
-  #isListed = false;
   /** The pod that a request of somebody else is deleting. */
   removing?: string;
   #steps = 0;
@@ -205,25 +204,36 @@ export class Cluster {
     if (this.#steps % 2 === 0) world.tick(0);
     await this.holdfast.step();
     await vi.advanceTimersByTimeAsync(STEP_MS);
-    if (!world.faults.has('controllerOutage'))
-      [this.#budget, this.#isListed] = [planBudget(this.pods), this.guards.size > 0];
+    if (!world.faults.has('controllerOutage')) this.#budget = planBudget(this.pods);
     await this.native.step(async (pod) => (await this.#remove(pod, 'owner', this.native.user)).allowed);
     if ((this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0)
       for (const pod of this.pods) if (this.evicting.has(pod.metadata.uid)) await this.#request(pod);
     if (this.router?.takeTurn()) await this.#removeRouter(this.router, ROUTER_USER);
     if (this.router?.isEvicted && (this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0)
       await this.#removeRouter(this.router);
+    if ((this.#steps * STEP_MS) % EVICTION_INTERVAL_MS === 0) await this.#removeNeighbors();
     this.promises.checkStep();
+  }
+
+  /** What the API server does with a request. With a user, it is a deletion. */
+  async #admit(pod: Pod, user?: string): Promise<Pick<Removal, 'response' | 'isReviewed'>> {
+    const webhook = this.holdfast.webhooks.select(pod, user !== undefined);
+    if (webhook && !this.isAdmissionDown) return { response: await this.holdfast.review(pod, user), isReviewed: true };
+    return { response: webhook === 'Fail' ? UNANSWERED : ALLOWED, isReviewed: false };
+  }
+
+  /** Their pods are replaced at once, so the world need not have them. */
+  async #removeNeighbors(): Promise<void> {
+    for (const pod of this.isAdmissionDown ? NEIGHBORS : [])
+      for (const user of [undefined, 'person']) this.promises.checkNeighbor(pod, (await this.#admit(pod, user)).response);
   }
 
   async #removeRouter(router: Router, user?: string): Promise<void> {
     const { world, pods } = this;
-    const isCovered = user ? isDeletionReviewed(router.pod) : this.#isListed;
-    const isReviewed = isCovered && !this.isAdmissionDown;
     const runs = new Set(world.api.list<HookRun>('HookRun').map(({ metadata }) => metadata.uid));
     this.promises.router.noteRequest(user ? 'owner' : 'drain');
     for (const pod of pods) world.serverOf(pod).lastCheck = undefined;
-    const response = isReviewed ? await this.holdfast.review(router.pod, user) : isCovered ? UNANSWERED : ALLOWED;
+    const { response, isReviewed } = await this.#admit(router.pod, user);
     world.log(`the ${user ?? 'drain'} removes the router: ${JSON.stringify(response)}`);
     const started = world.api
       .list<HookRun>('HookRun')
@@ -269,17 +279,15 @@ export class Cluster {
     const { world } = this;
     const read = (): Pod => world.api.objects.get(metadata.name) as Pod;
     const pod = read();
-    const isCovered = user ? isDeletionReviewed(pod) : this.#isListed;
     this.promises.noteRequest(pod, by);
     world.serverOf(pod).lastCheck = undefined;
-    const isReviewed = isCovered && !this.isAdmissionDown;
-    let response = isReviewed ? await this.holdfast.review(pod, user) : isCovered ? UNANSWERED : ALLOWED;
+    let { response, isReviewed } = await this.#admit(pod, user);
     // The leader was first.
     if (read()?.metadata.uid !== metadata.uid) return ALLOWED;
     const isHeld = response.allowed && !user && isRefusedByBudget(read(), this.pods, this.#budget);
     if (isHeld) response = { allowed: false, message: 'the budget allows no disruption' };
     world.log(`the ${user ?? by} removes ${metadata.name}: ${JSON.stringify(response)}`);
-    this.promises.checkRemoval({ pod, by, response, isReviewed, isEviction: !user });
+    this.promises.checkRemoval({ pod, by, response, isReviewed });
     this.removing = metadata.name;
     if (response.allowed) world.api.server.delete(podType, metadata);
     this.removing = undefined;

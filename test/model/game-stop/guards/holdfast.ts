@@ -23,12 +23,14 @@ import {
   statefulSets,
 } from '../../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../../kubernetes/store.ts';
+import { WatchHealth } from '../../../../kubernetes/watch-health.ts';
 import type { PodRemovalPorts } from '../../../../workers/admission/judge-stop.ts';
 import type { AdmissionResponse } from '../../../../workers/admission/plugin.ts';
 import { createPodRemovalPlugin } from '../../../../workers/admission/pod-removal.ts';
 import { runGuards } from '../../../../workers/guards/task.ts';
 import { PlayerPoller, type PollerPorts } from '../../../../workers/players/poller.ts';
 import { GUARDED_POD_INDEXES } from '../../../../workers/players/servers.ts';
+import { WebhookReach } from '../../../../workers/protection/reach.ts';
 import { announceStops } from '../../../../workers/servers/countdown.ts';
 import { keepLabels } from '../../../../workers/servers/labels.ts';
 import { watchServers } from '../../../../workers/servers/loop.ts';
@@ -38,12 +40,15 @@ import { Connection, Watch } from '../connection.ts';
 import { advanceRun } from '../hooks.ts';
 import { callWebhook } from '../webhooks.ts';
 import type { Server, World } from '../world.ts';
+import { Webhooks } from './webhooks.ts';
 
 const WITH_PLAYERS = { spec: { players: {} } } as GameWorkload;
 
 function anEmptyStore(): ObjectStore<Pod> {
-  const store = new ObjectStore<Pod>({ indexes: GUARDED_POD_INDEXES });
+  const store = new ObjectStore<Pod>({ indexes: GUARDED_POD_INDEXES, health: new WatchHealth(() => 0) });
   store.replace([], '0');
+  store.health.markConnected();
+  store.health.recordContact();
   return store;
 }
 
@@ -56,6 +61,7 @@ export class Holdfast {
   reachesGames = true;
   /** The last answer of each pod to the admission server, and to the leader's own review. The two can overlap. */
   readonly lastChecks = { review: new Map<string | undefined, Server['lastCheck']>(), leader: new Map() };
+  readonly webhooks = new Webhooks();
   readonly #world: World;
   readonly #connection: Connection;
   readonly #guards;
@@ -93,6 +99,7 @@ export class Holdfast {
         nodes: api.server.fill(nodes, new ObjectStore()),
         hookTemplates: api.server.fill(hookTemplates, new ObjectStore()),
       },
+      guards: this.#guards.store,
       guardStores: { guards: this.#guards.store, pods: labeled },
       log: { warn: (fields: object, message: string) => this.onFailure(`${message}: ${JSON.stringify(fields)}`) },
       recorder: { record: (event: EventNote) => this.onEvent(event) },
@@ -140,8 +147,10 @@ export class Holdfast {
 
   #lead(): void {
     const poller = new PlayerPoller({ ...this.#ports, queryPlayers: this.#ask(true) } as unknown as PollerPorts);
+    const reach = new WebhookReach({ ...this.#ports, client: this.webhooks.client, ownNamespace: 'holdfast' } as never);
     const ports = {
       ...this.#ports,
+      onPodNames: reach.noteGuardedNames,
       players: poller.records,
       isStandby: () => false,
       checkPaths: () => ({ isEnforced: true }),
@@ -155,6 +164,7 @@ export class Holdfast {
     this.#stops = [
       watchServers(ports as never, duties),
       poller.lead(),
+      reach.lead(),
       runGuards(ports as unknown as Parameters<typeof runGuards>[0]),
     ];
   }

@@ -29,6 +29,9 @@ const MAX_RETRY_MS = 1_000_000;
 
 export const versionOf = ({ metadata: { labels = {} } }: Pod): number =>
   Number(labels['pod-template-hash'] ?? labels['controller-revision-hash']);
+/** With as many characters as Kubernetes gives a hash and a random suffix. */
+const generateName = (replicaSet: string, count: number): string =>
+  `world-${replicaSet.slice('world-'.length).padEnd(5, 'x')}-${String(count).padStart(5, '0')}`;
 const ordinalOf = ({ metadata }: Pod): number => Number(metadata.name.split('-').at(-1));
 const sum = (numbers: number[]): number => numbers.reduce((total, each) => total + each, 0);
 
@@ -144,7 +147,7 @@ export class NativeControllers {
     for (let index = 0; index < owner.spec.replicas; index += 1) {
       const pod = this.isStatefulSet ? pods.find((each) => ordinalOf(each) === index) : pods[index];
       if (pod === undefined && isRefusedByWorldPolicy(this.#world.api.pods)) hasFailed = true;
-      else if (pod === undefined) this.#create(owner, `${name}-${this.isStatefulSet ? index : this.#created++}`);
+      else if (pod === undefined) this.#create(owner, this.isStatefulSet ? `${name}-${index}` : generateName(name, this.#created++));
       if (this.#draw.owner === 'OrderedReady' && !(pod && isReady(pod))) break;
     }
     const failure = { type: 'ReplicaFailure', status: 'True', lastTransitionTime: iso(this.#world.api.nowMs) };

@@ -9,7 +9,7 @@ import { isWrite, type Request } from '../../../support/fixtures/fake-client.ts'
 import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { findBrokenPromises, isOverdue } from '../promises.ts';
-import { isAnnotated, UNANSWERED } from '../webhooks.ts';
+import { isAnnotated } from '../webhooks.ts';
 import { isUp } from '../world.ts';
 import { hasWorldLabel } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
@@ -27,7 +27,6 @@ export interface Removal {
   response: AdmissionResponse;
   /** The admission server was asked. */
   isReviewed: boolean;
-  isEviction?: boolean;
 }
 
 /** Drains with a shorter pause are one wait. */
@@ -44,6 +43,11 @@ export class Promises {
   readonly #earlyPods = new Set<string>();
   #secondsDown = 0;
   #mayPoll = false;
+  #guardEdits = 0;
+  /** The leader has had time for the last edit of a guard. */
+  #isSettled = false;
+  /** It has had that time since the workload last lacked a guard. */
+  #isKnown = false;
 
   constructor(cluster: Cluster) {
     const { holdfast, world } = cluster;
@@ -77,6 +81,10 @@ export class Promises {
     return this.#ledger.violations;
   }
 
+  get isGuardNew(): boolean {
+    return !this.#isKnown;
+  }
+
   get announcements(): number[] {
     return this.#countdown.announcements;
   }
@@ -84,6 +92,8 @@ export class Promises {
   /** Call before the edit. A wait that has given up stays so. */
   noteGuardEdit(): void {
     this.router.noteGuardEdit();
+    this.#guardEdits += 1;
+    this.#isSettled = false;
     const { world, pods } = this.#cluster;
     for (const pod of pods) {
       const server = world.serverOf(pod);
@@ -121,12 +131,20 @@ export class Promises {
       for (const broken of this.findBroken(removal)) this.#ledger.report(`${by}: ${broken}`, pod);
   }
 
+  checkNeighbor(pod: Pod, response: AdmissionResponse): void {
+    if (!response.allowed) this.#ledger.report('an outage holds a pod that no guard selects', pod);
+  }
+
   checkStep(): void {
     const { world, faults, isPolled, pods, native, evicting } = this.#cluster;
     if (faults.size > 0) this.#ledger.lastFaultMs = world.api.nowMs;
     if (![...faults].every(isHookFault)) this.#lastOtherFaultMs = world.api.nowMs;
     if (this.#ledger.lasts('asleep', !isPolled, LIMITS.leader)) this.#mayPoll = false;
     this.#mayPoll ||= isPolled;
+    const { guardName } = this.#cluster;
+    const isDue = this.#ledger.lasts(`settled ${this.#guardEdits}`, true, LIMITS.leader + (guardName ? 0 : 5));
+    this.#isSettled ||= isDue;
+    this.#isKnown = guardName !== undefined && (this.#isKnown || this.#isSettled);
     const doomed = native.listDoomed();
     for (const pod of pods) {
       this.#checkLabels(pod);
@@ -148,8 +166,8 @@ export class Promises {
     const { pods, native, guard } = this.#cluster;
     const running = pods.filter((pod) => isUp(pod, 'game'));
     const isShared = guard !== undefined && running.length > 1;
-    const notLabeled = running.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
-    if (isShared && !guardExcuses.apply({ notLabeled }))
+    const worldNotLocked = running.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
+    if (isShared && !guardExcuses.apply({ worldNotLocked }))
       this.#ledger.report('two servers run on one world', running[1]);
     const isHidden = isShared && !readAttention(guard.status?.conditions)?.message.includes('A second server runs');
     if (this.#ledger.lasts('hidden', isHidden, LIMITS.leader))
@@ -168,17 +186,15 @@ export class Promises {
 
   findBroken({ pod, by, isReviewed }: Removal): string[] {
     const { world, faults } = this.#cluster;
-    const facts = this.#ledger.factsOf(pod);
     // A controller does not say whether its deletion is the fix of a bad version.
     const cause = by === 'owner' ? 'recreate' : 'eviction';
-    const isLabeled = listMarks(pod).includes('holdfast.dev/guard');
     // With StopPending, a server that has never answered need not have a label.
     const labels = { 'holdfast.dev/players': 'starting', ...pod.metadata.labels };
     const judged = { ...pod, metadata: { ...pod.metadata, labels } };
     const broken = findBrokenPromises(world, { pod: judged, cause, isOutdated: true, isByOwner: by === 'owner' });
     if (broken.length === 0) return [];
     const isExcused = guardExcuses.apply({
-      notLabeled: !isLabeled && !isReviewed && !facts.mustBeLabeled,
+      newGuard: !isReviewed && this.isGuardNew,
       hookMissingAtDeadline:
         faults.has('hookMissing') &&
         (isOverdue(world, pod) || isAnnotated(pod)) &&
@@ -187,16 +203,15 @@ export class Promises {
     return isExcused ? [] : broken;
   }
 
-  #checkRefusal({ pod, by, response, isReviewed, isEviction }: Removal): void {
+  #checkRefusal({ pod, by, response, isReviewed }: Removal): void {
     const { guard, world } = this.#cluster;
     const facts = this.#ledger.factsOf(pod);
     const isError = !response.allowed && response.isError;
     if (guard === undefined) {
       const isExcused =
         guardExcuses.apply({
-          labelOutlastsGuard: facts.mayBeLabeled && listMarks(pod).length > 0 && (!isReviewed || isError),
+          guardOutlastsDeletion: !this.#isSettled && (!isReviewed || isError),
           selectorLingers: facts.mayBeLabeled && this.#cluster.guards.has(guardNameOf(pod) ?? ''),
-          namespaceInOutage: isEviction && response === UNANSWERED,
         }) || excuses.apply({ capUnknown: by === 'drain' && isError && world.faults.has('lostWrites') });
       if (!isExcused) this.#ledger.report('an unguarded pod was refused', pod);
     }

@@ -43,7 +43,7 @@ export class RouterPromises {
     if (!isHookOnly && !started.every((run) => isWaitRun(run) || isOwn(run)))
       this.#ledger.report("a router's stop runs the hook of a server");
     if (!removal.response.allowed || guard === undefined) return;
-    if (guardExcuses.apply({ notLabeled: !removal.isReviewed && !this.#ledger.factsOf(removal.pod).mustBeLabeled }))
+    if (guardExcuses.apply({ newGuard: !removal.isReviewed && promises.isGuardNew }))
       return;
     for (const pod of pods.filter((each) => isUp(each, 'game')))
       for (const broken of promises.findBroken({ ...removal, pod }))
@@ -56,8 +56,6 @@ export class RouterPromises {
     const isNamed = guards.size > 0;
     const isDue = this.#ledger.lasts(`router ${uid} ${isNamed}`, true, LIMITS.leader);
     this.#ledger.restart(`router ${uid} ${!isNamed}`);
-    const facts = this.#ledger.factsOf(router.pod);
-    facts.mustBeLabeled = isNamed && (isDue || facts.mustBeLabeled);
     if (isDue && isNamed !== listMarks(router.pod).length > 0)
       this.#ledger.report('the label of a router is wrong', router.pod);
     const isWanted = (router.isOutdated || router.isEvicted) && pods.every((pod) => world.answers(pod));
