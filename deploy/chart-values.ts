@@ -91,7 +91,7 @@ const admission = z.strictObject({
   failurePolicy: text,
   hostNetwork: flag,
   // The server is not root, and on a node's network it also takes the next port.
-  port: z.int32().min(1024).max(65_534),
+  port: z.literal(0).or(z.int32().min(1024).max(65_534)),
   namespaceSelector: z.strictObject({ matchLabels: labels, matchExpressions: objects }),
   podRemoval: podRemoval.partial(),
   hookTemplates: z.strictObject({ enabled: flag }).partial(),

@@ -64,7 +64,7 @@ test.each<[string, Pod[] | undefined, boolean, RegExp]>([
     true,
     /10250 of the nodes\.$/,
   ],
-  ['pods that cannot be read', undefined, true, /^A firewall .* port 9443/],
+  ['pods that cannot be read', undefined, true, /^A firewall .* port 10250/],
 ])('the cause of a failed webhook: %s', (_, pods, hasTimedOut, cause) => {
   expect(explainWebhookFailure({ pods, hasTimedOut })).toMatch(cause);
 });

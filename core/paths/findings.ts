@@ -19,7 +19,7 @@ export interface ClosedPath {
 
 /** Selects the pods that may be admission servers. */
 export const ADMISSION_PODS = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component in (admission,controller)';
-const DEFAULT_WEBHOOK_PORT = 9443;
+const DEFAULT_WEBHOOK_PORT = 10_250;
 
 interface WebhookFailure {
   /** Those of `ADMISSION_PODS`. Absent if they cannot be read. */

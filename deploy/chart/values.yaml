@@ -131,8 +131,9 @@ admission:
   # Evictions and deletions of servers wait either way. If true, each of them starts the pod's hook, also without a cordon,
   # and so can anyone who reaches the server. HookTemplates and canary annotations are then checked too.
   enabled: false
-  # The port at which the API server calls the pods, from 1024 to 65534. The Service keeps 443. Private GKE admits 10250.
-  port: 9443
+  # The port at which the API server calls the pods, from 1024 to 65534. The Service keeps 443. 0 means 10250, which private
+  # GKE admits, or 9443 with hostNetwork and on EKS.
+  port: 0
   # Runs the pods on their nodes' network, for a control plane that cannot reach pods, such as EKS with an overlay. Metrics
   # and probes then use the next port. The namespace needs the Pod Security level `privileged`. NetworkPolicies do not apply
   # to these pods, so admit only the control plane and Prometheus in the nodes' firewall. A game's NetworkPolicy must admit
@@ -147,7 +148,7 @@ admission:
     # How long a hook's result counts, from 10 to 3600. A later request runs the hook again.
     resultSeconds: 60
     # Keeps the PodDisruptionBudget holdfast-in-use on the servers with claims or players, so that preemption takes other
-    # pods first. Set it to false on AKS, which refuses to upgrade beside it.
+    # pods first. Servers on AKS are left out, because AKS refuses to upgrade beside it.
     disruptionBudget: true
     # More users who never wait, for example [system:serviceaccount:games:matchmaker].
     exemptUsers: []

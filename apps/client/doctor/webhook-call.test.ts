@@ -49,7 +49,7 @@ test('a failed call names the proxy that the admission pods have', async () => {
   );
   const create = () => Promise.reject(errorFromStatus(undefined, 500));
   expect(await checkWebhookCall(doctorContext([aNamespace('default'), pod], { create }), configuration)).toMatchObject([
-    { status: 'problem', fix: expect.stringContaining('Add 9443 to the annotation traffic.sidecar.istio.io/') },
+    { status: 'problem', fix: expect.stringContaining('Add 10250 to the annotation traffic.sidecar.istio.io/') },
   ]);
 });
 

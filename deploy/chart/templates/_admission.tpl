@@ -83,8 +83,13 @@ holdfast-admission-kept
 holdfast-setup-{{ include "holdfast.inputsHash" . }}
 {{- end }}
 
+{{/*
+The firewall of a private GKE cluster lets the API server reach only 443 and 10250. But the kubelet has 10250 on a node's
+network, which every pod shares on EKS Fargate. Only EKS serves the API group below.
+*/}}
 {{- define "holdfast.admissionPort" -}}
-{{ (.Values.admission).port | default 9443 | int }}
+{{- $mayMeetKubelet := or (.Values.admission).hostNetwork (.Capabilities.APIVersions.Has "vpcresources.k8s.aws/v1beta1") -}}
+{{ (.Values.admission).port | default (ternary 9443 10250 $mayMeetKubelet) | int }}
 {{- end }}
 
 {{/* On a node's network either port may be taken, so admission.port moves both. */}}

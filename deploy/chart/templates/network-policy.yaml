@@ -18,18 +18,20 @@
   {{- $to = append $to (dict "to" $temporalPeers "ports" (list (dict "port" 7233 "protocol" "TCP"))) }}
 {{- end }}
 {{- $webhooks := list (include "holdfast.admissionPort" .) $values.admissionFrom }}
+{{- /* During an upgrade from 0.9.0, the old pods listen on its default port. */}}
+{{- $oldPort := and (not (.Values.admission).port) (ne (first $webhooks) "9443") (list 9443 $values.admissionFrom) }}
 {{- $isInController := include "holdfast.admissionIsInController" . }}
-{{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast" "component" "controller" "ports" (compact (list $metrics (and $isInController $webhooks))) "to" $to) }}
+{{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast" "component" "controller" "ports" (compact (list $metrics (and $isInController $webhooks) (and $isInController $oldPort))) "to" $to) }}
 
 {{- if and (include "holdfast.admissionPlugins" .) (not $isInController) }}
-  {{- $ports := list (list (include "holdfast.admissionMetricsPort" .) $values.metricsFrom) $webhooks }}
+  {{- $ports := list (list (include "holdfast.admissionMetricsPort" .) $values.metricsFrom) $webhooks $oldPort | compact }}
   {{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-admission" "component" "admission" "ports" $ports "to" $toGames) }}
 {{- end }}
 
 {{- if include "holdfast.hasAllocator" . }}
   {{- $ports := list $metrics (list 8443 $values.allocatorFrom) }}
   {{- if include "holdfast.hasAllocationApi" . }}
-    {{- $ports = append $ports (list (include "holdfast.allocationApiPort" .) $values.admissionFrom) }}
+    {{- $ports = concat $ports (list (list (include "holdfast.allocationApiPort" .) $values.admissionFrom) $oldPort) | compact }}
   {{- end }}
   {{- include "holdfast.networkPolicy" (dict "root" . "name" "holdfast-allocator" "component" "allocator" "ports" $ports) }}
 {{- end }}

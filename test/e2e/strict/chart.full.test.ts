@@ -51,9 +51,9 @@ describeWith(VM_PREREQUISITES, 'the rendered chart in a strict namespace', () =>
     expect(await listServers()).toMatchObject(Array(2).fill({ spec: { containers } }));
   });
 
-  test('another port passes the firewall of a private control plane', async () => {
+  test('the default port passes the firewall of a private control plane', async () => {
     await cluster.stack.strict().blockControlPlane(9443);
-    await apply({ port: 10_250 });
+    await apply();
     await expectHealthy();
   });
 

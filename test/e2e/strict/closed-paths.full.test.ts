@@ -113,7 +113,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
     await eventually('the player counts', async () =>
       (await game.pods()).some((pod) => playerStateOf(pod) === 'occupied'),
     );
-    const unblock = await cluster.stack.strict().blockControlPlane(9443);
+    const unblock = await cluster.stack.strict().blockControlPlane(10_250);
     const drain = cluster.kubectl('drain', 'real-1', '--pod-selector=app=hall', '--delete-emptydir-data').catch(String);
 
     expect((await game.untilClosed('WebhookUnreachable'))?.message).toMatch(/A firewall .* admission\.hostNetwork/);
@@ -146,7 +146,7 @@ describeWith(VM_PREREQUISITES, 'closed paths', () => {
     await cluster.kubectl('patch', 'deployment/holdfast-admission', SYSTEM, '--patch', JSON.stringify(patch));
     await expect
       .poll(async () => (await game.condition())?.message)
-      .toMatch(new RegExp(`container istio-proxy .* Add 9443 to the annotation ${EXCLUDED_PORTS}`));
+      .toMatch(new RegExp(`container istio-proxy .* Add 10250 to the annotation ${EXCLUDED_PORTS}`));
     await expect.poll(listBudgets).not.toEqual([]);
     await cluster.helm(['uninstall', 'holdfast', SYSTEM]);
     await expect.poll(listBudgets).toEqual([]);

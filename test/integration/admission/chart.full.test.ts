@@ -164,7 +164,7 @@ test('leaves the Secret and the CA to cert-manager, and opens the port in the Ne
   const { volumes } = objects['Deployment/holdfast-admission'].spec.template.spec;
   expect(volumes).toMatchObject([{ secret: { secretName: 'own' } }]);
   expect(objects['Deployment/holdfast'].spec.template.spec.volumes).toMatchObject([{ name: 'temporal-tls' }]);
-  expect(objects['NetworkPolicy/holdfast-admission'].spec.ingress[1]).toMatchObject({ ports: [{ port: 9443 }], from });
+  expect(objects['NetworkPolicy/holdfast-admission'].spec.ingress[1]).toMatchObject({ ports: [{ port: 10250 }], from });
 });
 
 test.each([

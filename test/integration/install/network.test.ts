@@ -18,7 +18,7 @@ const POSTGRES = { temporal: { postgres: { secretName: 'db' } } };
 
 const TEMPORALS = [POSTGRES, {}, { temporal: { address: 't:7233' } }];
 const FEATURES = [
-  { ...WITH_EVERY_POD[0], admission: { port: 10_250 } },
+  { ...WITH_EVERY_POD[0], admission: { port: 9500 } },
   { admission: { enabled: true, hostNetwork: true, port: 9600 }, deployments: { mode: 'replace' } },
   { allocator: { namespaces: ['default'], clientAuth: { enabled: false } }, podDisruptionBudget: { enabled: false } },
   { vm: { member: true, agentImage: IMAGE, runtimeImage: IMAGE } },
@@ -119,17 +119,60 @@ test.each(CASES)('every pod gets its traffic, and its ports leave the mesh (%#)'
   }
 });
 
+const portOf = ({ spec }: Rendered, name: string): number =>
+  spec.template.spec.containers[0].ports.find((port: Rendered) => port.name === name).containerPort;
+
+test.each([
+  ['holdfast-admission', {}],
+  ['holdfast', { singleNode: true, replicas: 1 }],
+])(
+  'the API server calls %s and the allocator on a port that private GKE admits, and still reaches the pods of 0.9.0',
+  async (server, values) => {
+    const admissionFrom = [{ ipBlock: { cidr: '203.0.113.0/24' } }];
+    const objects = await renderChart(cluster, {
+      crds: { install: false },
+      allocator: { namespaces: ['default'], kubernetesApi: true },
+      networkPolicy: { enabled: true, admissionFrom },
+      ...values,
+    });
+    for (const [name, service, port] of [
+      [server, 'holdfast-admission', 'admission'],
+      ['holdfast-allocator', 'holdfast-allocator-api', 'kubernetes-api'],
+    ] as const) {
+      expect(portOf(objects[`Deployment/${name}`], port)).toBe(10_250);
+      // A name resolves to each pod's own number.
+      expect(objects[`Service/${service}`].spec.ports[0].targetPort).toBe(port);
+      expect(objects[`NetworkPolicy/${name}`].spec.ingress.slice(-2)).toMatchObject(
+        [10_250, 9443].map((number) => ({ ports: [{ port: number }], from: admissionFrom })),
+      );
+    }
+  },
+);
+
+test.each([
+  ["on the nodes' network", { hostNetwork: true }, []],
+  ['on EKS', {}, ['--api-versions=vpcresources.k8s.aws/v1beta1']],
+  ['with the stored default of 0.9.0', { port: 9443 }, []],
+])('the port stays 9443 %s', async (_, admission, flags) => {
+  const values = { crds: { install: false }, admission, networkPolicy: { enabled: true } };
+  const objects = await renderChart(cluster, values, ...flags);
+  expect(portOf(objects['Deployment/holdfast-admission'], 'admission')).toBe(9443);
+  expect(objects['NetworkPolicy/holdfast-admission'].spec.ingress.slice(1)).toMatchObject([
+    { ports: [{ port: 9443 }] },
+  ]);
+});
+
 test("a user's own ports outside the mesh are added to the chart's", async () => {
   const objects = await renderChart(cluster, {
     ...POSTGRES,
     crds: { install: false },
-    podAnnotations: { [ISTIO]: '9443, 9000' },
+    podAnnotations: { [ISTIO]: '10250, 9000' },
     allPods: { annotations: { [ISTIO]: '9001', 'config.linkerd.io/skip-outbound-ports': '5432' } },
   });
   const annotationsOf = (name: string) => objects[`Deployment/${name}`].spec.template.metadata.annotations;
   expect(annotationsOf('holdfast-admission')).toMatchObject({
-    [ISTIO]: '10251,9443,9000,9001',
-    [LINKERD]: '10251,9443',
+    [ISTIO]: '10251,10250,9000,9001',
+    [LINKERD]: '10251,10250',
   });
   expect(annotationsOf('holdfast-temporal')['config.linkerd.io/skip-outbound-ports']).toMatch(/^7233,.*,5432$/);
 });
