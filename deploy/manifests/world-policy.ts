@@ -22,6 +22,10 @@ export const worldPolicyObjects = (): KubernetesObject[] =>
       failurePolicy: 'Ignore',
       paramKind: { apiVersion: 'v1', kind: 'Pod' },
       matchConstraints: {
+        // DigitalOcean's check before an upgrade reports each policy that can deny a pod there.
+        namespaceSelector: {
+          matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system'] }],
+        },
         objectSelector: withLabel(HASH_LABEL),
         resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }],
       },

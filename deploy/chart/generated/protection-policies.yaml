@@ -10,6 +10,12 @@ objects:
         apiVersion: v1
         kind: Pod
       matchConstraints:
+        namespaceSelector:
+          matchExpressions:
+            - key: kubernetes.io/metadata.name
+              operator: NotIn
+              values:
+                - kube-system
         objectSelector:
           matchExpressions:
             - key: pod-template-hash

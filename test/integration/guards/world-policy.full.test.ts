@@ -1,6 +1,7 @@
 /** What the API server decides by the chart's policy for guarded worlds, while no part of Holdfast runs. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { HASH_LABEL } from '../../../core/deployment/replica-sets.ts';
+import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import { SHARED_VOLUME_LABEL } from '../../../crds/api.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -107,4 +108,11 @@ test('sees current pods after it has been deleted and created again', async () =
   await createWorld('after');
   await cluster.kubectl('delete', 'pod', pod, '--force');
   await untilStatus('before', 201);
+});
+
+test("leaves out kube-system, as DigitalOcean's check before an upgrade demands", async () => {
+  const { spec } = await cluster.get(`validatingadmissionpolicy/${POLICY}`);
+  const covers = (name: string): boolean =>
+    matchesLabelSelector(spec.matchConstraints.namespaceSelector, { 'kubernetes.io/metadata.name': name });
+  expect([covers('kube-system'), covers(NAMESPACE)]).toEqual([false, true]);
 });
