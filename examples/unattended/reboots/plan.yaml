@@ -6,6 +6,7 @@ spec:
   version: "1" # each new value runs the Plan again
   concurrency: 1
   nodeSelector: { matchLabels: { kubernetes.io/os: linux } }
+  tolerations: [{ operator: Exists }] # or the Plan would stop at the first tainted node
   serviceAccountName: system-upgrade
   jobActiveDeadlineSecs: 0 # by default, the Job would fail minutes into the wait
   secrets:

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { DEPENDENCY } from '../../../core/guards/select.ts';
+import { tolerates } from '../../../core/pods/node-taints.ts';
 import { GUARD_LABEL, PLAYERS_LABEL } from '../../../crds/api.ts';
 import { findProgram } from '../../../tools/devstack/run.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
@@ -81,6 +82,11 @@ function startPrepare(node: string, seconds?: string, before?: string) {
   const [name, defaultSeconds] = args.map((arg) => arg.replace('$(SYSTEM_UPGRADE_NODE_NAME)', node));
   return startShell([path!.replace('/scripts', FOLDER), name!, seconds ?? defaultSeconds!], { before });
 }
+
+test("the Plan's Job can run on a tainted node", () => {
+  const taint = { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' };
+  expect(tolerates(readYaml('plan.yaml').spec.tolerations, taint)).toBe(true);
+});
 
 test("kured's selector matches the servers that are not known to be empty, except during the deadline", async () => {
   await createNode('kured', { ...IN_USE, ...OTHERS });
