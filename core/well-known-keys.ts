@@ -109,5 +109,12 @@ export const SAFE_TO_EVICT_ANNOTATION = 'cluster-autoscaler.kubernetes.io/safe-t
 export const DO_NOT_DISRUPT_ANNOTATION = 'karpenter.sh/do-not-disrupt';
 export const CLUSTER_AUTOSCALER_TAINT = 'ToBeDeletedByClusterAutoscaler';
 export const KARPENTER_TAINT = 'karpenter.sh/disrupted';
-/** Karpenter 1, earlier Karpenter and the Cluster Autoscaler set these, without a cordon, on a node that they will delete. */
-export const REMOVAL_TAINTS: readonly string[] = [KARPENTER_TAINT, 'karpenter.sh/disruption', CLUSTER_AUTOSCALER_TAINT];
+/** Karpenter and the Cluster Autoscaler set these, without a cordon, on a node that they drain to delete or reboot it. */
+export const REMOVAL_TAINTS: readonly string[] = [
+  KARPENTER_TAINT,
+  'karpenter.sh/disruption',
+  'karpenter.sh/rebooting',
+  CLUSTER_AUTOSCALER_TAINT,
+];
+/** AKS sets this on each of its nodes. */
+export const AKS_NODE_LABEL = 'kubernetes.azure.com/cluster';

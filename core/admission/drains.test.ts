@@ -10,6 +10,7 @@ test.each([
   [{ unschedulable: true }, true],
   [tainted('ToBeDeletedByClusterAutoscaler'), true],
   [tainted('karpenter.sh/disrupted'), true],
+  [tainted('karpenter.sh/rebooting'), true],
   [tainted('DeletionCandidateOfClusterAutoscaler', 'PreferNoSchedule'), false],
   [tainted('dedicated'), false],
   [{}, false],
