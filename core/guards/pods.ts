@@ -27,6 +27,7 @@ import { FORGET_COUNTDOWN } from '../admission/countdown.ts';
 import { isDraining } from '../admission/drains.ts';
 import { removalRunName, requesterOf } from '../admission/removal-run.ts';
 import { findStoredRequest, isDeletedWithPods } from '../admission/requests.ts';
+import { planAutoscalerAnnotations } from '../claims/autoscalers.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { FORGET_REFUSALS } from '../players/drain.ts';
@@ -152,6 +153,7 @@ export function planUnguard(pod: Pod, isDependency = false): object | undefined 
     { ...answer.labels, ...remove(HELD_LABEL, SHARED_VOLUME_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
     {
       ...answer.annotations,
+      ...planAutoscalerAnnotations(pod, undefined, false),
       ...FORGET_REFUSALS,
       ...FORGET_COUNTDOWN,
       ...remove(WAKE_ANNOTATION, ...(isDependency ? [] : [RESTART_REQUESTED_ANNOTATION])),

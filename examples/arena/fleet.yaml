@@ -59,14 +59,3 @@ spec:
         web:
           url: http://{{ args.PodIP }}:8080/status
           jsonPath: "{$.players}"
----
-# Optional. It keeps Karpenter from choosing a node with matches, and protects them without Holdfast's admission server.
-# Leave it out on AKS, which can refuse to upgrade a cluster that has such a budget.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: arena-match
-spec:
-  minAvailable: 100000 # more than maxPods, so that no claimed pod can be evicted
-  selector:
-    matchLabels: { app: arena-match, holdfast.dev/state: claimed }

@@ -51,14 +51,11 @@ const readExample = (path: string, version: number): string =>
 
 export const readVmAuthorRole = (): object[] => readFirstExample('security');
 
-/** Without the example's PodDisruptionBudget, which only a warning of the guide asks for. */
 export function buildFleet(version: number, settings?: Settings): object[] {
   const text = readExample('arena/fleet.yaml', version).replace(gameImage(1), gameImage(version));
-  return parse(text)
-    .filter(({ kind }) => kind !== 'PodDisruptionBudget')
-    .flatMap((each) =>
-      settings && each.kind === 'GameDeployment' ? withSettings(each as GameDeployment, settings) : [each],
-    );
+  return parse(text).flatMap((each) =>
+    settings && each.kind === 'GameDeployment' ? withSettings(each as GameDeployment, settings) : [each],
+  );
 }
 
 function withSettings(original: GameDeployment, data: Settings): object[] {

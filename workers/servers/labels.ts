@@ -9,7 +9,7 @@ import { isNotReopened, NOT_REOPENED_LABEL } from '../../core/pods/hooked-game.t
 import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { findMissingStandardLabels } from '../../core/pods/new-pod.ts';
 import { isActive } from '../../core/pods/predicates.ts';
-import { planLabels } from '../../core/protection/labels.ts';
+import { planGuardAnnotations, planLabels } from '../../core/protection/labels.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
@@ -31,22 +31,25 @@ export const keepLabels = (ports: LabelPorts): Duty => ({
   failureMessage: 'failed to label a server; retrying',
   concurrency: 4,
   delayMs: DELAY_MS,
-  hasWork: (server) => Object.keys(findChanges(ports, server)).length > 0,
+  hasWork: (server) => Object.values(findChanges(ports, server)).some((keys = {}) => Object.keys(keys).length > 0),
   async perform(server, signal) {
-    const patch = mergePatch(preconditions(server.pod), { metadata: { labels: findChanges(ports, server) } });
+    const patch = mergePatch(preconditions(server.pod), { metadata: findChanges(ports, server) });
     await ports.client.patch(pods, server.pod.metadata, patch, { signal });
   },
 });
 
-function findChanges({ stores, nowMs, resultValidMs, hasBudget }: LabelPorts, server: CachedServer): object {
+function findChanges(
+  { stores, nowMs, resultValidMs, hasBudget }: LabelPorts,
+  server: CachedServer,
+): { labels: object; annotations?: object } {
   const { pod, workload, node } = server;
-  const labels = planLabels(pod, { workload, node, hasBudget: workload !== undefined && hasBudget(workload) }) ?? {};
-  if (workload === undefined || !isActive(pod) || isPlayerGuard(workload)) return labels;
+  const surroundings = { workload, node, hasBudget: workload !== undefined && hasBudget(workload) };
+  const labels = planLabels(pod, surroundings) ?? {};
+  if (workload === undefined || !isActive(pod)) return { labels };
+  if (isPlayerGuard(workload)) return { labels, annotations: planGuardAnnotations(pod, surroundings) };
   const runs = () => listRemovalRuns(stores, pod);
   const isMissed = hasMissedStop(pod, { listRemovalRuns: runs, resultValidMs, nowMs: nowMs() });
-  return {
-    ...labels,
-    ...findMissingStandardLabels(workload, pod.metadata.name, pod.metadata.labels),
-    ...(isMissed !== isNotReopened(pod) && { [NOT_REOPENED_LABEL]: isMissed ? 'true' : null }),
-  };
+  const standard = findMissingStandardLabels(workload, pod.metadata.name, pod.metadata.labels);
+  const reopened = isMissed !== isNotReopened(pod) && { [NOT_REOPENED_LABEL]: isMissed ? 'true' : null };
+  return { labels: { ...labels, ...standard, ...reopened } };
 }
