@@ -8,6 +8,7 @@ import { AgonesSdk } from '../activities/pods/agones-sdk.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Stores } from '../activities/ports.ts';
 import { listCachedWorkloads } from '../activities/workload/kinds.ts';
+import { isCoveredByEvictionWebhook } from '../core/admission/eviction-webhook.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ThrottleListener } from '../kubernetes/calls.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
@@ -168,6 +169,8 @@ function createPorts(
   shutdown.add(() => recorder.flush());
   return {
     ...parts,
+    evictionWaits: (pod) =>
+      config.hasEvictionWebhook && isCoveredByEvictionWebhook(pod, config.leaderElectionNamespace),
     recorder,
     busyboxImage,
     listName,

@@ -8,6 +8,7 @@ import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
+import type { Pod } from '../crds/kubernetes.ts';
 import type { Clocks } from '../kubernetes/clocks.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
@@ -32,6 +33,8 @@ export interface FeaturePorts extends RecorderPorts {
   /** The source of `nowMs` and `monotonicMs`. */
   clocks: Clocks;
   queryPlayers: QueryPlayers;
+  /** True only if it is known that the admission server reviews an eviction of the pod. */
+  evictionWaits(pod: Pod): boolean;
   /** Those of `--namespaces`, for watches. */
   namespaces?: readonly string[];
   served?: ServedNamespaces;

@@ -27,7 +27,8 @@ export const TASKS = {
   'player-labels': {
     runsOn: 'leader',
     file: 'players/poller.ts',
-    writes: "a pod's player label, and on a ControllerRevision the query that its game has answered",
+    writes:
+      "a pod's player label and `safe-to-evict`, and on a ControllerRevision the query that its game has answered",
   },
   'player-counts': { runsOn: 'leader', file: 'players/publish.ts', writes: "a namespace's Lease `holdfast-players`" },
   'player-guards': {

@@ -33,7 +33,7 @@ import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminatin
 import { findBrokenRange } from '../pods/replaced-ports.ts';
 import { awaitsPing } from '../pods/silent-game.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
-import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
+import { isMarkedEvictable, type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
 import {
   isClaimed,
   isClaimedForMatch,
@@ -239,11 +239,13 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
 
 /** As of after the change `state`. A fleet's new pod waits for its first offer, which saves a write. */
 function findOccupancy(
-  { pod, workload, isAnnotationRefused }: OfferInput,
+  { pod, workload, evictionWaits, isAnnotationRefused }: OfferInput,
   state: Changes | undefined,
 ): Occupancy | undefined {
   if (isAnnotationRefused) return undefined;
   if (state === undefined ? isClaimed(pod) : state.labels?.[STATE_LABEL] === 'claimed') return 'claimed';
+  // The writes of the player label set and remove this mark.
+  if (!isFleet(workload) && workload?.spec?.players && evictionWaits && isMarkedEvictable(pod)) return 'empty';
   if (!isFleet(workload))
     return (workload?.spec?.preDeleteUpdateStrategy?.hook ?? workload?.spec?.players) && isPastStart(pod)
       ? 'hooked'

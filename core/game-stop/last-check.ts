@@ -1,6 +1,7 @@
 /** What follows from the last query before a stop. A host port ignores readiness, so a player can join at any time. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
+import { planEmptyAnnotations } from '../claims/autoscalers.ts';
 import { listAnsweringContainers } from '../players/label.ts';
 import { mayHavePlayers, recordAnswer, withMetadata, withStartingGame } from '../pods/player-state.ts';
 import type { Count, LastCheck, Stop } from './types.ts';
@@ -28,7 +29,12 @@ export function withPermitRecord<T extends Partial<Pod>>(
   { pod, workload, nowMs }: Pick<Stop, 'pod' | 'workload' | 'nowMs'>,
 ): T {
   if (check === 'none' || (check === 'stopped' && mayHavePlayers(pod))) return patch;
-  if (patch.spec !== undefined) return withStartingGame(patch, workload, pod);
+  if (patch.spec !== undefined) {
+    const unmarked = planEmptyAnnotations(pod, workload, false);
+    // The new template may have its own value for the autoscaler.
+    const metadata = { ...patch.metadata, annotations: { ...unmarked, ...patch.metadata?.annotations } };
+    return withStartingGame(unmarked ? { ...patch, metadata } : patch, workload, pod);
+  }
   const containers = listAnsweringContainers(pod, workload, false);
   const record = check === 'empty' ? recordAnswer(pod, { state: 'empty' }, containers, nowMs) : undefined;
   return record ? withMetadata(patch, record) : patch;

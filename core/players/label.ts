@@ -6,6 +6,7 @@
  */
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isMarkedEvictable, planEmptyAnnotations } from '../claims/autoscalers.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../pods/game-containers.ts';
 import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
@@ -58,13 +59,15 @@ export interface Finding {
   state: PlayerState | undefined;
   /** For `silent`. It may be newer than the pod's record. */
   lastCount?: number;
+  /** Whether an empty server may be marked `safe-to-evict`. Undefined keeps what it has. */
+  evictionWaits?: boolean;
 }
 
 /** Returns the merge patch, or undefined if the pod records that already. */
 export function buildAnswerPatch(
   pod: Pod,
   workload: WorkloadOrGuard | undefined,
-  { state, lastCount }: Finding,
+  { state, lastCount, evictionWaits = isMarkedEvictable(pod) }: Finding,
   nowMs: number,
 ): object | undefined {
   const before = answerOf(pod);
@@ -77,5 +80,7 @@ export function buildAnswerPatch(
   const countedAt =
     state === 'silent' && lastCount && before.state !== 'occupied' ? formatRfc3339(nowMs) : before.countedAt;
   const answer = { state, wasEmpty, countedAt };
-  return toPatch(recordAnswer(pod, answer, listAnsweringContainers(pod, workload, hasPlayers), nowMs));
+  const record = recordAnswer(pod, answer, listAnsweringContainers(pod, workload, hasPlayers), nowMs);
+  const autoscalers = planEmptyAnnotations(pod, workload, state === 'empty' && evictionWaits);
+  return toPatch(autoscalers ? { ...record, annotations: { ...record?.annotations, ...autoscalers } } : record);
 }

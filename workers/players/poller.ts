@@ -28,6 +28,7 @@ import { conditionOf, getReadinessGateState, isActive, isReady } from '../../cor
 import { hasController } from '../../core/util/ownership.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
@@ -45,6 +46,7 @@ const WARNING_INTERVAL_MS = 300_000;
 export type PollerPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs'> &
   ServerPorts & {
     queryPlayers: QueryPlayers;
+    evictionWaits?(pod: Pod): boolean;
   };
 
 /** The changes of a pod that must not wait for its next query. */
@@ -65,6 +67,8 @@ export class PlayerPoller {
   readonly #limitPatches = pLimit(MAX_CONCURRENT_PATCHES);
   /** By the UIDs of workloads. */
   readonly #warnedAtMs = new Map<string | undefined, number>();
+  /** The versions of pods whose patch was refused. A policy against `safe-to-evict` must not keep their label from them. */
+  readonly #refused = new WeakSet<Pod>();
   #isLeading = false;
 
   constructor(ports: PollerPorts) {
@@ -171,9 +175,13 @@ export class PlayerPoller {
     finding: Finding,
     signal: AbortSignal,
   ): Promise<undefined> {
+    const toWrite = { ...finding, evictionWaits: !this.#refused.has(pod) && this.#ports.evictionWaits?.(pod) };
     // Most answers change nothing, and must not queue behind the writes of others.
-    if (buildAnswerPatch(pod, workload, finding, this.#ports.nowMs()) !== undefined)
-      await this.#limitPatches(() => writeLabel(this.#ports, pod, workload, finding, signal));
+    if (buildAnswerPatch(pod, workload, toWrite, this.#ports.nowMs()) === undefined) return;
+    await this.#limitPatches(() => writeLabel(this.#ports, pod, workload, toWrite, signal)).catch((error: unknown) => {
+      if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) this.#refused.add(pod);
+      throw error;
+    });
   }
 
   #warn(workload: WorkloadOrGuard, warning: Warning | undefined): void {

@@ -8,12 +8,10 @@ import { createRolloutActivities, type RolloutPorts } from '../../activities/rol
 import { createChangeReader, templatesOfRevisions } from '../../activities/rollout/read-change.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
-import { isCoveredByEvictionWebhook } from '../../core/admission/eviction-webhook.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import { CLAIM_POLICY } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
@@ -52,8 +50,6 @@ export function setUpWorkloads(context: FeatureContext): Feature {
   const outageMode = new OutageMode(ports, temporalHealth, isFallbackDue);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const isTemporalUnavailable = (): boolean => isFallbackDue('gates');
-  const evictionWaits = (pod: Pod): boolean =>
-    config.hasEvictionWebhook && isCoveredByEvictionWebhook(pod, config.leaderElectionNamespace);
   // The namespace is part of status messages, so the resync needs it to recompute the same status.
   const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
     ...withRejectedStatusEvents(ports),
@@ -79,7 +75,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       onLeader('volume-protection', () => protectVolumeClaims(ports)),
       onLeader('sdk-accounts', () => restoreSdkAccounts(ports)),
       onLeader('volume-growth', () => growVolumeClaims({ ...ports, isStandby })),
-      onLeader('offers', () => offerPods({ ...ports, services, evictionWaits })),
+      onLeader('offers', () => offerPods({ ...ports, services })),
       onLeader('services', () => keepServices({ ...ports, own: services, others: readers.services, isStandby })),
       onLeader('claim-counts', () => reportClaimEnds(ports, ports.metrics.claims)),
       onLeader('unanswered-claim-warnings', () => reportUnansweredClaims(ports)),
