@@ -18,7 +18,8 @@ export interface Service extends KubernetesObject, Ownership {
     clusterIP?: string;
     publishNotReadyAddresses?: boolean;
     selector?: Record<string, string>;
-    ports?: { name?: string; port: number; nodePort?: number }[];
+    externalIPs?: string[];
+    ports?: { name?: string; port: number; nodePort?: number; protocol?: string }[];
   };
   status?: { loadBalancer?: { ingress?: { ip?: string; hostname?: string; ports?: { error?: string }[] }[] } };
 }

@@ -226,7 +226,7 @@ export const workloadStatusFields = {
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
         'if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only ' +
         "while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. " +
-        '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending.',
+        '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.',
     ),
   ...podWaitingFields,
   pauseConditions: z

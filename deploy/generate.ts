@@ -14,6 +14,7 @@ import { annotationPolicyObjects, canaryPolicyObjects } from './manifests/canary
 import { claimObjects } from './manifests/claim-policy.ts';
 import { commandPolicyObjects } from './manifests/command-policy.ts';
 import { CONFINED } from './manifests/confined.ts';
+import { ownKeysPolicyObjects, systemNamespacePolicyObjects } from './manifests/controller-policy.ts';
 import { deleteProtectionObjects } from './manifests/delete-protection.ts';
 import { deletedPolicyObjects } from './manifests/deleted-policy.ts';
 import {
@@ -143,6 +144,9 @@ const FILES: Record<string, string> = {
   'chart/generated/players-policy.yaml': yamlFile('deploy/manifests/players-policy.ts', playersPolicyObjects()),
   'chart/generated/protection-policies.yaml': yamlFile('deploy/manifests/world-policy.ts and deleted-policy.ts', [
     { objects: [...worldPolicyObjects(), ...deletedPolicyObjects()] },
+  ]),
+  'chart/generated/controller-policy.yaml': yamlFile('deploy/manifests/controller-policy.ts', [
+    { ownKeys: ownKeysPolicyObjects(), systemNamespace: systemNamespacePolicyObjects() },
   ]),
   'chart/generated/host-port-policy.yaml': yamlFile('deploy/manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/service-policy.yaml': yamlFile('deploy/manifests/service-policy.ts', servicePolicyObjects()),

@@ -317,4 +317,5 @@ export const FINALIZED_TYPES: readonly ResourceType[] = [
   gameStatefulSets,
   playerGuards,
   hookTemplates,
+  services,
 ];

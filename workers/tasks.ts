@@ -43,6 +43,11 @@ export const TASKS = {
     writes: "a server's countdown, its labels such as `held`, and its hook and deletion if nobody repeats the request",
   },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
+  'secret-copies': {
+    runsOn: 'leader',
+    file: 'deletion/secret-copies.ts',
+    writes: "a server's copy of the Secrets of its query and hooks",
+  },
   'webhook-check': { runsOn: 'leader', file: 'paths/webhook-check.ts' },
   'webhook-reach': { runsOn: 'leader', file: 'protection/reach.ts', writes: 'which pods the webhooks hold' },
   'disruption-budgets': { runsOn: 'leader', file: 'protection/budgets.ts', writes: 'the budget `holdfast-in-use`' },
@@ -75,7 +80,8 @@ export const TASKS = {
   finalizers: {
     runsOn: 'leader',
     file: 'deletion/task.ts',
-    writes: 'the finalizer of game workloads, PlayerGuards and HookTemplates, and the status of a deleted workload',
+    writes:
+      'the finalizer of game workloads, PlayerGuards, HookTemplates and Services, and the status of a deleted workload',
   },
   'change-causes': {
     runsOn: 'leader',

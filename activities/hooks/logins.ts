@@ -2,6 +2,7 @@
  * Chooses the password to send to a game. A running game keeps the one that it started with, and many games ban an address
  * after a few wrong ones. See docs/reference/hook-providers.md#rotate-a-password.
  */
+import { toPrevious } from '../../core/deletion/secret-copy.ts';
 import type { SecretKey } from '../../crds/credentials.ts';
 import { PasswordRefused } from './rcon/console.ts';
 
@@ -13,6 +14,8 @@ export interface SecretField {
 
 /** One value for each SecretField. */
 export type Login = readonly string[];
+/** A function is called only if the earlier logins are refused. */
+type OfferedLogin = Login | (() => Promise<Login>);
 
 /** A game can refuse the right password until it has read its settings, so a refusal is not final. */
 const FIRST_RETRY_MS = 15_000;
@@ -20,12 +23,9 @@ const FIRST_RETRY_MS = 15_000;
 const RETRY_FACTOR = 4;
 const FORGET_AFTER_MS = 3_600_000;
 
-/** Where a user keeps a rotated value, for the games that were started with it. */
-export const previousKeyOf = ({ key }: SecretKey): string => `${key}.previous`;
-
 /** Completes a message about a game that has another password than the Secret. */
 export const adviseRotation = ({ ref }: Pick<SecretField, 'ref'>): string =>
-  `After a rotation, add the old value to Secret ${ref.name} under the key ${previousKeyOf(ref)}`;
+  `After a rotation, add the old value to Secret ${ref.name} under the key ${toPrevious(ref).key}`;
 
 /** What this process has learned about one run of a game. */
 export class ServerLogins {
@@ -39,14 +39,10 @@ export class ServerLogins {
     this.#nowMs = nowMs;
   }
 
-  /** Whether the game takes a login that the Secret no longer has, and so no other process knows. */
-  isOutdated(offered: readonly Login[]): boolean {
-    return !offered.some((login) => idOf(login) === idOf(this.#accepted));
-  }
-
   /** Calls `send` with each login until one is not refused. @throws PasswordRefused, or another error of `send`. */
-  async tryEach<T>(offered: readonly Login[], send: (login: Login) => Promise<T>): Promise<T> {
-    for (const login of this.#accepted ? [this.#accepted, ...offered] : offered) {
+  async tryEach<T>(offered: readonly OfferedLogin[], send: (login: Login) => Promise<T>): Promise<T> {
+    for (const each of this.#accepted ? [this.#accepted, ...offered] : offered) {
+      const login = typeof each === 'function' ? await each() : each;
       const { count = 0, untilMs = 0 } = this.#refusals.get(idOf(login)) ?? {};
       if (this.#nowMs() < untilMs) continue;
       try {
@@ -65,7 +61,7 @@ export class ServerLogins {
   }
 }
 
-const idOf = (login: Login | undefined): string => JSON.stringify(login ?? null);
+const idOf = (login: Login): string => JSON.stringify(login);
 
 export class Logins {
   readonly #nowMs: () => number;

@@ -62,7 +62,7 @@ async function measure(
   ports: MeasurementPorts,
   { calledAt, signal }: { calledAt: string; signal: AbortSignal },
 ): Promise<FinishedMeasurement | RunningMeasurement> {
-  const secrets = ports.secrets.open(input.run.namespace);
+  const secrets = ports.secrets.open(input.run.namespace, input.run.podUid);
   const { name: metricName, dialect } = metric;
   const context = { ...input, ports, metricName, dialect, conditions: metric, secrets, signal };
   const result = await tryProvider(metric, context);

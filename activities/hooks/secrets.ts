@@ -3,13 +3,13 @@
  * from all output.
  */
 
+import { firstKeyOf, latestKeyOf, secretCopyName, toPrevious } from '../../core/deletion/secret-copy.ts';
 import { replaceText } from '../../core/hooks/text-search.ts';
 import type { SecretKey } from '../../crds/credentials.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ResourceType, secrets } from '../../kubernetes/resource-types.ts';
-import { type Login, previousKeyOf, type SecretField } from './logins.ts';
 import { ProviderError, type SecretValues } from './providers/types.ts';
 
 interface SecretObject extends KubernetesObject {
@@ -23,13 +23,6 @@ const MAX_CACHE_SIZE = 256;
 const MASK = '***';
 /** Shorter values (`80`, `on`) match unrelated text. A value that a provider sends is masked at any length. */
 const MIN_MASKED_LENGTH = 4;
-
-/** The current values, and those from before a rotation. @throws ProviderError if a Secret cannot be read. */
-export const readLogins = (secrets: SecretValues, fields: readonly SecretField[]): Promise<Login[]> =>
-  Promise.all([
-    Promise.all(fields.map(({ field, ref }) => secrets.read(field, ref))),
-    Promise.all(fields.map(({ field, ref }) => secrets.readPrevious(field, ref))),
-  ]);
 
 /** The process-wide Secret cache. */
 export class SecretReader {
@@ -45,9 +38,9 @@ export class SecretReader {
     this.#nowMs = nowMs;
   }
 
-  /** Returns the Secret accessor for one measurement. */
-  open(namespace: string): SecretValues {
-    return new MeasurementSecrets((name) => this.#read(namespace, name), namespace);
+  /** Returns the Secret accessor for one measurement. With a pod, it also uses that pod's copy of its Secrets. */
+  open(namespace: string, podUid?: string): SecretValues {
+    return new MeasurementSecrets((name) => this.#read(namespace, name), namespace, podUid);
   }
 
   #read(namespace: string, name: string): Promise<SecretObject> {
@@ -70,18 +63,42 @@ export class SecretReader {
 class MeasurementSecrets implements SecretValues {
   readonly #read: (name: string) => Promise<SecretObject>;
   readonly #namespace: string;
+  readonly #podUid: string | undefined;
   readonly #masked = new Set<string>();
 
-  constructor(read: (name: string) => Promise<SecretObject>, namespace: string) {
+  constructor(read: (name: string) => Promise<SecretObject>, namespace: string, podUid: string | undefined) {
+    this.#podUid = podUid;
     this.#read = read;
     this.#namespace = namespace;
   }
 
-  async read(field: string, { name, key }: SecretKey): Promise<string> {
-    const { data = {} } = await this.#read(name).catch((error) => {
-      throw new ProviderError(field, this.#describe(error, name));
-    });
-    const encoded = Object.hasOwn(data, key) ? data[key] : undefined;
+  async read(field: string, ref: SecretKey): Promise<string> {
+    return this.#decode(field, ref, await this.#find(field, ref));
+  }
+
+  async readPrevious(field: string, ref: SecretKey): Promise<string> {
+    const previous = await this.#find(field, toPrevious(ref)).catch(() => undefined);
+    const earlier = previous || (await this.#readCopy())[firstKeyOf(ref)];
+    return earlier ? this.#decode(field, ref, earlier) : await this.read(field, ref);
+  }
+
+  async #find(field: string, ref: SecretKey): Promise<string | undefined> {
+    try {
+      const { data = {} } = await this.#read(ref.name);
+      return Object.hasOwn(data, ref.key) ? data[ref.key] : undefined;
+    } catch (error) {
+      const copied = isApiError(error, 'notFound') ? (await this.#readCopy())[latestKeyOf(ref)] : undefined;
+      if (copied === undefined) throw new ProviderError(field, this.#describe(error, ref.name));
+      return copied;
+    }
+  }
+
+  async #readCopy(): Promise<Record<string, string>> {
+    if (this.#podUid === undefined) return {};
+    return (await this.#read(secretCopyName(this.#podUid)).catch(() => undefined))?.data ?? {};
+  }
+
+  #decode(field: string, { name, key }: SecretKey, encoded: string | undefined): string {
     if (encoded === undefined) throw new ProviderError(field, `Secret ${this.#namespace}/${name} has no key ${key}`);
     // Strip the trailing newline that editors add.
     const value = Buffer.from(encoded, 'base64')
@@ -90,11 +107,6 @@ class MeasurementSecrets implements SecretValues {
     if (value === '') throw new ProviderError(field, `key ${key} of Secret ${this.#namespace}/${name} is empty`);
     this.mask(value);
     return value;
-  }
-
-  async readPrevious(field: string, ref: SecretKey): Promise<string> {
-    const { data } = await this.#read(ref.name).catch((): Pick<SecretObject, 'data'> => ({}));
-    return await this.read(field, data?.[previousKeyOf(ref)] ? { ...ref, key: previousKeyOf(ref) } : ref);
   }
 
   async maskAll(name: string): Promise<void> {

@@ -5,10 +5,10 @@ import { startDeadline, untilAborted } from '../../kubernetes/deadline.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { ExchangeError } from '../hooks/http/exchange.ts';
 import { resolveTlsTrust } from '../hooks/http/tls.ts';
-import { adviseRotation, type Login, Logins, type SecretField } from '../hooks/logins.ts';
+import { adviseRotation, Logins, type SecretField } from '../hooks/logins.ts';
 import { ProviderError } from '../hooks/providers/types.ts';
 import { PasswordRefused } from '../hooks/rcon/console.ts';
-import { readLogins, SecretReader } from '../hooks/secrets.ts';
+import { SecretReader } from '../hooks/secrets.ts';
 import type { PlayerAnswer, PlayerQuery, ResolvedQuery } from './types.ts';
 
 export interface QueryAccess {
@@ -37,6 +37,18 @@ function listSecretFields({ passwordSecretRef, headers = [] }: PlayerQuery): Sec
   );
 }
 
+/** @throws ExchangeError */
+async function inTime<T>(reads: Promise<T>): Promise<T> {
+  const deadline = startDeadline(READ_TIMEOUT_MS, undefined);
+  try {
+    return await untilAborted(reads, deadline.signal);
+  } catch (error) {
+    throw new ExchangeError(error instanceof ProviderError ? error.describe() : 'its Secret could not be read in time');
+  } finally {
+    deadline.release();
+  }
+}
+
 export class QueryAuthorizer {
   readonly #access: QueryAccess;
   readonly #secrets: SecretReader;
@@ -56,7 +68,14 @@ export class QueryAuthorizer {
       return { problem: `spec.players needs the hook provider ${provider}, which is disabled. ${fix}` };
     }
     const fields = listSecretFields(query);
-    const { offered, trust } = await this.#readSecrets(query, fields);
+    const secrets = this.#secrets.open(query.pod?.namespace ?? '', query.pod?.uid);
+    const readAll = (how: 'read' | 'readPrevious'): Promise<string[]> =>
+      Promise.all(fields.map(({ field, ref }) => secrets[how](field, ref)));
+    const [current, trust] = await inTime(
+      Promise.all([readAll('read'), query.tls && resolveTlsTrust('spec.players.tls', query.tls, secrets)]),
+    );
+    // The earlier values take a request for each pod.
+    const offered = [current, () => inTime(readAll('readPrevious'))];
     const [first] = fields;
     if (first === undefined) return { players: await send({ ...query, trust }) };
     const server = this.#logins.of({ ...query, podUid: query.pod?.uid }, fields);
@@ -68,34 +87,10 @@ export class QueryAuthorizer {
     try {
       const players = await server.tryEach(offered, (secretValues) => send({ ...query, trust, secretValues, confirm }));
       server.confirmedAtMs = nowMs();
-      if (!server.isOutdated(offered)) return { players };
-      const warning = 'has a password that only the leader remembers, so its updates and drains can stall';
-      return { players, warning: `${warning}. ${adviseRotation(first)}.` };
+      return { players };
     } catch (error) {
       if (!(error instanceof PasswordRefused)) throw error;
       return { problem: `${first.field}: ${error.message}. ${adviseRotation(first)}` };
-    }
-  }
-
-  async #readSecrets(
-    { pod, tls }: PlayerQuery,
-    fields: readonly SecretField[],
-  ): Promise<{ offered: Login[] } & Pick<ResolvedQuery, 'trust'>> {
-    const secrets = this.#secrets.open(pod?.namespace ?? '');
-    const deadline = startDeadline(READ_TIMEOUT_MS, undefined);
-    try {
-      const reads = Promise.all([
-        readLogins(secrets, fields),
-        tls && resolveTlsTrust('spec.players.tls', tls, secrets),
-      ]);
-      const [offered, trust] = await untilAborted(reads, deadline.signal);
-      return { offered, trust };
-    } catch (error) {
-      throw new ExchangeError(
-        error instanceof ProviderError ? error.describe() : 'its Secret could not be read in time',
-      );
-    } finally {
-      deadline.release();
     }
   }
 

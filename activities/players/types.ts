@@ -27,12 +27,11 @@ export interface ResolvedQuery extends PlayerQuery {
 }
 
 /**
- * `problem` completes "the server does not answer: ", and never repeats text of a reply. `warning` completes "Pod <name> ".
+ * `problem` completes "the server does not answer: ", and never repeats text of a reply.
  * `isTimeout` is what a game that hangs causes. Any other query was refused, reset or not sent, or its reply was no count.
  * `mayBlock` means that an RCON port took the connection. Some games block an address that makes many.
  */
-export type PlayerAnswer =
-  { players: number; warning?: string } | { problem: string; isTimeout?: true; mayBlock?: true };
+export type PlayerAnswer = { players: number } | { problem: string; isTimeout?: true; mayBlock?: true };
 
 /** Counts the people on a server. Each connection ends within 2 s, and so does the read of its Secrets. Never rejects. */
 export type QueryPlayers = (query: PlayerQuery) => Promise<PlayerAnswer>;

@@ -14,7 +14,7 @@ import { hookRuns, releases } from '../../kubernetes/resource-types.ts';
 import { hookRunType } from '../ports.ts';
 import { cancelStepHookRun } from '../rollout/step-hooks.ts';
 import type { MemberCluster } from './clusters/types.ts';
-import { connect, keyOf, type ReleasePorts } from './ports.ts';
+import { connectRelease, type ReleasePorts } from './ports.ts';
 
 const CONCURRENT_COMMANDS = 10;
 const CACHE_TIMEOUT_MS = 2_000;
@@ -43,7 +43,7 @@ export async function performActions(
   plan: ReleasePlan,
   signal: AbortSignal,
 ): Promise<Release> {
-  const clusters = connect(ports, keyOf(release).namespace, release.spec.clusters);
+  const clusters = connectRelease(ports, release);
   const [failure] = await sendCommands(clusters, plan.commands, signal);
   const refusal = await createHookRuns(ports, plan.hookRuns.create, signal);
   await endHookRuns(ports, plan.hookRuns, signal);

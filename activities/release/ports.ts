@@ -38,21 +38,36 @@ export const listReaching = (
   namespace: string,
 ): { release: string; cluster: MemberCluster }[] =>
   ports.releases.byClusterIndex(MEMBER_NAMESPACE_INDEX, namespace).flatMap((release) => {
-    const clusters = connect(ports, keyOf(release).namespace, release.spec.clusters);
+    const clusters = connectRelease(ports, release);
     return [...clusters.values()].map((cluster) => ({ release: release.metadata.name, cluster }));
   });
+
+export const connectRelease = (
+  ports: Pick<ReleasePorts, 'memberClusters'>,
+  release: Release,
+): Map<string, MemberCluster> =>
+  connect(ports, keyOf(release).namespace, release.spec.clusters, release.status?.knownHosts);
 
 /** By name, with the local cluster first. */
 export function connect(
   { memberClusters }: Pick<ReleasePorts, 'memberClusters'>,
   releaseNamespace: string,
   clusters: ReleaseCluster[] = [],
+  known: { secret: string; hosts: string[] }[] = [],
 ): Map<string, MemberCluster> {
   return new Map([
     [LOCAL_CLUSTER, memberClusters.get({ releaseNamespace })],
     ...clusters.map(({ name, kubeconfigSecret, hosts, namespace = releaseNamespace }): [string, MemberCluster] => [
       name,
-      memberClusters.get({ releaseNamespace, remote: { kubeconfigSecret, hosts, namespace } }),
+      memberClusters.get({
+        releaseNamespace,
+        remote: {
+          kubeconfigSecret,
+          hosts,
+          namespace,
+          knownHosts: known.find(({ secret }) => secret === kubeconfigSecret)?.hosts,
+        },
+      }),
     ]),
   ]);
 }
@@ -61,8 +76,8 @@ export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
   const { hookRuns, hookTemplates } = ports.stores;
   const { namespace, name } = keyOf(release);
   const nowMs = ports.nowMs();
-  const clusters = [...connect(ports, namespace, release.spec.clusters)].map(([clusterName, cluster]): ClusterView => {
-    const { state, address } = cluster;
+  const clusters = [...connectRelease(ports, release)].map(([clusterName, cluster]): ClusterView => {
+    const { state, address, hosts } = cluster;
     const members = state.state === 'ready' ? readMembers(clusterName, cluster, name) : [];
     const memberNamespace = release.spec.clusters?.find((each) => each.name === clusterName)?.namespace ?? namespace;
     const canSurvey = state.state === 'ready' && ports.releases.in(namespace).isSynced;
@@ -74,6 +89,7 @@ export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
       ...state,
       name: clusterName,
       address,
+      hosts,
       survey,
       members: members.map((member) => applyDeadline(member, nowMs)),
     };

@@ -1,17 +1,17 @@
-/** Decides which game workloads, PlayerGuards and HookTemplates have Holdfast's finalizer, and so outlast their deletion. */
+/** Decides which game workloads, PlayerGuards, HookTemplates and Services have Holdfast's finalizer, and so outlast their deletion. */
 import { SERVERS_FINALIZER } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
 
-/** A prune deletes a workload, its guard and its HookTemplate within moments, in any order. */
+/** A prune deletes a workload, its guard, its Service and its HookTemplate within moments, in any order. */
 export const LINGER_MS = 5_000;
 
 /** What the leader has read about a deleted object. */
 export interface Deletion {
   /** Its namespace or its CRD is being deleted, which ends games as it ends everything else. */
   isForced: boolean;
-  /** The active pods whose stop needs it. The owner of an orphaned pod does not count as deleted. */
-  servers: readonly { hasDeletedOwner: boolean }[];
+  /** The active pods whose stop needs it. The owner of an orphaned pod does not count as deleted. Only a Service asks for `isInUse`. */
+  servers: readonly { hasDeletedOwner: boolean; isInUse?: boolean }[];
   /** Since the leader first saw the deletion. */
   elapsedMs: number;
 }
@@ -23,9 +23,9 @@ export const hasFinalizer = ({ metadata }: KubernetesObject): boolean =>
 export function wantsFinalizer(object: KubernetesObject, isNeeded: boolean, deletion?: Deletion): boolean {
   if (!isNeeded || !isTerminating(object)) return isNeeded;
   if (deletion === undefined || deletion.isForced) return false;
-  const mayLinger = object.kind === 'PlayerGuard' || object.kind === 'HookTemplate';
+  const mayLinger = object.kind !== 'GameDeployment' && object.kind !== 'GameStatefulSet';
   return deletion.servers.some(
-    ({ hasDeletedOwner }) => hasDeletedOwner || (mayLinger && deletion.elapsedMs < LINGER_MS),
+    ({ hasDeletedOwner, isInUse }) => hasDeletedOwner || isInUse || (mayLinger && deletion.elapsedMs < LINGER_MS),
   );
 }
 

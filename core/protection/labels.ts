@@ -19,9 +19,11 @@ interface Surroundings {
   hasBudget: boolean;
 }
 
+export const isInUse = (pod: Pod): boolean => (isClaimed(pod) || mayHavePlayers(pod)) && !isRemovalAllowed(pod);
+
 /** On a draining node the webhook decides alone, and an autoscaler must not give up at the budget. */
 const keepsNode = (pod: Pod, { node, hasBudget }: Surroundings): boolean =>
-  hasBudget && (isClaimed(pod) || mayHavePlayers(pod)) && !isRemovalAllowed(pod) && !isDraining(node);
+  hasBudget && isInUse(pod) && !isDraining(node);
 
 /** AKS refuses to start an upgrade while any budget allows no disruption. */
 const isOnAks = ({ node }: Surroundings): boolean => node?.metadata.labels?.[AKS_NODE_LABEL] !== undefined;

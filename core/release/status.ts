@@ -54,6 +54,11 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
     const stored = previous.unavailableClusters?.find(({ name }) => name === cluster.name);
     return cluster.state === 'connecting' && stored ? stored : [];
   });
+  const knownHosts = (release.spec.clusters ?? []).flatMap(({ name, kubeconfigSecret: secret }) => {
+    const hosts = draft.clusters.find((each) => each.name === name)?.hosts;
+    return hosts ? { secret, hosts } : (previous.knownHosts?.find((each) => each.secret === secret) ?? []);
+  });
+  status.knownHosts = knownHosts.length > 0 ? knownHosts : undefined;
   // A new version has the whole time again.
   const carried = previous.version === status.version ? (previous.conditions ?? []) : [];
   const conditions = listConditions(wait, carried, nowMs);

@@ -103,6 +103,8 @@ export type ClusterState = { state: 'ready' } | { state: 'connecting' } | ({ sta
 export type ClusterView = ClusterState & {
   name: string;
   address?: string;
+  /** Those of a kubeconfig that has worked. */
+  hosts?: string[];
   members: Member[];
   survey?: NamespaceSurvey;
 };

@@ -12,7 +12,7 @@ import {
   SERVICE_WORKLOAD_LABEL,
 } from '../pods/own-service.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
-import { type Fields, fieldsOf } from '../util/plain-json.ts';
+import { type Fields, fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL } from '../well-known-keys.ts';
 import { listRangeNumbers, type Numbers } from './ports.ts';
 
@@ -72,4 +72,14 @@ export function buildPatch(live: Service, wanted: Service): Fields | undefined {
     },
     spec: { ...replacing(before.spec, spec), selector: replacing(live.spec?.selector, spec?.selector) },
   };
+}
+
+/** Only labels and further ports are known to keep the connections. A cloud may replace its balancer for an annotation. */
+export function mayDisconnect(live: Service, wanted: Service): boolean {
+  const [before, after] = [live, wanted].map(appliedOf);
+  const settingsOf = ({ annotations, spec }: Fields = {}): string =>
+    canonicalJson([annotations, { ...fieldsOf(spec), ports: [] }]);
+  const portsOf = ({ spec }: Fields = {}): Set<string> =>
+    new Set(itemsOf(fieldsOf(spec).ports).map((port) => canonicalJson(port)));
+  return settingsOf(before) !== settingsOf(after) || !portsOf(before).isSubsetOf(portsOf(after));
 }

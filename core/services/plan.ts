@@ -9,18 +9,20 @@ import { hasServiceAddress, listBalancerAddresses } from '../pods/own-service.ts
 import { isActive, isTerminating } from '../pods/predicates.ts';
 import type { Fields } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { buildPatch, buildService } from './build.ts';
+import { buildPatch, buildService, mayDisconnect } from './build.ts';
 import type { PortAllocator } from './ports.ts';
 
 /** The most urgent first. */
-const REASONS = ['ServiceRefused', 'ServiceNameTaken', 'PortRangeFull', 'ServicePending'] as const;
+const REASONS = ['ServiceRefused', 'ServiceNameTaken', 'PortRangeFull', 'ServiceEditWaits', 'ServicePending'] as const;
 /** A busy fleet always has a new pod, which must not cost two writes of the status. */
 export const FLEET_PENDING_MS = 10_000;
 
 export type ServiceProblem = Cause<(typeof REASONS)[number]>;
 
 export type ServiceWrite =
-  { act: 'create' | 'delete'; service: Service } | { act: 'patch'; service: Service; body: Fields };
+  | { act: 'create' | 'delete'; service: Service }
+  /** `cutsOff` is the server whose players the patch may disconnect. */
+  | { act: 'patch'; service: Service; body: Fields; cutsOff?: Pod };
 
 export interface ServicesInput {
   /** Absent once it is gone. */
@@ -97,7 +99,10 @@ export function planServices(input: ServicesInput): ServicesPlan {
     const wanted = buildService(workload, template, name, numbers);
     const body = service && buildPatch(service, wanted);
     if (service === undefined) writes.push({ act: 'create', service: wanted });
-    else if (body !== undefined) writes.push({ act: 'patch', service, body });
+    else if (body !== undefined) {
+      const pod = mayDisconnect(service, wanted) ? input.findPod(name) : undefined;
+      writes.push({ act: 'patch', service, body, ...(pod && { cutsOff: pod }) });
+    }
   }
   return { writes, problems };
 }

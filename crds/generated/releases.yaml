@@ -106,7 +106,7 @@ spec:
                         maxLength: 253
                         description: A Secret in the Release's namespace. Its key `kubeconfig` has a kubeconfig with an inline token or certificate.
                       hosts:
-                        description: The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, the Secret names them.
+                        description: The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, they are those of the first kubeconfig that has worked.
                         minItems: 1
                         maxItems: 4
                         type: array
@@ -708,6 +708,27 @@ spec:
                         type: string
                         maxLength: 4096
                         description: Why it cannot be used.
+                knownHosts:
+                  description: The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - secret
+                      - hosts
+                    properties:
+                      secret:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Secret.
+                      hosts:
+                        maxItems: 2
+                        type: array
+                        description: Its server and proxy.
+                        items:
+                          type: string
+                          maxLength: 259
                 leftOut:
                   description: Workloads and clusters that appear to belong to this Release, but that it does not control or has left on another version.
                   maxItems: 50

@@ -16,3 +16,6 @@ export const MAX_STAGE_IMAGES = 4 * MAX_MEMBERS;
 /** The name of the Release's own cluster. */
 export const LOCAL_CLUSTER = 'local';
 export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
+
+/** The RBAC verb on Releases that allows to add or change an entry of `spec.clusters`. */
+export const CONNECT_VERB = 'addCluster';

@@ -21,7 +21,7 @@ const clusterSchema = withRules(
       .max(4)
       .optional()
       .describe(
-        "The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, the Secret names them.",
+        "The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, they are those of the first kubeconfig that has worked.",
       ),
     namespace: dnsLabel.optional().describe("The namespace of the members there. Defaults to the Release's."),
   }),

@@ -196,6 +196,16 @@ export const releaseStatusSchema = z.object({
     .max(MAX_CLUSTERS + 1)
     .optional()
     .describe('Clusters whose members cannot be read. Each blocks the stages that name it.'),
+  knownHosts: z
+    .array(
+      z.object({
+        secret: z.string().max(253).describe('Name of the Secret.'),
+        hosts: z.array(z.string().max(259)).max(2).describe('Its server and proxy.'),
+      }),
+    )
+    .max(MAX_CLUSTERS)
+    .optional()
+    .describe('The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.'),
   leftOut: z
     .array(leftOutSchema)
     .max(MAX_LEFT_OUT)

@@ -10,7 +10,7 @@ import {
   HOLDFAST_GROUP,
   SERVERS_FINALIZER,
 } from '../../crds/api.ts';
-import { FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
+import { apiVersionOf, FINALIZED_TYPES } from '../../kubernetes/resource-types.ts';
 import { hasCanary, policyObjects } from './objects.ts';
 import { BCS_LOCK_RULES, protectionRules, RBAC_GROUP, rule } from './rbac.ts';
 
@@ -53,10 +53,11 @@ const warningPolicy = policyObjects(
 const CLEANERS = '["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]';
 
 /** The deletion of a namespace would take the controller's Roles before it has removed its finalizers, and so never end. */
-const rolePolicies = FINALIZED_TYPES.flatMap(({ group, version, kind, plural }) => {
+const rolePolicies = FINALIZED_TYPES.flatMap((type) => {
+  const { kind, plural } = type;
   const spec = {
     failurePolicy: 'Ignore',
-    paramKind: { apiVersion: `${group}/${version}`, kind },
+    paramKind: { apiVersion: apiVersionOf(type), kind },
     matchConstraints: {
       resourceRules: [matching([RBAC_GROUP], ['roles', 'rolebindings'], ['DELETE'])],
       objectSelector: { matchLabels: { 'app.kubernetes.io/part-of': 'holdfast' } },
@@ -87,7 +88,7 @@ export const CONFINED = {
   vmApiVersion: COMPUTE_API_VERSION,
   rolloutCondition: RECORD_CONDITION,
   finalizer: SERVERS_FINALIZER,
-  finalizedKinds: FINALIZED_TYPES.map(({ group, version, kind }) => `${group}/${version}/${kind}`),
+  finalizedKinds: FINALIZED_TYPES.map((type) => `${apiVersionOf(type)}/${type.kind}`),
   rolePolicies,
   warningPolicy,
 };

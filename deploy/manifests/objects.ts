@@ -18,6 +18,11 @@ export const annotationOf = (path: string, key: string = CANARY_ANNOTATION): str
   `${path}.?metadata.?annotations[?"${key}"]`;
 export const hasCanary = (path: string): string => `${annotationOf(path)}.hasValue()`;
 
+/** A namespaceSelector. DigitalOcean's check before an upgrade reports each policy that can deny a core object there. */
+export const OUTSIDE_SYSTEM = {
+  matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system'] }],
+};
+
 /** A ValidatingAdmissionPolicy, and the binding that enforces it in all namespaces. */
 export function policyObjects(
   name: string,

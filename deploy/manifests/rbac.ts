@@ -191,6 +191,8 @@ export const protectionRules = (owner: 'clusterroles' | 'roles'): PolicyRule[] =
     ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get', 'patch', 'delete']),
     resourceNames: [NAME],
   },
+  // A server's copy of its Secrets. deploy/manifests/controller-policy.ts keeps the controller from all others.
+  rule('', ['secrets'], ['create', 'patch']),
   rule('policy', ['poddisruptionbudgets'], ['create']),
   { ...rule('policy', ['poddisruptionbudgets'], ['patch', 'delete']), resourceNames: [IN_USE_BUDGET] },
   { ...rule(RBAC_GROUP, [owner], ['get', 'patch', 'delete']), resourceNames: [PROTECTION_ROLE] },

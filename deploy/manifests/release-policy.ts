@@ -1,6 +1,6 @@
 /** The admission policies that let a Release act only where its author could. */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { LOCAL_CLUSTER, MAX_CLUSTERS } from '../../crds/release/constants.ts';
+import { CONNECT_VERB, LOCAL_CLUSTER, MAX_CLUSTERS } from '../../crds/release/constants.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { authorPolicy, inNamespace, secretValidation } from './author-policy.ts';
 import { RELEASE_MEMBER_RULES } from './rbac.ts';
@@ -49,4 +49,20 @@ function secretPolicies(): KubernetesObject[] {
   ).flat();
 }
 
-export const releasePolicyObjects = (): KubernetesObject[] => [...memberPolicy(), ...secretPolicies()];
+/** A cluster is a host that the controller calls. Its removal, and any other edit of the Release, need no such verb. */
+const clustersPolicy = (): KubernetesObject[] =>
+  authorPolicy('holdfast-release-clusters', releases, {
+    validations: [
+      {
+        expression: `object.spec.?clusters.orValue([]).all(each, oldObject != null && each in oldObject.spec.?clusters.orValue([])) || ${inNamespace(releases.group, releases.plural)}.check("${CONNECT_VERB}").allowed()`,
+        messageExpression: `"spec.clusters: " + request.userInfo.username + " lacks the RBAC verb ${CONNECT_VERB} on releases, which the role holdfast-hook-author has"`,
+        reason: 'Forbidden',
+      },
+    ],
+  });
+
+export const releasePolicyObjects = (): KubernetesObject[] => [
+  ...memberPolicy(),
+  ...clustersPolicy(),
+  ...secretPolicies(),
+];

@@ -25,6 +25,7 @@ import {
 } from '../../crds/api.ts';
 import { MEMBER_VERBS } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { CONNECT_VERB } from '../../crds/release/constants.ts';
 import { object } from './objects.ts';
 import {
   type PolicyRule,
@@ -74,10 +75,11 @@ const EDIT_RULES: PolicyRule[] = [
 /** Kubernetes lets a user bind `holdfast-claimant` or `holdfast-agones-sdk` only if the user has all of its verbs. */
 const ADMIN_RULES: PolicyRule[] = [rule('', ['pods'], [CLAIM_VERB, SIDECAR_VERB])];
 
-/** Hooks and Notifiers both send requests from the controller's pod. */
+/** Hooks, Notifiers and a Release's clusters all choose where the controller sends requests. */
 const HOOK_AUTHOR_RULES: PolicyRule[] = [
   rule(API_GROUP, HOOKS, [...WATCH, ...WRITE]),
   rule(HOLDFAST_GROUP, [NOTIFIER.plural], [...WATCH, ...WRITE]),
+  rule(HOLDFAST_GROUP, [RELEASE.plural], [CONNECT_VERB]),
 ];
 
 function clusterRole(name: string, rules: PolicyRule[], aggregatesTo: string[]): KubernetesObject {

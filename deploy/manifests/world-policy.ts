@@ -2,7 +2,7 @@
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { SHARED_VOLUME_LABEL } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { policyObjects } from './objects.ts';
+import { OUTSIDE_SYSTEM, policyObjects } from './objects.ts';
 
 const withLabel = (key: string): object => ({ matchExpressions: [{ key, operator: 'Exists' }] });
 const deploymentsOf = (pod: string): string =>
@@ -22,10 +22,7 @@ export const worldPolicyObjects = (): KubernetesObject[] =>
       failurePolicy: 'Ignore',
       paramKind: { apiVersion: 'v1', kind: 'Pod' },
       matchConstraints: {
-        // DigitalOcean's check before an upgrade reports each policy that can deny a pod there.
-        namespaceSelector: {
-          matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system'] }],
-        },
+        namespaceSelector: OUTSIDE_SYSTEM,
         objectSelector: withLabel(HASH_LABEL),
         resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }],
       },

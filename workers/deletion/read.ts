@@ -1,23 +1,27 @@
 /** Reads what decides how long a deleted object stays. */
 import { hasDeletedOwner } from '../../activities/guards/read.ts';
 import type { Ports } from '../../activities/ports.ts';
+import { getCachedController } from '../../activities/workload/kinds.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import { type Deletion, LINGER_MS } from '../../core/deletion/finalizer.ts';
+import { listBehind } from '../../core/deletion/services.ts';
 import { asWorkload, isGuarded } from '../../core/guards/select.ts';
 import { hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { isInUse } from '../../core/protection/labels.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
-import { GUARD_LABEL } from '../../crds/api.ts';
+import { GUARD_LABEL, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
+import type { Service } from '../../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import { listServers, type ServerPorts } from '../players/servers.ts';
 
-type Reader = Pick<Ports, 'client'> & ServerPorts;
+type Reader = Pick<Ports, 'client'> & Required<ServerPorts>;
 
 export const usesTemplate = ({ spec }: WorkloadOrGuard, name: string): boolean =>
   [spec?.preDeleteUpdateStrategy?.hook, spec?.players?.countdown?.hook].some((hook) => hook?.templateName === name);
@@ -30,11 +34,36 @@ export async function readDeletion(
   signal: AbortSignal,
 ): Promise<Omit<Deletion, 'elapsedMs'>> {
   const namespace = await ports.client.get(types.namespaces, { name: object.metadata.namespace ?? '' }, { signal });
-  if (isTerminating(namespace) || (await isCrdDeleted(ports, type))) return { isForced: true, servers: [] };
+  const isService = type === types.services;
+  if (isTerminating(namespace) || (!isService && (await isCrdDeleted(ports, type))))
+    return { isForced: true, servers: [] };
+  if (isService) return { isForced: false, servers: await readBehind(ports, object, signal) };
   const self = type === types.playerGuards ? asWorkload(object as PlayerGuard) : (object as GameWorkload);
   const users = type === types.hookTemplates ? await readUsers(ports, object, signal) : [self];
   const servers = await Promise.all(users.map((user) => readServers(ports, user, signal)));
   return { isForced: false, servers: servers.flat() };
+}
+
+export const listCachedBehind = ({ stores, guardStores }: Reader, service: Service): Pod[] =>
+  listBehind(service, () => [
+    ...stores.pods.in(service.metadata.namespace).list().filter(hasProtectedLabel),
+    ...guardStores.pods.in(service.metadata.namespace).list(),
+  ]);
+
+const hasProtectedLabel = ({ metadata }: Pod): boolean => metadata.labels?.[PROTECTED_LABEL] !== undefined;
+
+/** A server that is being stopped keeps its Service even if it seems empty, because its last count is yet to come. */
+async function readBehind(ports: Reader, service: Service, signal: AbortSignal): Promise<Deletion['servers']> {
+  const behind = listCachedBehind(ports, service);
+  if (behind.some(isInUse)) return [{ hasDeletedOwner: false, isInUse: true }];
+  const byOwner = [...new Map(behind.map((pod) => [controllerOf(pod)?.uid, pod])).values()];
+  return await Promise.all(
+    byOwner.map(async (pod) => ({
+      hasDeletedOwner: isGuarded(pod)
+        ? await hasDeletedOwner(ports.client, pod, signal)
+        : isDeletedWithPods(getCachedController(ports.stores, pod)),
+    })),
+  );
 }
 
 /** A CRD is large, and a prune can delete hundreds of workloads. */

@@ -9,7 +9,8 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
-import { keepFinalizers } from '../deletion/task.ts';
+import { keepSecretCopies } from '../deletion/secret-copies.ts';
+import { keepFinalizers, watchUserServices } from '../deletion/task.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { runGuards } from '../guards/task.ts';
 import { exposeClosedPaths } from '../metrics/paths.ts';
@@ -55,6 +56,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     // Only the admission server takes a pod out of the budget before its eviction.
     keepLabels({ ...ports, resultValidMs, hasBudget: (workload) => hasBudget && isEnforced(workload) }),
   ];
+  const services = watchUserServices(caches);
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
@@ -62,13 +64,16 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
     onLeader('servers', () => watchServers(ports, duties)),
-    onLeader('player-guards', () => runGuards({ ...ports, checkPaths: checkGuardPaths, onPodNames: reach.noteGuardedNames })),
-    onLeader('finalizers', () => keepFinalizers({ ...ports, hasWebhooks })),
+    onLeader('player-guards', () =>
+      runGuards({ ...ports, checkPaths: checkGuardPaths, onPodNames: reach.noteGuardedNames }),
+    ),
+    onLeader('finalizers', () => keepFinalizers({ ...ports, services, hasWebhooks })),
     onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, guardStores.guards)),
   ];
   const budgets = hasWebhooks && watchBudgets(caches);
   if (budgets)
     tasks.push(
+      onLeader('secret-copies', () => keepSecretCopies(ports)),
       onLeader('webhook-check', () => check.start()),
       onLeader('webhook-reach', () => reach.lead()),
       onLeader('disruption-budgets', () => keepBudgets(ports, budgets)),

@@ -158,9 +158,3 @@ test('the label goes with the field, and with the owner', async () => {
   orphaned.cluster.touch('lobby-0', ({ metadata }) => delete metadata.ownerReferences);
   expect([await edited.after(1), await orphaned.after(1)]).toEqual([undefined, undefined]);
 });
-
-test('a server that answers only to a remembered password stays available, with one Warning', async () => {
-  const { record, after } = start('empty', 0, {}, 'has an old password.');
-  expect(await after(60, 0)).toBe('empty');
-  expect(record.mock.calls).toMatchObject([[{ reason: 'PasswordOutdated', note: 'Pod lobby-0 has an old password.' }]]);
-});

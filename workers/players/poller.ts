@@ -5,7 +5,7 @@
 import pLimit from 'p-limit';
 import { askServer, recordQuery } from '../../activities/players/ask-server.ts';
 import { identifyProcesses, writeLabel } from '../../activities/players/count.ts';
-import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
+import type { QueryPlayers } from '../../activities/players/types.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { guardNameOf, isGuarded } from '../../core/guards/select.ts';
 import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
@@ -162,7 +162,8 @@ export class PlayerPoller {
     if (state !== undefined) await record({ state, lastCount: server.players });
     state ??= current;
     const isOverdue = unansweredMs >= (state === 'silent' ? SILENT_AFTER_MS : STUCK_AFTER_MS);
-    if (!signal.aborted) this.#warn(workload, findWarning(pod, workload, answer, isOverdue));
+    if (!signal.aborted && isOverdue && 'problem' in answer)
+      this.#warn(workload, `Pod ${pod.metadata.name} does not answer: ${explainQueryFailure(pod, workload, answer)}`);
     const mayBlock = 'problem' in answer && answer.mayBlock;
     const isAwaited = (state === 'starting' || (state === 'silent' && isWatched)) && !isOverdue && !mayBlock;
     const startingMs = state === 'starting' ? unansweredMs : undefined;
@@ -184,13 +185,12 @@ export class PlayerPoller {
     });
   }
 
-  #warn(workload: WorkloadOrGuard, warning: Warning | undefined): void {
-    if (warning === undefined) return;
+  #warn(workload: WorkloadOrGuard, message: string): void {
     const { recorder, nowMs } = this.#ports;
     const { uid } = workload.metadata;
     if (nowMs() < (this.#warnedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) + WARNING_INTERVAL_MS) return;
     this.#warnedAtMs.set(uid, nowMs());
-    recordWarning(recorder, workload, 'Query', warning);
+    recordWarning(recorder, workload, 'Query', { reason: 'PlayerQueryFailed', message });
   }
 }
 
@@ -201,20 +201,6 @@ function isYetToAnswer(server: Server, pod: Pod, nowMs: number): boolean {
   // A guard may first see a game in the middle of its start.
   const mayBeStarting = isGuarded(pod) && (!isReady(pod) || nowMs < changedAtMs(pod) + SILENT_AFTER_MS);
   return server.players === undefined && mayBeStarting;
-}
-
-type Warning = { reason: string; message: string };
-
-function findWarning(
-  pod: Pod,
-  workload: WorkloadOrGuard,
-  answer: PlayerAnswer,
-  isOverdue: boolean,
-): Warning | undefined {
-  const warn = (reason: string, text: string): Warning => ({ reason, message: `Pod ${pod.metadata.name} ${text}` });
-  if ('players' in answer) return answer.warning ? warn('PasswordOutdated', answer.warning) : undefined;
-  if (!isOverdue) return undefined;
-  return warn('PlayerQueryFailed', `does not answer: ${explainQueryFailure(pod, workload, answer)}`);
 }
 
 /** The process that an update is about to stop would still answer. */

@@ -6,7 +6,7 @@ import { ConnectionGuard } from '../../activities/hooks/http/guard.ts';
 import { createReleaseActivities } from '../../activities/release/activities.ts';
 import { createMemberClusters } from '../../activities/release/clusters/registry.ts';
 import type { MemberClusters } from '../../activities/release/clusters/types.ts';
-import { connect, keyOf, type ReleasePorts, releaseClusterIndexes } from '../../activities/release/ports.ts';
+import { connectRelease, type ReleasePorts, releaseClusterIndexes } from '../../activities/release/ports.ts';
 import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
@@ -62,7 +62,7 @@ export function setUpReleases(context: FeatureContext): Feature {
 
 /** Any replica may get the next activity, so each keeps the caches of all members. */
 async function keepConnected(ports: ReleasePorts, signal: AbortSignal): Promise<void> {
-  const touch = (release: Release): void => void connect(ports, keyOf(release).namespace, release.spec.clusters);
+  const touch = (release: Release): void => void connectRelease(ports, release);
   const unsubscribe = ports.releases.onChange(({ object }) => touch(object));
   while (!signal.aborted) {
     ports.releases.list().forEach(touch);

@@ -29,9 +29,11 @@ import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts'
 import { hasChanged } from '../dispatch/predicates.ts';
 import { type Key, type Queue, type Requeue, startLoop } from '../reconcile-loop.ts';
 import { workloadProjection } from '../workload/projections.ts';
+import { holdBackEdits } from './edits.ts';
 import { ServiceWriter } from './writer.ts';
 
-interface ServicePorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'log'> {
+interface ServicePorts
+  extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'log' | 'queryPlayers'> {
   own: StoreReader<Service>;
   /** All other Services. */
   others: StoreReader<Service>;
@@ -55,7 +57,7 @@ export function keepServices(ports: ServicePorts): () => void {
     failureMessage: 'cannot write the Services of spec.serviceTemplate; retrying',
     concurrency: CONCURRENT_NAMESPACES,
     isUrgent: true,
-    // The resync only reads caches. It retries refused writes, and finds a fleet's Services that stay pending.
+    // The resync only reads caches. It retries refused and waiting writes, and finds a fleet's Services that stay pending.
     resyncMs: FLEET_PENDING_MS,
     list: () => [...listCachedWorkloads(ports.stores).filter(isConcerned), ...ports.own.list()].map(keyOf),
     watch: (queue) => watch(ports, queue),
@@ -111,8 +113,9 @@ async function syncNamespace(
     if (workload !== undefined && isSuspended(workload.metadata)) return;
     const pods = workload === undefined ? [] : listControlled(stores.pods, workload);
     const { writes, problems } = planServices({ ...shared, workload, pods, services: services.get(id) ?? [] });
-    const refusals = await writer.send(writes, workload?.metadata.generation, signal);
-    if (workload !== undefined) await report(ports, workload, chooseProblem([...refusals, ...problems]), signal);
+    const { due, waits } = workload ? await holdBackEdits(ports, workload, writes) : { due: writes, waits: [] };
+    const refusals = await writer.send(due, workload?.metadata.generation, signal);
+    if (workload) await report(ports, workload, chooseProblem([...refusals, ...waits, ...problems]), signal);
   });
   // The next pass must not begin while a write of this one is in flight.
   await Promise.allSettled(syncs);

@@ -10,7 +10,7 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 type WriterPorts = Pick<Ports, 'client' | 'nowMs'> & { own: StoreReader<Service> };
 
 /** Of one workload in one pass, so that a large one delays no other. Their events start the next pass. */
-const MAX_WRITES = 25;
+export const MAX_WRITES = 25;
 /** No watch tells that a quota, a policy or the controller's role has changed. */
 const RETRY_MS = 15_000;
 /** After a restore of etcd, the cache may never reach the version of a write. */

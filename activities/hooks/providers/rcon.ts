@@ -11,7 +11,6 @@ import { PasswordRefused, type RemoteConsole } from '../rcon/console.ts';
 import { quake3 } from '../rcon/quake3.ts';
 import { source } from '../rcon/source.ts';
 import { teeworlds } from '../rcon/teeworlds.ts';
-import { readLogins } from '../secrets.ts';
 import { converse, formatAddress } from '../sockets/converse.ts';
 import { findOwner, readTarget, resolveTarget } from './target.ts';
 import { type MeasureProvider, ProviderError } from './types.ts';
@@ -33,7 +32,7 @@ export const measureRcon: MeasureProvider<RconProvider> = async (rcon, context) 
   const { protocol = 'Source' } = rcon;
   const remote = CONSOLES[protocol];
   const field = { field: PASSWORD_FIELD, ref: rcon.passwordSecretRef };
-  const offered = await readLogins(secrets, [field]);
+  const offered = [[await secrets.read(field.field, field.ref)], [await secrets.readPrevious(field.field, field.ref)]];
   if (offered.flat().some((password) => remote.forbiddenInPassword.test(password))) {
     throw new ProviderError(PASSWORD_FIELD, `the password has a character that the protocol ${protocol} cannot send`);
   }

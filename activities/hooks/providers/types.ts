@@ -64,7 +64,7 @@ export interface MeasuredRun {
 export interface SecretValues {
   /** @throws ProviderError that names `field` and the Secret, but never its content. */
   read(field: string, key: SecretKey): Promise<string>;
-  /** Like `read`, but prefers the value from before a rotation, if the Secret has one. */
+  /** Like `read`, but prefers the value from before a rotation: the Secret's, or else the one with which the game started. */
   readPrevious(field: string, key: SecretKey): Promise<string>;
   /** Registers all values of a Secret for redaction. Skips a Secret that cannot be read. */
   maskAll(secretName: string): Promise<void>;

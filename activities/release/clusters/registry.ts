@@ -21,7 +21,7 @@ export function createMemberClusters(options: RemoteAccess): MemberClusters {
     const onChange = (): void => listeners.emit(TOPIC, releaseNamespace);
     if (remote === undefined) return new NamespaceConnection({ client, log, namespace: releaseNamespace, onChange });
     const secret = { namespace: releaseNamespace, name: remote.kubeconfigSecret };
-    return new RemoteCluster({ ...options, secret, namespace: remote.namespace, hosts: remote.hosts, onChange });
+    return new RemoteCluster({ ...options, ...remote, secret, onChange });
   }
 
   async function closeUnusedSince(time: number): Promise<void> {

@@ -16,7 +16,7 @@ import { MissingSecretError } from '../../../kubernetes/secret-key.ts';
 import type { Logger } from '../../ports.ts';
 import { NamespaceConnection, UNREACHABLE_AFTER_MS } from './connection.ts';
 import { UNREACHABLE } from './problems.ts';
-import { type Confinement, checkHosts, checkRoute, checkServed, type NetworkRules } from './route.ts';
+import { type Confinement, checkHosts, checkRoute, checkServed, listHosts, type NetworkRules } from './route.ts';
 import type { MemberCluster } from './types.ts';
 
 export interface RemoteAccess extends NetworkRules {
@@ -32,6 +32,7 @@ interface RemoteOptions extends RemoteAccess {
   secret: { namespace: string; name: string };
   namespace: string;
   hosts?: string[];
+  knownHosts?: string[];
   onChange(): void;
 }
 
@@ -44,16 +45,23 @@ export class RemoteCluster implements MemberCluster {
   readonly #options: RemoteOptions;
   readonly #follower: KubeconfigFollower<NamespaceConnection, ClusterProblem>;
   #isStopped = false;
+  #connectedHosts?: string[];
+  #knownHosts?: string[];
 
   constructor(options: RemoteOptions) {
     this.#options = options;
+    this.#knownHosts = options.hosts ? undefined : options.knownHosts;
     const secret = { ...options.secret, key: KEY };
     this.#follower = new KubeconfigFollower<NamespaceConnection, ClusterProblem>(secret, {
       ...options,
-      async checkRoute(kubeconfig) {
-        if (options.hosts) checkHosts(kubeconfig, options.hosts);
+      checkRoute: async (kubeconfig) => {
+        // Whoever can write only the Secret must not choose where the controller connects to.
+        const hosts = options.hosts ?? this.hosts;
+        if (hosts) checkHosts(kubeconfig, hosts);
         if (options.confinement) await checkServed(kubeconfig, options.namespace, options.confinement);
-        return await checkRoute(kubeconfig, options);
+        const route = await checkRoute(kubeconfig, options);
+        this.#connectedHosts = listHosts(kubeconfig);
+        return route;
       },
       connect: (client, route) => new NamespaceConnection({ ...options, client, server: route?.server }),
       // The old connection serves until the new one has synced, so that a rotated token does not interrupt a release.
@@ -74,6 +82,11 @@ export class RemoteCluster implements MemberCluster {
 
   get address(): string | undefined {
     return this.#problem === undefined ? this.#follower.connection?.address : undefined;
+  }
+
+  get hosts(): string[] | undefined {
+    if (this.#connectedHosts && this.state.state === 'ready') this.#knownHosts ??= this.#connectedHosts;
+    return this.#knownHosts;
   }
 
   members(release: string): MemberObjects[] {

@@ -29,13 +29,18 @@ export async function checkRoute(kubeconfig: string, { guard, proxies }: Network
   return { server, lookup: guard.lookupFor(proxy) };
 }
 
+export function listHosts(kubeconfig: string): string[] {
+  const { server, proxyUrl = server } = endpointOf(kubeconfig);
+  return [...new Set([server, proxyUrl].map((url) => new URL(url).host))];
+}
+
 /** Keeps whoever can write the Secret to the hosts that the Release names. @throws InvalidKubeconfigError. */
 export function checkHosts(kubeconfig: string, hosts: readonly string[]): void {
   const { server, proxyUrl = server } = endpointOf(kubeconfig);
   for (const [field, url] of Object.entries({ server: URL.parse(server), 'proxy-url': URL.parse(proxyUrl) }))
     if (url === null || !hosts.some((host) => isAtHost(url, host)))
       throw new InvalidKubeconfigError(
-        `${field} is not at one of the cluster's hosts in spec.clusters: ${hosts.join(', ')}`,
+        `${field} is not at one of the cluster's hosts: ${hosts.join(', ')}. To allow another, set hosts in spec.clusters`,
       );
 }
 

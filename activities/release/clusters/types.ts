@@ -6,13 +6,15 @@ export interface ClusterRef {
   /** The namespace of the Release, and so of the Secret. */
   releaseNamespace: string;
   /** Absent for the Release's own namespace. */
-  remote?: { kubeconfigSecret: string; namespace: string; hosts?: string[] };
+  remote?: { kubeconfigSecret: string; namespace: string; hosts?: string[]; knownHosts?: string[] };
 }
 
 export interface MemberCluster {
   readonly state: ClusterState;
   /** Tells whether two references lead to the same namespace. Undefined unless the state is `ready`. */
   readonly address: string | undefined;
+  /** Those of a kubeconfig that has worked. */
+  readonly hosts?: string[];
   /**
    * Reads the caches: the objects that have the release label with this value, and are not being deleted. This and
    * `send` go on working for a minute in the state `SecretMissing`, for a Release that is deleted with its Secret.

@@ -1543,7 +1543,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -3496,7 +3496,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -12567,7 +12567,7 @@ spec:
                         maxLength: 253
                         description: A Secret in the Release's namespace. Its key `kubeconfig` has a kubeconfig with an inline token or certificate.
                       hosts:
-                        description: The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, the Secret names them.
+                        description: The only hosts that the kubeconfig's `server` and `proxy-url` may have, each with its port unless that is the scheme's default. If unset, they are those of the first kubeconfig that has worked.
                         minItems: 1
                         maxItems: 4
                         type: array
@@ -13169,6 +13169,27 @@ spec:
                         type: string
                         maxLength: 4096
                         description: Why it cannot be used.
+                knownHosts:
+                  description: The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - secret
+                      - hosts
+                    properties:
+                      secret:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Secret.
+                      hosts:
+                        maxItems: 2
+                        type: array
+                        description: Its server and proxy.
+                        items:
+                          type: string
+                          maxLength: 259
                 leftOut:
                   description: Workloads and clusters that appear to belong to this Release, but that it does not control or has left on another version.
                   maxItems: 50

@@ -54,6 +54,12 @@ objects:
     spec:
       failurePolicy: Fail
       matchConstraints:
+        namespaceSelector:
+          matchExpressions:
+            - key: kubernetes.io/metadata.name
+              operator: NotIn
+              values:
+                - kube-system
         resourceRules:
           - apiGroups:
               - tkex.tencent.com
@@ -87,6 +93,14 @@ objects:
               - hooktemplates
             operations:
               - UPDATE
+          - apiGroups:
+              - ""
+            apiVersions:
+              - v1
+            resources:
+              - services
+            operations:
+              - UPDATE
       matchConditions:
         - name: by-helm
           expression: request.options.?fieldManager.orValue("").startsWith("helm")
@@ -99,5 +113,42 @@ objects:
       name: holdfast-still-being-deleted
     spec:
       policyName: holdfast-still-being-deleted
+      validationActions:
+        - Deny
+  - apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicy
+    metadata:
+      name: holdfast-service-in-use
+    spec:
+      failurePolicy: Fail
+      matchConstraints:
+        namespaceSelector:
+          matchExpressions:
+            - key: kubernetes.io/metadata.name
+              operator: NotIn
+              values:
+                - kube-system
+        objectSelector:
+          matchLabels:
+            holdfast.dev/held: "true"
+        resourceRules:
+          - apiGroups:
+              - ""
+            apiVersions:
+              - v1
+            resources:
+              - services
+            operations:
+              - DELETE
+      validations:
+        - expression: oldObject.spec.type != "LoadBalancer" && request.options.?propagationPolicy.orValue("") != "Foreground" || !("holdfast.dev/wait-for-servers" in oldObject.metadata.?finalizers.orValue([])) || has(oldObject.metadata.deletionTimestamp) || has(namespaceObject.metadata.deletionTimestamp) || oldObject.metadata.?annotations[?"holdfast.dev/allow-removal"].orValue("") == "true"
+          message: Players use this Service, and this deletion would disconnect them. Repeat it once they have left, or set the annotation holdfast.dev/allow-removal=true.
+          reason: Forbidden
+  - apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicyBinding
+    metadata:
+      name: holdfast-service-in-use
+    spec:
+      policyName: holdfast-service-in-use
       validationActions:
         - Deny

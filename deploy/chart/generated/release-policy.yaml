@@ -107,6 +107,40 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: holdfast-release-clusters
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - holdfast.dev
+        apiVersions:
+          - v1alpha1
+        resources:
+          - releases
+        operations:
+          - CREATE
+          - UPDATE
+  matchConditions:
+    - name: spec-changes
+      expression: oldObject == null || object.spec != oldObject.spec
+  validations:
+    - expression: object.spec.?clusters.orValue([]).all(each, oldObject != null && each in oldObject.spec.?clusters.orValue([])) || authorizer.group("holdfast.dev").resource("releases").namespace(request.namespace).check("addCluster").allowed()
+      messageExpression: '"spec.clusters: " + request.userInfo.username + " lacks the RBAC verb addCluster on releases, which the role holdfast-hook-author has"'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: holdfast-release-clusters
+spec:
+  policyName: holdfast-release-clusters
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: holdfast-release-secrets-1
 spec:
   failurePolicy: Fail

@@ -476,8 +476,16 @@ protection:
     verbs:
       - get
       - patch
+      - delete
     resourceNames:
       - holdfast
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
+      - patch
   - apiGroups:
       - policy
     resources:
@@ -499,6 +507,8 @@ protection:
       - clusterroles
     verbs:
       - get
+      - patch
+      - delete
     resourceNames:
       - holdfast-protection
 finalizers:
@@ -524,6 +534,12 @@ finalizers:
       - tkex.tencent.com
     resources:
       - hooktemplates
+    verbs:
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - patch
   - apiGroups:
@@ -561,6 +577,14 @@ uninstall:
       - tkex.tencent.com
     resources:
       - hooktemplates
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - get
       - list
@@ -969,8 +993,16 @@ confined:
       verbs:
         - get
         - patch
+        - delete
       resourceNames:
         - holdfast
+    - apiGroups:
+        - ""
+      resources:
+        - secrets
+      verbs:
+        - create
+        - patch
     - apiGroups:
         - policy
       resources:
@@ -992,6 +1024,8 @@ confined:
         - roles
       verbs:
         - get
+        - patch
+        - delete
       resourceNames:
         - holdfast-protection
   bcsNamespace: bcs-system
@@ -1024,6 +1058,7 @@ confined:
     - tkex.tencent.com/v1alpha1/GameStatefulSet
     - holdfast.dev/v1alpha1/PlayerGuard
     - tkex.tencent.com/v1alpha1/HookTemplate
+    - v1/Service
   rolePolicies:
     - apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingAdmissionPolicy
@@ -1184,6 +1219,47 @@ confined:
         name: holdfast-keep-roles-hooktemplates
       spec:
         policyName: holdfast-keep-roles-hooktemplates
+        validationActions:
+          - Deny
+        paramRef:
+          selector: {}
+          parameterNotFoundAction: Allow
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata:
+        name: holdfast-keep-roles-services
+      spec:
+        failurePolicy: Ignore
+        paramKind:
+          apiVersion: v1
+          kind: Service
+        matchConstraints:
+          resourceRules:
+            - apiGroups:
+                - rbac.authorization.k8s.io
+              apiVersions:
+                - "*"
+              resources:
+                - roles
+                - rolebindings
+              operations:
+                - DELETE
+              scope: Namespaced
+          objectSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: holdfast
+        matchConditions:
+          - name: by-the-namespace-controller
+            expression: request.userInfo.username in ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"]
+        validations:
+          - expression: '!("holdfast.dev/wait-for-servers" in dyn(params).metadata.?finalizers.orValue([]))'
+            message: Holdfast's Roles stay until it has removed its finalizers.
+    - apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicyBinding
+      metadata:
+        name: holdfast-keep-roles-services
+      spec:
+        policyName: holdfast-keep-roles-services
         validationActions:
           - Deny
         paramRef:

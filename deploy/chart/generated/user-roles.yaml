@@ -209,6 +209,12 @@ rules:
       - patch
       - delete
       - deletecollection
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases
+    verbs:
+      - addCluster
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,11 +1,6 @@
 {{- if include "holdfast.hasController" . }}
 {{- $generated := .Files.Get "generated/rules.yaml" | fromYaml }}
-{{- $controllerRules := list }}
-{{- range $generated.controller }}
-  {{- if or $.Values.hookSecrets (not (has "secrets" .resources)) }}
-    {{- $controllerRules = append $controllerRules . }}
-  {{- end }}
-{{- end }}
+{{- $controllerRules := $generated.controller }}
 {{- if include "holdfast.hasJobHooks" . }}
   {{- $controllerRules = concat $controllerRules $generated.jobHooks }}
 {{- end }}
@@ -71,6 +66,11 @@ subjects:
       {{- $_ := set $grant "rules" $generated.confined.protection }}
     {{- else if eq $name "holdfast-vms" }}
       {{- $_ := set $grant "alsoIn" (list "holdfast-vm-system") }}
+    {{- end }}
+  {{- end }}
+  {{- if and (not $.Values.hookSecrets) (has $name (list "holdfast" "holdfast-protection")) }}
+    {{- range $grant.rules }}
+      {{- if has "secrets" .resources }}{{ $_ := set $grant "rules" (without $grant.rules .) }}{{ end }}
     {{- end }}
   {{- end }}
   {{- include "holdfast.grant" $grant }}
