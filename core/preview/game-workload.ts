@@ -62,6 +62,18 @@ type Input = PlanInput<GameWorkload>;
 /** The planner's blockers that outlast the assumption that pods get ready and hooks pass. */
 const LASTING_BLOCKERS: readonly Blocker['reason'][] = ['InPlaceNotPossible', 'FailedScale', 'RevisionMissing'];
 
+/** A wave has at most 1,000 moves and is planned from all pods, so the time grows with the square of their number. */
+const MAX_PREVIEW_PODS = 10_000;
+
+/** Call before the pods are read. @throws UserFacingError if the simulation would take too long. */
+export function checkPreviewSize({ live, applied }: Pick<GameWorkloadState, 'live' | 'applied'>): void {
+  const replicas = Math.max(resolveReplicas(applied.spec), live?.status?.replicas ?? 0);
+  if (replicas > MAX_PREVIEW_PODS)
+    throw new UserFacingError(
+      `it has ${replicas} replicas before or after the apply, and a plan simulates at most ${MAX_PREVIEW_PODS}. An apply has no such limit`,
+    );
+}
+
 export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   const live = state.live && restoreBarePauses(state.live);
   const observed = withPlayerLabels(buildInput(state));

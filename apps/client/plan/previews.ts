@@ -9,7 +9,7 @@ import { equalTemplates } from '../../../core/pods/normalize-template.ts';
 import { isStoredAlike } from '../../../core/preview/apply/stored-template.ts';
 import { previewVm } from '../../../core/preview/compute-node.ts';
 import { previewDeployment } from '../../../core/preview/deployment.ts';
-import { previewGameWorkload } from '../../../core/preview/game-workload.ts';
+import { checkPreviewSize, previewGameWorkload } from '../../../core/preview/game-workload.ts';
 import type { HookTemplates } from '../../../core/preview/hooks.ts';
 import { describeUnmanaged, judgeAppliedMember, type MemberObject } from '../../../core/preview/member.ts';
 import { type MemberState, previewRelease } from '../../../core/preview/release.ts';
@@ -90,6 +90,7 @@ export const previewWorkload = (context: PreviewContext, edit: Edit): Promise<Wo
 async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): Promise<WorkloadPreview> {
   const { reader, nowMs } = context;
   const { live, applied } = edit;
+  checkPreviewSize(edit);
   const findings = await judgeTemplate(context, edit);
   const [dependents, listed, hookTemplates, readyReaders] = await Promise.all([
     reader.dependents(applied),
