@@ -10,6 +10,7 @@ import { type Certificates, readKeyPair, splitCertificates } from '../certificat
 import type { AllocatorConfig, KubernetesApiConfig } from '../config.ts';
 import { type ServerOptions, startServer } from '../server.ts';
 import type { AllocatorService } from '../service.ts';
+import { SharedPodWatch } from './game-servers/shared-pod-watch.ts';
 import { createApiHandler } from './routes.ts';
 
 interface Ports extends Pick<ServerOptions, 'log' | 'certificatePollMs'> {
@@ -46,7 +47,8 @@ export async function startApiServer(
   // Until it is read, this port admits nobody. That must not keep the other port from serving.
   await store.waitFor(() => store.isSynced, { timeoutMs: FIRST_READ_MS });
   const stopping = new AbortController();
-  const handler = createApiHandler(service, { client, namespaces, listName, stopping: stopping.signal });
+  const podWatches = new Map(namespaces.map((namespace) => [namespace, new SharedPodWatch(client, namespace)]));
+  const handler = createApiHandler(service, { client, namespaces, listName, podWatches, stopping: stopping.signal });
   const server = await startServer({
     ...{ listen, log, certificatePollMs, flag: '--kubernetes-api-listen', handler },
     readCertificates: async () => ({

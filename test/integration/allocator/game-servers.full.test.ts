@@ -185,6 +185,32 @@ test.each(['', '/namespaces/eu'])('a resumed watch of "%s" knows which servers h
   expect(await watch(`${path}&resourceVersion=${object.metadata.resourceVersion}`)).toEqual([]);
 });
 
+test('the watches on the API server do not grow with the watchers', async () => {
+  const countWatches = async (): Promise<number> => {
+    const metrics = await cluster.kubectl('get', '--raw', '/metrics');
+    return Number(
+      /^apiserver_longrunning_requests\{.*resource="pods",scope="namespace".*verb="WATCH".* (\d+)$/m.exec(metrics)?.[1],
+    );
+  };
+  // The allocator also watches each namespace for its claims.
+  await expect.poll(countWatches).toBe(NAMESPACES.length);
+  const closed = new AbortController();
+  onTestFinished(() => closed.abort());
+  const type = { ...GAME_SERVER_API, namespaced: true };
+  const { resourceVersion } = (await read('/gameservers')).metadata;
+  const watchers = Array.from({ length: 20 }, () =>
+    cluster.cluster.watch(type, { resourceVersion, timeoutSeconds: 1_800, signal: closed.signal }),
+  );
+  await setMatch('us', 'us-c', 'counted');
+  for (const watcher of watchers)
+    await expect
+      .poll(async () => (await watcher.next()).value)
+      .toMatchObject({ object: { metadata: { name: 'us-c' } } });
+  await expect.poll(countWatches).toBe(2 * NAMESPACES.length);
+  closed.abort();
+  await expect.poll(countWatches).toBe(NAMESPACES.length);
+});
+
 test('kubectl prints a row for each change', async () => {
   const kubectl = spawn(cluster.stack.binaries.kubectl, ['get', 'gs', '-A', '--watch', '-L', 'match'], {
     env: { KUBECONFIG: cluster.stack.kubeconfig, KUBECACHEDIR: `${cluster.stack.dir}/kubectl-cache` },
@@ -241,7 +267,7 @@ test('a namespace that is not served is empty, and kubectl says why', async () =
   const command = cluster.kubectl('get', 'gs', '-n', 'kube-public', '--warnings-as-errors');
   await expect(command).rejects.toThrow('only the namespaces in allocator.namespaces');
   const path = '/namespaces/kube-public/gameservers?sendInitialEvents=true&allowWatchBookmarks=true';
-  expect(await watch(path)).toMatchObject([{ type: 'BOOKMARK' }]);
+  expect(await watch(path)).toMatchObject([{ type: 'BOOKMARK' }, { type: 'BOOKMARK' }]);
 });
 
 test('a namespace can be deleted without the controller, and the others are still listed', async () => {

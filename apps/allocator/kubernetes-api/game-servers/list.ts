@@ -26,7 +26,7 @@ export interface Read {
 /** The second keeps out other pods that have Agones' label. */
 export const SERVER_LABELS = [GAME_SERVER_LABEL, INSTANCE_ID_LABEL];
 
-export const selectPods = ({ filter: { name } }: Read, namespace: string): Selection => ({
+const selectPods = ({ filter: { name } }: Read, namespace: string): Selection => ({
   namespace,
   labelSelector: SERVER_LABELS.join(),
   fieldSelector: name && `metadata.name=${name}`,

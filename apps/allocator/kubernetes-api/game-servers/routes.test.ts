@@ -11,7 +11,13 @@ test('a watch ends once a namespace that it has left out is back, so that its cl
   const { signal } = new AbortController();
   const response = Object.assign(new PassThrough(), { setHeader() {} });
   void routeGameServers(
-    { client: cluster as unknown as KubernetesClient, namespaces: ['games'], listName: 'matches', stopping: signal },
+    {
+      client: cluster as unknown as KubernetesClient,
+      namespaces: ['games'],
+      listName: 'matches',
+      podWatches: new Map(),
+      stopping: signal,
+    },
     {
       ...{ request: { method: 'GET', headers: {} }, response, signal },
       ...{ path: '/apis/agones.dev/v1/namespaces/games/gameservers', query: new URLSearchParams('watch=1') },

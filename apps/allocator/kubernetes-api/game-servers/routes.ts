@@ -18,11 +18,14 @@ import { chooseFormat, type Format } from './formats.ts';
 import { listExisting, listServers, SERVER_LABELS } from './list.ts';
 import { TYPE_META, toGameServer } from './object.ts';
 import { readFilter } from './selectors.ts';
+import type { SharedPodWatch } from './shared-pod-watch.ts';
 import { findVersionIn } from './versions.ts';
 import { isOn, ServerWatch } from './watch.ts';
 
 export interface GameServerPorts extends Pick<AllocatorConfig, 'namespaces' | 'listName'> {
   client: KubernetesClient;
+  /** By namespace. */
+  podWatches: ReadonlyMap<string, SharedPodWatch>;
   /** Ends the watches, so that their clients move to another replica. */
   stopping: AbortSignal;
 }
@@ -63,7 +66,7 @@ export async function routeGameServers(ports: GameServerPorts, exchange: Exchang
 
 /** A namespace that is not served is empty, because tools such as Argo CD list every kind, and stop at an error. */
 async function readCollection(
-  { client, listName, namespaces: served, stopping }: GameServerPorts,
+  { client, listName, namespaces: served, stopping, podWatches }: GameServerPorts,
   namespace: string | undefined,
   format: Format,
   { response, query, signal }: Exchange,
@@ -74,7 +77,7 @@ async function readCollection(
   const namespaces = await listExisting(client, wanted, signal);
   const read = { client, listName, namespaces, filter, format, query, signal };
   if (!isOn(query, 'watch')) return [200, await listServers(read)];
-  const watch = new ServerWatch({ ...read, signal: AbortSignal.any([signal, stopping]) }, response);
+  const watch = new ServerWatch({ ...read, signal: AbortSignal.any([signal, stopping]) }, podWatches, response);
   response.setHeader('content-type', 'application/json');
   // A client waits for the headers, and the first event may be far off.
   response.write('');

@@ -19,6 +19,8 @@ export const findVersionIn = (text: string, namespace: string): string =>
 /** @throws StatusError if `text` is for other namespaces, so that the client lists again. */
 export function parseVersions(text: string, namespaces: readonly string[]): Versions {
   const versions = new Map(namespaces.map((namespace) => [namespace, findVersionIn(text, namespace)]));
-  if (formatVersions(versions) === text && versions.values().every((version) => /^\d+$/.test(version))) return versions;
+  // A watch from 0 would begin with all pods, in no order of versions.
+  const areExact = versions.values().every((version) => /^[1-9]\d*$/.test(version));
+  if (formatVersions(versions) === text && areExact) return versions;
   throw new StatusError(410, 'Expired', 'The resourceVersion is not for the namespaces that are served now');
 }

@@ -1,18 +1,18 @@
-/** Serves a watch of GameServers from watches of their pods. It can be resumed at any replica. */
+/** Serves a watch of GameServers from the shared watches of their pods. It can be resumed at any replica. */
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
+import type { Pod } from '../../../../crds/kubernetes.ts';
 import { pause } from '../../../../kubernetes/deadline.ts';
 import { isTransportError } from '../../../../kubernetes/errors.ts';
-import { omitManagedFields } from '../../../../kubernetes/managed-fields.ts';
-import { pods } from '../../../../kubernetes/resource-types.ts';
-import { INITIAL_EVENTS_END } from '../../../../kubernetes/watch-stream.ts';
+import { INITIAL_EVENTS_END, type WatchEvent } from '../../../../kubernetes/watch-stream.ts';
 import { toFailure } from '../status.ts';
-import { listExisting, type Read, readCount, readLatestVersions, readServers, selectPods } from './list.ts';
+import { listExisting, type Read, readCount, readLatestVersions, readServers } from './list.ts';
 import { type GameServer, toGameServer } from './object.ts';
+import { MAX_SECONDS, type SharedPodWatch, versionOfEvent } from './shared-pod-watch.ts';
 import { formatVersions, parseVersions, type Versions } from './versions.ts';
 
-/** The API server's default. */
-const MAX_SECONDS = 1_800;
+/** A slow client must not hold up the others, so its watch ends beyond this. It can resume from its last event. */
+const MAX_UNSENT_BYTES = 4 * 2 ** 20;
 const NAMESPACE_POLL_MS = 5_000;
 
 /** As the API server reads a boolean. It has authorized the request as a watch or as a list by this rule. */
@@ -21,6 +21,7 @@ export const isOn = (query: URLSearchParams, parameter: string): boolean =>
 
 export class ServerWatch {
   readonly #read: Read;
+  readonly #podWatches: ReadonlyMap<string, SharedPodWatch>;
   readonly #out: Writable;
   readonly #seconds: number;
   readonly #ended = new AbortController();
@@ -29,8 +30,9 @@ export class ServerWatch {
   #versions: Versions = new Map();
 
   /** @throws ConnectError */
-  constructor(read: Read, out: Writable) {
+  constructor(read: Read, podWatches: ReadonlyMap<string, SharedPodWatch>, out: Writable) {
     this.#read = { ...read, signal: AbortSignal.any([read.signal, this.#ended.signal]) };
+    this.#podWatches = podWatches;
     this.#out = out;
     this.#seconds = Math.min(readCount(read.query, 'timeoutSeconds') || MAX_SECONDS, MAX_SECONDS);
   }
@@ -46,6 +48,8 @@ export class ServerWatch {
         this.#waitForReturn(deletedNamespaces),
         ...namespaces.map((namespace) => this.#follow(namespace)),
       ]);
+      // As the API server does, so that a client whose servers never change resumes from a recent version.
+      this.#writeBookmark();
     } catch (error) {
       if (!signal.aborted && !isTransportError(error)) this.#write('ERROR', toFailure(error)[1]);
     }
@@ -55,7 +59,7 @@ export class ServerWatch {
   }
 
   async #start(): Promise<void> {
-    const { query, namespaces, filter, format } = this.#read;
+    const { query, namespaces, filter, format, signal } = this.#read;
     const from = query.get('resourceVersion')?.replace(/^0$/, '');
     const isWatchList = isOn(query, 'sendInitialEvents');
     const sendsAll = query.has('sendInitialEvents') ? isWatchList : !from;
@@ -63,9 +67,9 @@ export class ServerWatch {
     if (!sendsAll && !filter.isSelective) return;
     for await (const [server] of readServers(this.#read, this.#versions)) {
       if (filter.isSelective) this.#shown.set(server.metadata.uid, server);
-      if (sendsAll) await this.#send('ADDED', format.one(server));
+      if (sendsAll && !this.#write('ADDED', format.one(server))) await once(this.#out, 'drain', { signal });
     }
-    if (isWatchList) await this.#sendBookmark({ [INITIAL_EVENTS_END]: 'true' });
+    if (isWatchList) this.#writeBookmark({ [INITIAL_EVENTS_END]: 'true' });
   }
 
   /** Also ends with the watch. Once a namespace is back, the client's version has expired, so it lists again. */
@@ -74,25 +78,22 @@ export class ServerWatch {
     while (await pause(NAMESPACE_POLL_MS, signal)) if ((await listExisting(client, deleted, signal)).length > 0) return;
   }
 
-  async #follow(namespace: string): Promise<void> {
-    const { client, listName, format, signal } = this.#read;
-    const events = client.watch(pods, {
-      ...{ ...selectPods(this.#read, namespace), resourceVersion: this.#versions.get(namespace) },
-      ...{ timeoutSeconds: this.#seconds, trimLine: omitManagedFields, signal },
-    });
-    for await (const event of events) {
-      signal.throwIfAborted();
-      if (event.type === 'BOOKMARK') {
-        this.#versions.set(namespace, event.resourceVersion);
-        await this.#sendBookmark();
-        continue;
-      }
-      this.#versions.set(namespace, event.object.metadata.resourceVersion ?? '');
-      const [type, server] = this.#select(event.type, toGameServer(event.object, listName)) ?? [];
-      if (type === undefined || server === undefined) continue;
-      const metadata = { ...server.metadata, resourceVersion: formatVersions(this.#versions) };
-      await this.#send(type, format.one({ ...server, metadata }));
-    }
+  #follow(namespace: string): Promise<void> {
+    const onEvent = (event: WatchEvent<Pod>): void => {
+      this.#versions.set(namespace, versionOfEvent(event));
+      if (event.type === 'BOOKMARK') this.#writeBookmark();
+      else this.#writeChange(event);
+      if (this.#out.writableLength > MAX_UNSENT_BYTES) this.#ended.abort();
+    };
+    return this.#podWatches.get(namespace)!.follow(this.#versions.get(namespace)!, onEvent, this.#read.signal);
+  }
+
+  #writeChange(event: { type: string; object: Pod }): void {
+    const { listName, format } = this.#read;
+    const [type, server] = this.#select(event.type, toGameServer(event.object, listName)) ?? [];
+    if (type === undefined || server === undefined) return;
+    const metadata = { ...server.metadata, resourceVersion: formatVersions(this.#versions) };
+    this.#write(type, format.one({ ...server, metadata }));
   }
 
   /** As in Kubernetes, a server that stops matching is deleted, in the last state that matched. */
@@ -109,15 +110,10 @@ export class ServerWatch {
     return before && ['DELETED', before];
   }
 
-  async #sendBookmark(annotations?: object): Promise<void> {
+  #writeBookmark(annotations?: object): void {
     const { query, format } = this.#read;
     if (isOn(query, 'allowWatchBookmarks'))
-      await this.#send('BOOKMARK', format.bookmark({ resourceVersion: formatVersions(this.#versions), annotations }));
-  }
-
-  /** Waits for a slow client, which the API server then treats as it treats its own. */
-  async #send(type: string, object: object): Promise<void> {
-    if (!this.#write(type, object)) await once(this.#out, 'drain', { signal: this.#read.signal });
+      this.#write('BOOKMARK', format.bookmark({ resourceVersion: formatVersions(this.#versions), annotations }));
   }
 
   #write(type: string, object: object): boolean {
