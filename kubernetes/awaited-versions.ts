@@ -25,6 +25,11 @@ export class AwaitedVersions {
     return this.#awaited[0]?.sinceMs;
   }
 
+  /** The highest version that is still missing, or 0. */
+  get highest(): bigint {
+    return this.#awaited.at(-1)?.version ?? 0n;
+  }
+
   /** Drops the versions whose wait began before `sinceMs`. */
   forgetBefore(sinceMs: number): void {
     this.#awaited = this.#awaited.filter((awaited) => awaited.sinceMs >= sinceMs);

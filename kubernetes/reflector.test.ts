@@ -389,3 +389,45 @@ test('leaves no watch open if stopped during a list', async () => {
   await advance(10_000);
   expect(opened.every((options) => options.signal.aborted)).toBe(true);
 });
+
+describe('a 404', () => {
+  /** The kind is served for the first second, and again once `crd.isServed` is set. */
+  function setUpDeletion(isCrdMissing: () => Promise<boolean>) {
+    const crd = { isServed: false };
+    const later: Script = (options) =>
+      (crd.isServed ? sending(added('b', '20'), initialEventsEnd('21')) : failing('notFound', 404))(options);
+    return { crd, ...setUp([ending(1_000, added('a', '1'), initialEventsEnd('9')), later], { isCrdMissing }) };
+  }
+
+  test('empties the store while the CRD is missing, and covers the versions that were written before', async () => {
+    const { reflector, store, crd, problems } = setUpDeletion(async () => !crd.isServed);
+    await advance(60_000);
+    expect([names(store), store.isFresh(), problems, store.hasReached('15')]).toEqual([[], true, [], false]);
+    const reached = store.whenReached('15', { timeoutMs: 10_000 });
+    await advance(2_000);
+    expect([await reached, store.hasReached('16')]).toEqual([true, false]);
+    crd.isServed = true;
+    await advance(2_000);
+    expect([names(store), store.isFresh()]).toEqual([['b'], true]);
+    await reflector.stop();
+  });
+
+  test('leaves the objects in a stale store unless the CRD is known to be missing', async () => {
+    const { reflector, store, problems } = setUpDeletion(async () => false);
+    await advance(60_000);
+    expect([names(store), store.isFresh(), problems[0]?.status]).toEqual([['a'], false, 404]);
+    await reflector.stop();
+  });
+
+  test('keeps the empty store fresh only while the API server answers', async () => {
+    let answer = Promise.resolve(true);
+    const { reflector, store } = setUpDeletion(() => answer);
+    await advance(10_000);
+    const late = Promise.withResolvers<boolean>();
+    answer = late.promise;
+    await advance(5_000);
+    expect(store.isFresh()).toBe(false);
+    late.resolve(false);
+    await reflector.stop();
+  });
+});

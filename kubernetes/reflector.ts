@@ -31,6 +31,8 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   start?: 'watch-list' | 'list';
   /** With this, a relist runs while the new watch is open. The store's readers must then allow for its `refill`. */
   relist?: (signal: AbortSignal) => Promise<Relist>;
+  /** Asked after a 404, which a proxy or a starting API server can also send. While it says yes, the store is empty and fresh. */
+  isCrdMissing?: (signal: AbortSignal) => Promise<boolean>;
 }
 
 export interface Reflector {
@@ -58,6 +60,8 @@ const WATCH_LIST_IDLE_MS = 15_000;
  * forwarding. After this much silence, either is opened again, which is no failure.
  */
 const REOPEN_SILENT_AFTER_MS = 100_000;
+/** Must be well below WATCH_STALE_AFTER_MS, because only these answers keep the store fresh. */
+const MISSING_CRD_POLL_MS = 2_000;
 /** How a server declines a watch-list: 400 or 422 with the feature off, 500 on an old etcd. */
 const NO_WATCH_LIST_STATUSES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
@@ -121,6 +125,7 @@ class ReflectorLoop<T extends KubernetesObject> {
         const startedAt = performance.now();
         const watchError = await this.#listAndWatch();
         if (this.#stopped.signal.aborted) return;
+        if (isApiError(watchError, 'notFound') && (await this.#waitForCrd())) continue;
         await this.#backOff(startedAt, watchError);
       }
     } finally {
@@ -142,6 +147,21 @@ class ReflectorLoop<T extends KubernetesObject> {
       this.#stream = undefined;
       this.#store.health.markDisconnected();
     }
+  }
+
+  /** Returns whether the CRD was missing. */
+  async #waitForCrd(): Promise<boolean> {
+    const { isCrdMissing } = this.#options;
+    const { signal } = this.#stopped;
+    let wasMissing = false;
+    while (isCrdMissing && !signal.aborted && (await this.#store.clearIf(() => isCrdMissing(signal)))) {
+      wasMissing = true;
+      this.#lastSyncVersion = undefined;
+      this.#backoff.reset();
+      await pause(MISSING_CRD_POLL_MS, signal);
+    }
+    this.#store.health.markDisconnected();
+    return wasMissing;
   }
 
   /**

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { AwaitedVersions } from './awaited-versions.ts';
 import { isSameVersion, keyOf, versionOf } from './object-identity.ts';
 import { Refill, type RefillReader } from './refill.ts';
-import { parseResourceVersion } from './resource-versions.ts';
+import { compareResourceVersions, parseResourceVersion } from './resource-versions.ts';
 import { type StoreContents, WHOLE_NAMESPACE } from './store-contents.ts';
 import type { WaitOptions } from './store-reader.ts';
 import { WatchHealth } from './watch-health.ts';
@@ -148,6 +148,20 @@ export class StoreFeed<T extends KubernetesObject> {
     for (const object of gone.values()) this.#contents.change(undefined, object, object);
     this.#staged.clear();
     this.#markSyncedAt(version);
+  }
+
+  /**
+   * Empties the feed if `isCrdMissing` says so, and returns that answer. A kind without a CRD has no list to give a
+   * version, but whatever was written before the question is gone, so the feed has reached those versions.
+   */
+  async clearIf(isCrdMissing: () => Promise<boolean>): Promise<boolean> {
+    const known = [this.#highestVersion, this.#syncedVersion, this.#awaited.highest];
+    this.markListStarted();
+    if (!(await isCrdMissing())) return false;
+    this.health.recordContact(this.#listStartedAtMs);
+    this.health.markConnected();
+    this.replace([], String(known.sort(compareResourceVersions).at(-1)));
+    return true;
   }
 
   /** Takes the place of `replace` for a list that arrives while a watch from its version is running. */

@@ -22,6 +22,7 @@ import type { GameWorkload } from '../crds/game-workload.ts';
 import type { DisruptionBudget } from '../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient, Selection } from '../kubernetes/client.ts';
+import { crdNameOf, isCrdMissing } from '../kubernetes/missing-crds.ts';
 import { type RelistOptions, startRelist } from '../kubernetes/relist.ts';
 import {
   controllerRevisions,
@@ -110,10 +111,19 @@ export class Caches {
       metrics.watchFailed(type.plural);
       log.warn({ resource: type.plural, namespace, problem: formatErrorLine(problem) }, 'watch failed; retrying');
     };
+    let wasMissing = false;
     this.#watches.add(type, store, {
       alsoIn,
       labelSelector,
       onWatchError,
+      isCrdMissing: async (signal) => {
+        const isMissing = await isCrdMissing(client, type, signal);
+        if (isMissing) metrics.watchFailed(type.plural);
+        if (isMissing && !wasMissing)
+          log.warn({ crd: crdNameOf(type) }, 'a CRD is missing, so its kind has no objects; install it again');
+        wasMissing = isMissing;
+        return isMissing;
+      },
       relist:
         urgentSelectionOf &&
         ((feed, namespace, signal) => {

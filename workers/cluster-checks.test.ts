@@ -54,20 +54,12 @@ describe('leader lock of the BCS operators', () => {
   });
 });
 
-test('names the missing CRDs and the command that installs them', async () => {
-  const crdsWithout = (...missing: string[]) =>
-    clientWith(
-      Object.fromEntries(
-        KIND_DEFINITIONS.map(toCustomResourceDefinition)
-          .filter(({ metadata }) => !missing.includes(metadata.name))
-          .map((crd) => [`customresourcedefinitions/${crd.metadata.name}`, crd]),
-      ),
-    );
-  for (const { metadata } of KIND_DEFINITIONS.map(toCustomResourceDefinition))
-    await expect(checkCrdsInstalled(crdsWithout(metadata.name), true)).rejects.toThrow(
-      `CRDs are missing (${metadata.name}): run \`holdfast install\``,
-    );
-  await expect(checkCrdsInstalled(crdsWithout('computenodes.compute.holdfast.dev'), false)).resolves.toBeUndefined();
+test('refuses to start without any CRD, but not without some', async () => {
+  await expect(checkCrdsInstalled(clientWith({}), true)).rejects.toThrow('CRDs are missing: run `holdfast install`');
+  for (const crd of KIND_DEFINITIONS.map(toCustomResourceDefinition)) {
+    const client = clientWith({ [`customresourcedefinitions/${crd.metadata.name}`]: crd });
+    await expect(checkCrdsInstalled(client, true)).resolves.toBeUndefined();
+  }
 });
 
 test('reports an unreachable API server in one line', async () => {

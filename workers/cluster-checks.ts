@@ -8,6 +8,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
 import { isApiError, isApiServerOutage } from '../kubernetes/errors.ts';
+import { crdNameOf } from '../kubernetes/missing-crds.ts';
 import {
   commands,
   computeBackupRepositories,
@@ -82,13 +83,14 @@ export async function readClusterUid(client: KubernetesClient): Promise<string> 
   }
 }
 
-/** @throws UserFacingError if CRDs are missing or too old. */
+/**
+ * One missing CRD must not keep the controller from serving the other kinds.
+ * @throws UserFacingError if all CRDs are missing, or if one is too old.
+ */
 export async function checkCrdsInstalled(client: KubernetesClient, hasVms: boolean): Promise<void> {
-  const names = [...TYPES, ...(hasVms ? VM_TYPES : [])].map(({ plural, group }) => `${plural}.${group}`);
+  const names = [...TYPES, ...(hasVms ? VM_TYPES : [])].map(crdNameOf);
   const found = await Promise.all(names.map((name) => find(client, customResourceDefinitions, { name })));
-  const missing = names.filter((_, index) => found[index] === 'notFound');
-  if (missing.length > 0)
-    throw new UserFacingError(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
+  if (found.every((crd) => crd === 'notFound')) throw new UserFacingError('CRDs are missing: run `holdfast install`');
   for (const crd of found) {
     const tooOld = typeof crd === 'object' && describeTooOld('CRDs', crd.metadata.annotations?.[VERSION_ANNOTATION]);
     if (tooOld) throw new UserFacingError(tooOld);

@@ -14,6 +14,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
 import { persistentVolumeClaims } from '../../kubernetes/resource-types.ts';
 import { listPods } from '../pods/list.ts';
 import { HOST_PORT_INDEX, hookRunType, listControlled, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
@@ -102,7 +103,7 @@ export async function listRelatedObjects(
   const [pods, revisions, runs, claims] = await Promise.all([
     listPods(ports, workload, signal),
     listRevisions(ports, workload, signal),
-    client.list(hookRunType, { namespace, signal }),
+    listIfInstalled(client, hookRunType, { namespace, signal }),
     mountsVolumeClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : undefined,
   ]);
   const isOwn = (object: KubernetesObject) => isControlledBy(object, { namespace, uid });

@@ -14,6 +14,7 @@ import { ROLLOUT_COMMANDS } from '../../core/rollout/types.ts';
 import type { Command } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
 import { deployments, hookRuns, imageLoaders, type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
 import { type Applied, type Channel, COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 import type { ObjectKey } from '../../workflows/ids.ts';
@@ -75,7 +76,7 @@ async function rejectIfIdle(
 ): Promise<void> {
   const pod = await findObject(client, pods, { namespace: key.namespace, name });
   if (pod === undefined) return;
-  const { items: runs } = await client.list(hookRuns, selectPodRuns(pod));
+  const { items: runs } = await listIfInstalled(client, hookRuns, selectPodRuns(pod));
   const rejection = findIdleRejection(command, { pod, runs }, key, temporalNamespace);
   if (rejection !== undefined) throw new UserFacingError(rejection);
 }

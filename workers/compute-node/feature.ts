@@ -42,7 +42,7 @@ import { findStaleVmStatuses } from './stale-statuses.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
-/** @throws UserFacingError if the CRDs or the permissions are missing. */
+/** @throws UserFacingError if the permissions are missing. */
 export async function setUpComputeNodes(context: FeatureContext): Promise<Feature | undefined> {
   const { caches, onStop } = context;
   const { vms: config, maxDrainMs, namespaces: servedNamespaces } = context.config;
@@ -137,7 +137,7 @@ async function checkInstalled(client: KubernetesClient, namespaces: readonly str
   try {
     await Promise.all(types.map((type) => client.latestVersion(type)));
   } catch (cause) {
-    if (isApiError(cause, 'notFound', 'forbidden'))
+    if (isApiError(cause, 'forbidden'))
       throw new UserFacingError(`--vms needs \`holdfast install --vms\` first: ${formatErrorLine(cause)}`, { cause });
   }
 }

@@ -2,6 +2,7 @@
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { listIfInstalled } from '../../../kubernetes/missing-crds.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import type { VmPorts } from '../ports.ts';
 import { listBackupsOf } from './indexes.ts';
@@ -26,7 +27,7 @@ export async function readBackupsAtDeletion(ports: VmPorts, vm: ComputeNode): Pr
   // A fence serves only deletions that are in progress, and its namespace may never have another.
   for (const other of fences.keys()) if (!terminating.has(other)) fences.delete(other);
   const deleted = terminating.get(namespace) ?? [];
-  const { items: backups } = await ports.client.list(computeNodeBackups, { namespace });
+  const { items: backups } = await listIfInstalled(ports.client, computeNodeBackups, { namespace });
   const versions = backups.map(({ metadata }) => BigInt(metadata.resourceVersion ?? 0));
   fences.set(namespace, {
     vmUids: new Set([uid, ...deleted.map(({ metadata }) => metadata.uid)]),

@@ -6,6 +6,7 @@ import type {
 } from '../../../core/compute-node/repository/observation.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
+import { listIfInstalled } from '../../../kubernetes/missing-crds.ts';
 import {
   computeBackupSchedules,
   computeNodeBackups,
@@ -54,7 +55,7 @@ export async function observe(ports: VmPorts, ref: ObjectRef): Promise<Repositor
   const pods = await listPods(ports, ref);
   const [backups, schedules, vms] = await Promise.all([
     client.list(computeNodeBackups, { namespace }),
-    client.list(computeBackupSchedules, { namespace }),
+    listIfInstalled(client, computeBackupSchedules, { namespace }),
     client.list(computeNodes, { namespace }),
   ]);
   return {

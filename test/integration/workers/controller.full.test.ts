@@ -65,7 +65,7 @@ describe('startup errors', () => {
       /^holdfast: The Kubernetes API server cannot be used: .* certificate not accep/,
     );
   });
-  test('missing CRDs', () => expectExit([], {}, 1, /^holdfast: CRDs are missing .* run `holdfast install`\n$/));
+  test('missing CRDs', () => expectExit([], {}, 1, /^holdfast: CRDs are missing: run `holdfast install`\n$/));
 
   describe('once the cluster is prepared', () => {
     beforeAll(async () => {
