@@ -7,8 +7,8 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
 import {
   deployments,
   playerGuards,
@@ -43,13 +43,7 @@ export async function readGuards(
     const stored = deciding && (await findObject(client, playerGuards, deciding.metadata, { signal }));
     if (deciding ? versionOf(stored) === versionOf(deciding) : !isGuarded(pod)) return cached;
   }
-  try {
-    return (await client.list(playerGuards, { namespace: pod.metadata.namespace, signal })).items;
-  } catch (error) {
-    // The CRD has been deleted.
-    if (isApiError(error, 'notFound')) return [];
-    throw error;
-  }
+  return (await listIfInstalled(client, playerGuards, { namespace: pod.metadata.namespace, signal })).items;
 }
 
 const versionOf = (guard: PlayerGuard | undefined): string => `${guard?.metadata.uid} ${guard?.metadata.generation}`;

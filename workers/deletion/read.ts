@@ -17,7 +17,7 @@ import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts'
 import type { Service } from '../../crds/gateway.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
+import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import { listServers, type ServerPorts } from '../players/servers.ts';
 
@@ -83,11 +83,8 @@ async function readUsers(
   { metadata }: KubernetesObject,
   signal: AbortSignal,
 ): Promise<WorkloadOrGuard[]> {
-  const list = <T extends KubernetesObject>(type: types.ResourceType<T>): Promise<T[]> =>
-    client.list(type, { namespace: metadata.namespace, signal }).then(
-      ({ items }) => items,
-      (error: unknown) => (isApiError(error, 'notFound') ? [] : Promise.reject(error)),
-    );
+  const list = async <T extends KubernetesObject>(type: types.ResourceType<T>): Promise<T[]> =>
+    (await listIfInstalled(client, type, { namespace: metadata.namespace, signal })).items;
   const workloads = [...(await list(types.gameDeployments)), ...(await list(types.gameStatefulSets))];
   const guards = (await list(types.playerGuards)).map(asWorkload);
   return [...workloads, ...guards].filter((user) => usesTemplate(user, metadata.name));

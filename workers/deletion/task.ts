@@ -15,6 +15,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
@@ -87,14 +88,7 @@ export function keepFinalizers(ports: Ports): () => void {
             keysOf([change.object, ...hookTemplates.in(namespace).list()]).forEach(add);
         }),
       ),
-      ...[stores.pods, guardStores.pods].map((store) =>
-        store.onChange((change) => {
-          if (!hasChanged(change, isInUse)) return;
-          const services = ports.services.in(change.object.metadata.namespace).list();
-          for (const each of services)
-            if (listBehind(each, () => [change.object]).length > 0) addAfter(keyOf(each), POD_DELAY_MS);
-        }),
-      ),
+      ...watchUse(ports, (service) => addAfter(keyOf(service), POD_DELAY_MS)),
       stores.pods.onChange(({ kind, object }) => {
         const workload = kind === 'deleted' || !isActive(object) ? getCachedController(stores, object) : undefined;
         if (workload !== undefined && isTerminating(workload)) addAfter(keyOf(workload), POD_DELAY_MS);
@@ -124,6 +118,16 @@ export function keepFinalizers(ports: Ports): () => void {
     },
   });
 }
+
+/** Reports the Services of each server that gains its first player, or loses its last. */
+const watchUse = ({ stores, guardStores, services }: Ports, onService: (service: Service) => void): Unsubscribe[] =>
+  [stores.pods, guardStores.pods].map((store) =>
+    store.onChange((change) => {
+      if (!hasChanged(change, isInUse)) return;
+      for (const service of services.in(change.object.metadata.namespace).list())
+        if (listBehind(service, () => [change.object]).length > 0) onService(service);
+    }),
+  );
 
 const planLabels = (ports: Ports, object: KubernetesObject): object | undefined =>
   object.kind === 'Service'

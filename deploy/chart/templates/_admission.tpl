@@ -142,6 +142,7 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 - { apiGroups: [""], resources: [pods], verbs: [get, patch] }
 # For a guarded pod: its guard, whether its owner wants it gone, and whether its replacement runs on its volume.
 - { apiGroups: [holdfast.dev], resources: [playerguards], verbs: [get, list, watch] }
+- { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [playerguards.holdfast.dev] }
 - { apiGroups: [apps], resources: [replicasets, statefulsets], verbs: [get] }
 - { apiGroups: [""], resources: [pods], verbs: [list] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
