@@ -106,11 +106,11 @@ describe('RCON', () => {
     expect(game.logins).toEqual(['new', RCON_PASSWORD, RCON_PASSWORD, RCON_PASSWORD, 'new']);
   });
 
-  test('a Secret that is only overwritten silences no server, and every process says what to add', async () => {
+  test('a Secret that is only overwritten silences no server that this process has asked, and another says what to add', async () => {
     const { fixture, game, query, poll } = await setUp();
     await poll();
     fixture.secret = { password: 'new' };
-    expect(await poll()).toEqual({ players: 2, warning: expect.stringContaining(ADVICE) });
+    expect(await poll()).toEqual({ players: 2 });
     expect(await fixture.open()(query)).toEqual(problem(ADVICE));
     // The game has reloaded its settings.
     game.password = 'new';

@@ -17,6 +17,9 @@ test.each<[string, string, Partial<Deletion>, boolean]>([
   ['PlayerGuard', 'was deleted alone', { servers: [KEPT] }, false],
   ['PlayerGuard', 'has lost one of two workloads', { servers: [KEPT, DOOMED] }, true],
   ['HookTemplate', 'may be followed by its workload', { servers: [KEPT], elapsedMs: 0 }, true],
+  ['Service', 'has players', { servers: [{ ...KEPT, isInUse: true }] }, true],
+  ['Service', 'may be followed by its workload', { servers: [KEPT], elapsedMs: 0 }, true],
+  ['Service', 'has only empty servers that stay', { servers: [KEPT] }, false],
   ['HookTemplate', 'serves no pod', { elapsedMs: 0 }, false],
 ])('a deleted %s that %s (%j) stays: %s', (kind, _, facts, stays) => {
   const deletion = { isForced: false, servers: [], elapsedMs: LINGER_MS, ...facts };

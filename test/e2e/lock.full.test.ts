@@ -1,5 +1,4 @@
 /** What Holdfast holds and what it lets go, with the chart's defaults and a real kubelet. The tests depend on their order. */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
@@ -10,6 +9,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { startDevstack } from '../../tools/devstack/stack.ts';
 import { type Commands, commandsFor } from '../support/commands.ts';
+import { writeItemsChart } from '../support/developer.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { RELEASE, SYSTEM } from './chart.ts';
@@ -98,7 +98,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the lock', () => {
       const saves = `/tmp/saves-${kind}`;
       const podSpec = { volumes: [{ name: 'data', hostPath: { path: saves, type: 'DirectoryOrCreate' } }] };
       const own = kind === 'GameDeployment' ? { players: query, preDeleteUpdateStrategy: { hook } } : undefined;
-      const objects = [
+      const items = [
         {
           apiVersion: 'v1',
           kind: 'Secret',
@@ -120,12 +120,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'the lock', () => {
         workload(kind, 'world', own, container, podSpec),
         ...(own ? [] : [guard('world', { players: query, preDeleteHook: hook })]),
       ];
-      const chart = join(games.stack.dir, `chart-${kind}`);
-      mkdirSync(join(chart, 'templates'), { recursive: true });
-      writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: world\nversion: 1.0.0\n');
-      writeFileSync(join(chart, 'objects.yaml'), objects.map((each) => JSON.stringify(each)).join('\n---\n'));
-      writeFileSync(join(chart, 'templates/all.yaml'), '{{ .Files.Get "objects.yaml" }}');
-      await developer.exec('helm', ['install', 'world', chart]);
+      const chart = writeItemsChart(join(games.stack.dir, `chart-${kind}`), 'world');
+      await developer.helm(['install', 'world', chart], { items });
       const { metadata } = await waitForPod(developer, 'world', 'occupied');
       await developer.kubectl('wait', `secret/holdfast-server-${metadata.uid}`, '--for=create');
       await developer.kubectl('wait', 'service/world', '--for=jsonpath={.metadata.labels.holdfast\\.dev/held}=true');
@@ -134,17 +130,14 @@ describeWith(REAL_NODE_PREREQUISITES, 'the lock', () => {
 
       await developer.exec('helm', ['uninstall', 'world']);
       // By then every cache has lost the Secret, and kube-proxy has had every chance to drop the Service.
-      const countQueries = async () =>
-        (await developer.get('hookruns')).items
-          .flatMap(({ status }: any) => status?.metricResults ?? [])
-          .find(({ name }: any) => name !== 'save')?.count;
-      await expect.poll(async () => (await countQueries()) ?? 0).toBeGreaterThan(3);
+      const counts = () => developer.kubectl('get', 'hookruns', '--output=jsonpath={..metricResults[*].count}');
+      await expect.poll(async () => Math.max(...(await counts()).split(' ').map(Number))).toBeGreaterThan(3);
       expect(await games.admin.exec('in-cluster', ['curl', '-sS', '-m5', `http://${clusterIP}:8080/`])).toBe('hello\n');
 
       await developer.kubectl('exec', metadata.name, '--', 'sh', '-c', 'rm -f /data/saves; echo 0 > /www/players');
       const kinds = 'pods,services,secrets,gamedeployments,playerguards,hooktemplates';
       await expect.poll(() => developer.kubectl('get', kinds, '--output=name')).toBe('');
-      await developer.exec('helm', ['install', 'world', chart]);
+      await developer.helm(['install', 'world', chart], { items });
       const next = await waitForPod(developer, 'world', 'occupied');
       expect(await developer.kubectl('exec', next.metadata.name, '--', 'cat', '/data/saves')).toBe('\n');
     },

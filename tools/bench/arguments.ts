@@ -28,6 +28,7 @@ export const PARTS = [
   'placement',
   'players',
   'guards',
+  'evictions',
   'vm',
   'migration',
   'busy-vm',

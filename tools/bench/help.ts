@@ -24,6 +24,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        players    asking 5,000 servers for their players                   2 minutes
                        guards     requests, CPU and memory for 1,000 PlayerGuards          15 minutes
+                       evictions  a drain's reviews among 3 and 300 PlayerGuards           3 minutes
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        migration  a VM migration against bare qemu; needs root too          3 minutes
                        busy-vm    the same with fio and a slow link; needs root too        19 minutes

@@ -23,6 +23,7 @@ import { formatBurstReport, measureBursts } from './fleet/burst.ts';
 import { formatJoinsReport, measureJoins } from './fleet/joins.ts';
 import { measureFleet } from './fleet/measure.ts';
 import { formatFleetReport } from './fleet/report.ts';
+import { formatEvictionsReport, measureEvictions } from './guards/evictions.ts';
 import { measureGuards } from './guards/measure.ts';
 import { formatGuardsReport } from './guards/report.ts';
 import { HELP } from './help.ts';
@@ -70,6 +71,13 @@ async function runFleetParts(options: BenchArguments, run: RunOptions, print: Pr
   const joins = parts.includes('joins') ? await measureJoins(rounds, run) : undefined;
   if (joins) print(formatJoinsReport(joins));
   return { fleet, allocator, joins };
+}
+
+async function runEvictionsPart(options: BenchArguments, run: RunOptions, print: Print): Promise<object | undefined> {
+  if (!options.parts.includes('evictions')) return undefined;
+  const result = await measureEvictions(run);
+  print(formatEvictionsReport(result));
+  return result;
 }
 
 async function runGuardsPart(options: BenchArguments, run: RunOptions, print: Print): Promise<object | undefined> {
@@ -185,6 +193,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     placement,
     players,
     guards: await runGuardsPart(options, run, print),
+    evictions: await runEvictionsPart(options, run, print),
     ...(await runPartsWithRealProcesses(options, run, print)),
   };
 }

@@ -14,7 +14,7 @@ import { PlayerPoller } from './poller.ts';
 
 useTestClock('manual');
 
-function start(state?: PlayerState, players?: number, annotations = {}, warning?: string) {
+function start(state?: PlayerState, players?: number, annotations = {}) {
   vi.setSystemTime(NOW);
   const [cluster, record, log] = [new FakeCluster(), vi.fn(), { info: vi.fn(), warn: vi.fn() }];
   const workload = cluster.put('gamedeployments', aWorkload({ players: PLAYERS }));
@@ -22,7 +22,7 @@ function start(state?: PlayerState, players?: number, annotations = {}, warning?
   cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(workload)] } });
   let count = players;
   const queryPlayers = vi.fn<QueryPlayers>(async () =>
-    count === undefined ? { problem: 'timed out' } : { players: count, warning },
+    count === undefined ? { problem: 'timed out' } : { players: count },
   );
   const poller = new PlayerPoller({
     client: cluster,

@@ -1,13 +1,22 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SERVICE_KIND_LABEL } from '../../core/pods/own-service.ts';
+import { controllerReferenceTo } from '../../core/util/ownership.ts';
 import { findAddressCondition } from '../../core/workload/status/leader-conditions.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { Service } from '../../crds/gateway.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { WatchHealth } from '../../kubernetes/watch-health.ts';
 import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
+import { aGamePod, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
 import { aPod, NOW } from '../../test/support/fixtures/pods.ts';
-import { aServiceOf, aZoneSet, BALANCER_IP, sharing, withIngress } from '../../test/support/fixtures/services.ts';
+import {
+  aServiceOf,
+  aZoneSet,
+  BALANCER_IP,
+  OWN_BALANCER,
+  sharing,
+  withIngress,
+} from '../../test/support/fixtures/services.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { findServiceOf, serviceIndexes } from './cache.ts';
 import { keepServices } from './task.ts';
@@ -34,9 +43,11 @@ function createFixture(...sets: GameStatefulSet[]) {
   for (const set of sets) cluster.put('gamestatefulsets', set);
   const [log, recorder] = [{ info: vi.fn(), warn: vi.fn() }, { record: vi.fn() }];
   const ports = { client: cluster, stores: cluster.stores, log, recorder, nowMs: Date.now, isStandby: () => false };
+  const game = { players: 1 };
+  Object.assign(ports, { queryPlayers: async () => game });
   const all = () => cluster.all<Service>('services');
   return {
-    ...{ cluster, own, watch, recorder, all },
+    ...{ cluster, own, watch, recorder, all, game },
     start: () => onTestFinished(keepServices({ ...ports, own, others })),
     numbers: () => all().map(({ spec }) => spec?.ports?.[0]?.port),
     reason: () => findAddressCondition(cluster.all<GameStatefulSet>('gamestatefulsets')[0]!)?.reason,
@@ -114,4 +125,52 @@ test('of two Services with one number, only the first gives an address', async (
   for (const name of names) cluster.put('services', aServiceOf(name, sharing(7000, 7009)));
   await vi.advanceTimersByTimeAsync(0);
   expect(names.map((name) => findServiceOf(own, aPod('r1', name).build()) !== undefined)).toEqual([true, false]);
+});
+
+describe('an edit of the template', () => {
+  const withPorts = (...numbers: number[]) => ({
+    spec: { ...OWN_BALANCER.spec, ports: numbers.map((port, index) => ({ name: index ? 'query' : 'game', port })) },
+  });
+
+  async function edit(serviceTemplate: object, players: object = {}) {
+    const set = aZoneSet({ replicas: 1, players: { ...PLAYERS, ...players } }, 'lobby');
+    const fixture = createFixture(set);
+    const { cluster } = fixture;
+    const pod = aGamePod(0, 'occupied').build();
+    cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(set)] } });
+    fixture.start();
+    await vi.advanceTimersByTimeAsync(1_000);
+    cluster.put('gamestatefulsets', {
+      ...set,
+      metadata: { ...set.metadata, generation: 9 },
+      spec: { ...set.spec, serviceTemplate },
+    });
+    const portsAfter = async (ms: number) => {
+      await vi.advanceTimersByTimeAsync(ms);
+      return fixture.all()[0]?.spec?.ports?.map(({ port }) => port);
+    };
+    return { ...fixture, portsAfter };
+  }
+
+  test('that adds a port applies at once', async () => {
+    expect(await (await edit(withPorts(7777, 7778))).portsAfter(1_000)).toEqual([7777, 7778]);
+  });
+
+  test('that moves a port waits for the label, and then for a last count', async () => {
+    const { cluster, game, portsAfter, reason } = await edit(withPorts(8888));
+    expect([await portsAfter(60_000), reason()]).toEqual([[7777], 'ServiceEditWaits']);
+    cluster.touch('lobby-0', ({ metadata }) => Object.assign(metadata.labels!, { 'holdfast.dev/players': 'empty' }));
+    expect(await portsAfter(60_000)).toEqual([7777]);
+    game.players = 0;
+    expect([await portsAfter(11_000), reason()]).toEqual([[8888], 'ServicePending']);
+  });
+
+  test('that changes the type waits until maxWaitSeconds', async () => {
+    const { all, portsAfter } = await edit(
+      { spec: { ...OWN_BALANCER.spec, type: 'NodePort' } },
+      { maxWaitSeconds: 100 },
+    );
+    const typeAfter = (ms: number) => portsAfter(ms).then(() => all()[0]?.spec?.type);
+    expect([await typeAfter(95_000), await typeAfter(20_000)]).toEqual(['LoadBalancer', 'NodePort']);
+  });
 });

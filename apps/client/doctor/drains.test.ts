@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
+import { planWebhooks, REACH_CONDITION } from '../../../core/protection/reach.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import {
   aNamespace,
@@ -17,8 +17,11 @@ const HOOKED = anObject('GameStatefulSet', 'default/world', { spec: { preDeleteU
 const WORKLOADS = [aNamespace('default'), fleet('default'), PLAIN, HOOKED];
 const HURT = 'gamedeployment/arena -n default, gamestatefulset/world -n default';
 
-const withList = (...namespaces: string[]) =>
-  webhookConfiguration({ matchConditions: [{ name: LIST_CONDITION, expression: formatList(new Set(namespaces)) }] });
+function withList(...namespaces: string[]) {
+  const names = new Map(namespaces.map((namespace) => [namespace, ['arena']]));
+  const { rules, expression } = planWebhooks({ names, selectors: new Map() })[0]!;
+  return webhookConfiguration({ rules, matchConditions: [{ name: REACH_CONDITION, expression }] });
+}
 
 async function check(objects: KubernetesObject[], options = {}): Promise<string[]> {
   const context = doctorContext(objects, options);
@@ -27,9 +30,14 @@ async function check(objects: KubernetesObject[], options = {}): Promise<string[
 
 test.each([
   ['no webhook', [], `^warning: .* of ${HURT} Fix: .*admission.podRemoval.enabled=true`],
+  [
+    'a webhook that no leader has written',
+    [webhookConfiguration({ rules: undefined })],
+    '^problem: .* names no server',
+  ],
   ['no list of namespaces', [webhookConfiguration()], '^ok: Evictions and deletions wait'],
   ['a list that has the namespace', [withList('eu', 'default')], '^ok'],
-  ['a list that lacks it', [withList('default-2')], '^problem: .* lacks default, .* Fix: The leader'],
+  ['a list that lacks it', [withList('default-2')], '^problem: .* names no server in default, .* Fix: The leader'],
   ['only other webhooks', [webhookConfiguration({ name: 'other' })], '^warning: .*podRemoval.enabled'],
 ])('%s', async (_, objects, pattern) => {
   expect(await check([...WORKLOADS, ...objects])).toEqual([expect.stringMatching(pattern)]);

@@ -109,7 +109,9 @@ test.each([true, false])(
     const rules = [{ resources: ['pods/eviction'] }];
     expect(objects[WEBHOOKS].webhooks).toMatchObject([
       { name: 'pod-deletion.holdfast.dev', failurePolicy: 'Fail', rules: [{ resources: ['pods'] }] },
-      { name: EVICTION_WEBHOOK, failurePolicy: 'Fail', rules, timeoutSeconds: EVICTION_WEBHOOK_TIMEOUT_MS / 1000 },
+      { name: 'unlabeled-pod-deletion.holdfast.dev', failurePolicy: 'Fail' },
+      { name: EVICTION_WEBHOOK, failurePolicy: 'Fail', timeoutSeconds: EVICTION_WEBHOOK_TIMEOUT_MS / 1000 },
+      { name: 'other-pod-eviction.holdfast.dev', failurePolicy: 'Ignore', rules },
       { name: 'leave-budget.holdfast.dev', failurePolicy: 'Ignore', rules },
       { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
     ]);

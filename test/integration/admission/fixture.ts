@@ -2,6 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildClaimPatch, buildUnclaimPatch, isFree } from '../../../core/claims/claim.ts';
+import { planWebhooks, REACH_CONDITION } from '../../../core/protection/reach.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -48,7 +49,7 @@ export async function installWebhooks(
     ['holdfast-admission', 'holdfast-admission-metrics'].flatMap((name) => objects[`${kind}/${name}`] ?? []),
   );
   const forGuards = Object.keys(objects).flatMap((key) =>
-    /^(ClusterRole|Validating).*\/holdfast-(guards|one-server-per-world)$/.test(key) ? objects[key] : [],
+    /^(ClusterRole|Validating).*\/holdfast-(guards|one-server-per-world|own-keys)$/.test(key) ? objects[key] : [],
   );
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac, ...forGuards] });
   const args: string[] = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0].args;
@@ -146,4 +147,14 @@ function claimsOf({ api }: Devstack, path: string) {
     release: () => patch(async () => buildUnclaimPatch(await read())),
     patchMetadata: (metadata: object) => patch(async () => ({ metadata })),
   };
+}
+
+/** What a leader writes for these servers, as the flags of `kubectl patch`. */
+export function patchReach(names: Record<string, string[]>, selectors: Record<string, string[]> = {}): string[] {
+  const reach = { names: new Map(Object.entries(names)), selectors: new Map(Object.entries(selectors)) };
+  const webhooks = planWebhooks(reach).map(({ expression, ...webhook }) => ({
+    ...webhook,
+    matchConditions: [{ name: REACH_CONDITION, expression }],
+  }));
+  return ['--field-manager=holdfast', `--patch=${JSON.stringify({ webhooks })}`];
 }

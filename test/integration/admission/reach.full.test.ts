@@ -2,14 +2,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { evictionWebhookOf } from '../../../apps/client/doctor/webhook.ts';
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { podNamesOf } from '../../../core/protection/pod-names.ts';
+import { REACH_CONDITION, readLists } from '../../../core/protection/reach.ts';
+import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import {
-  findList,
-  formatList,
-  LIST_CONDITION,
-  MAX_LISTED_NAMESPACES,
-  parseList,
-} from '../../../core/protection/namespace-list.ts';
-import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, EVICTION_WEBHOOK, IN_USE_BUDGET, STATE_LABEL } from '../../../crds/api.ts';
+  CLAIM_LABEL,
+  CLAIMED_AT_ANNOTATION,
+  EVICTION_WEBHOOK,
+  HOLDFAST_API_VERSION,
+  IN_USE_BUDGET,
+  STATE_LABEL,
+} from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -17,7 +20,7 @@ import { HookTarget } from '../hooks/hook-target.ts';
 import { renderChart } from '../install/render-chart.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
-import { createGame, installWebhooks, untilCalled, WITHOUT_HOOK } from './fixture.ts';
+import { createGame, installWebhooks, patchReach, untilCalled, WITHOUT_HOOK } from './fixture.ts';
 
 const WEBHOOKS = 'validatingwebhookconfiguration/holdfast';
 const UNANSWERED = 'failed calling webhook';
@@ -27,6 +30,7 @@ let installation: Installation;
 let cluster: Commands;
 let target: HookTarget;
 let serverEnv: Record<string, string>;
+let controllerEnv: Record<string, string>;
 let controller: { kill(): Promise<unknown> };
 
 beforeAll(async () => {
@@ -36,23 +40,16 @@ beforeAll(async () => {
   const chart = await renderChart(cluster);
   for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-protection`]);
   serverEnv = await installWebhooks(installation, {}, { enabled: false });
-  const KUBECONFIG = await writeServiceAccountKubeconfig(installation);
-  controller = await installation.controller({ KUBECONFIG, HOLDFAST_WEBHOOKS: 'true' });
+  controllerEnv = { KUBECONFIG: await writeServiceAccountKubeconfig(installation), HOLDFAST_WEBHOOKS: 'true' };
+  controller = await installation.controller(controllerEnv);
 });
 afterAll(async () => {
   await controller?.kill();
   await Promise.all([installation?.close(), target?.close()]);
 });
 
-async function readList(): Promise<string[] | undefined> {
-  const expression = findList(evictionWebhookOf(await cluster.get(WEBHOOKS))!);
-  return expression === undefined ? undefined : parseList(expression);
-}
-
-const patchList = (fields: object, ...flags: string[]) => {
-  const webhooks = [{ name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, ...fields }] }];
-  return cluster.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks })}`, ...flags);
-};
+const readNames = async () => readLists(evictionWebhookOf(await cluster.get(WEBHOOKS)));
+const readList = async () => (await readNames())?.keys().toArray();
 
 /** Returns the refusal, or the empty string. */
 const sendAs = (user: string, args: string[], body?: object): Promise<string> =>
@@ -75,12 +72,14 @@ async function createPod(namespace: string, name: string, spec: object = { nodeN
 }
 
 describe('with no admission server', () => {
-  test('only evictions in a namespace with servers, and deletions of those servers, are refused', async () => {
+  test('only evictions and deletions of servers are refused', async () => {
     const game = await createGame(installation, target, 'games');
     await cluster.kubectl('create', 'namespace', 'shop');
     await Promise.all([createPod('games', 'web'), createPod('shop', 'web')]);
     await expect.poll(readList).toEqual(['games']);
     await expect.poll(() => evictAs('admin', 'shop', 'web')).toBe('');
+    expect(await evictAs('admin', 'games', 'web')).toBe('');
+    await expect.poll(() => game.evict({ dryRun: ['All'] })).toMatchObject({ status: 500 });
     const refusal = { status: 500, body: { message: expect.stringContaining(UNANSWERED) } };
     expect([await game.evict(), await game.delete(), await game.deleteCollection()]).toMatchObject([
       refusal,
@@ -165,12 +164,72 @@ describe('with no admission server', () => {
     }
   });
 
-  test('the leader restores a list that somebody has removed, and the API server accepts the longest', async () => {
+  test("a guard's pod is held before it has a label, by the guard's whole selector", async () => {
+    const selector = {
+      matchLabels: { app: 'world' },
+      matchExpressions: [
+        { key: 'region', operator: 'In' as const, values: ['eu', ''] },
+        { key: 'role', operator: 'NotIn' as const, values: ['db'] },
+        { key: 'example.com/game', operator: 'Exists' as const },
+        { key: 'test', operator: 'DoesNotExist' as const },
+      ],
+    };
+    const base = { app: 'world', region: 'eu', 'example.com/game': 'a' };
+    const changes = [
+      {},
+      { region: '' },
+      { region: 'us' },
+      { role: 'db' },
+      { role: 'e' },
+      { test: '' },
+      { app: 'shop' },
+    ];
+    const cases = [...changes.map((change) => ({ ...base, ...change })), { app: 'world', region: 'eu' }];
+    await cluster.kubectl('create', 'namespace', 'guarded');
+    const metadata = { namespace: 'guarded', name: 'world' };
+    const spec = { selector, preDeleteHook: { templateName: 'save' } };
+    await cluster.apply({ apiVersion: HOLDFAST_API_VERSION, kind: 'PlayerGuard', metadata, spec });
+    await expect.poll(readList).toContain('guarded');
+    await controller.kill();
+    const items = cases.map((labels, index) => {
+      const own = { ...labels, case: `${index}` };
+      const podSpec = { nodeName: 'node-1', containers: [{ name: 'a', image: 'a' }] };
+      const spec = { selector: { matchLabels: own }, template: { metadata: { labels: own }, spec: podSpec } };
+      return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { ...metadata, name: `set${index}` }, spec };
+    });
+    await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
+    for (const [index, labels] of cases.entries()) {
+      const path = `/api/v1/namespaces/guarded/pods/set${index}-0`;
+      await expect.poll(() => installation.stack.api('GET', path)).toMatchObject({ body: { status: RUNNING } });
+      const { status } = await installation.stack.api('DELETE', `${path}?dryRun=All`);
+      expect(status, JSON.stringify(labels)).toBe(matchesLabelSelector(selector, labels) ? 500 : 200);
+    }
+    controller = await installation.controller(controllerEnv);
+  });
+
+  test('the API server evaluates the longest lists, and the leader restores its own', async () => {
+    await controller.kill();
     const before = await readList();
-    await patchList({ $patch: 'delete' });
+    const names = Array.from({ length: 1_600 }, (_, index) =>
+      podNamesOf('Deployment', { name: `${index}`.padStart(20, 'w') }),
+    );
+    const selectors = Array.from({ length: 5_000 }, (_, index) => `in,app,=w${index}`);
+    const [manager, patch] = patchReach({ guarded: [...names, 'set1-0'] }, { guarded: selectors });
+    const args = ['patch', WEBHOOKS, manager!, '--patch-file=/dev/stdin'];
+    await cluster.exec('kubectl', args, JSON.parse(patch!.slice('--patch='.length)));
+    expect((await readNames())?.get('guarded')).toHaveLength(1_601);
+    const path = '/api/v1/namespaces/guarded/pods/set6-0?dryRun=All';
+    await expect.poll(() => evictAs('admin', 'guarded', 'set4-0')).toBe('');
+    expect(await evictAs('admin', 'guarded', 'set1-0')).toContain(UNANSWERED);
+    expect(await evictAs('admin', 'guarded', 'x'.repeat(253))).toContain('not found');
+    expect(await installation.stack.api('DELETE', path)).toMatchObject({ status: 200 });
+
+    const webhooks = [
+      { name: EVICTION_WEBHOOK, rules: null, matchConditions: [{ name: REACH_CONDITION, $patch: 'delete' }] },
+    ];
+    await cluster.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks })}`);
+    controller = await installation.controller(controllerEnv);
     await expect.poll(readList).toEqual(before);
-    const names = Array.from({ length: MAX_LISTED_NAMESPACES }, (_, index) => String(index).padStart(63, 'a'));
-    expect(await patchList({ expression: formatList(new Set(names)) }, '--dry-run=server')).toContain('patched');
   });
 });
 

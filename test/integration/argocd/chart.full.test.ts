@@ -1,10 +1,11 @@
 import { aroundAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { findList, formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
-import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
+import { findExpression } from '../../../core/protection/reach.ts';
+import type { Webhook } from '../../../crds/kubernetes.ts';
 import { ARGO_CD_PREREQUISITES } from '../../../tools/devstack/gitops/argo-cd.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { patchReach } from '../admission/fixture.ts';
 import { readChartFiles } from '../install/chart-files.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { createApplication, type TestApplication } from './application.ts';
@@ -46,7 +47,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
 
   test('a new installation protects drains', async () => {
     const { webhooks } = await app.get(WEBHOOKS);
-    expect(webhooks).toMatchObject(Array(3).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
+    expect(webhooks).toMatchObject(Array(5).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
   });
 
   test.each([
@@ -66,10 +67,8 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     expect((await listWorkloads()).split('\n')).toEqual(names.map((name) => `deployment.apps/${name}`));
   });
 
-  test('the admission server keeps its first certificate and the list of namespaces, also with a new webhook, and shows no drift', async () => {
-    const expression = formatList(new Set(['games']));
-    const list = { name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, expression }] };
-    await app.kubectl('patch', WEBHOOKS, `--patch=${JSON.stringify({ webhooks: [list] })}`);
+  test('the admission server keeps its first certificate and the names of servers, also with a new webhook, and shows no drift', async () => {
+    await app.kubectl('patch', WEBHOOKS, ...patchReach({ games: ['arena'] }));
     const revision = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
     await runSetupJob(cluster.stack, app);
     await app.isHealthyAt(revision);
@@ -77,8 +76,8 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     const { volumes } = (await app.get('deployment/holdfast-admission')).spec.template.spec;
     expect(volumes).toMatchObject([{ secret: { secretName: KEPT } }]);
     const { webhooks } = await app.get(WEBHOOKS);
-    expect(webhooks.flatMap((webhook: object) => findList(webhook) ?? [])).toEqual([expression]);
-    expect(webhooks).toMatchObject(Array(5).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
+    expect(webhooks.filter((webhook: Webhook) => webhook.rules && findExpression(webhook))).toHaveLength(3);
+    expect(webhooks).toMatchObject(Array(7).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
   });
 
   test('no other part of the chart shows drift', async () => {

@@ -1,11 +1,13 @@
 /** The API server accepts the change from a release's chart to this one, and back. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { findList, formatList, LIST_CONDITION } from '../../../core/protection/namespace-list.ts';
+import { evictionWebhookOf } from '../../../apps/client/doctor/webhook.ts';
+import { findExpression, REACH_CONDITION } from '../../../core/protection/reach.ts';
 import { EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { LATEST_RELEASE, releaseOf } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { patchReach } from '../admission/fixture.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
 import { runSetupPod } from '../install/setup-pod.ts';
 import { listOf } from '../release/fixture.ts';
@@ -52,22 +54,27 @@ test.each(['--reset-values', '--reset-then-reuse-values', '--reuse-values'])(
 );
 
 test.each(['true', 'false'])(
-  "with --server-side=%s, an upgrade and a rollback keep the leader's list of namespaces",
+  "with --server-side=%s, the eviction webhook holds the leader's servers through an upgrade and a rollback",
   async (isServerSide) => {
     const cluster = await startCluster();
     const flag = `--server-side=${isServerSide}`;
     const chart = join(await checkOut(LATEST_RELEASE), 'deploy/chart');
     await cluster.helm(['install', 'holdfast', chart, SYSTEM, flag], { image: IMAGE });
-    const readLists = async () =>
-      (await cluster.get(WEBHOOKS)).webhooks.flatMap((webhook: object) => findList(webhook) ?? []);
-    const expression = formatList(new Set(['games']));
-    const webhooks = [{ name: EVICTION_WEBHOOK, matchConditions: [{ name: LIST_CONDITION, expression }] }];
+    async function readReach() {
+      const webhook = evictionWebhookOf(await cluster.get(WEBHOOKS));
+      return webhook?.rules && findExpression(webhook);
+    }
+    const expression = 'request.namespace in ["games"]';
+    const webhooks = [{ name: EVICTION_WEBHOOK, matchConditions: [{ name: REACH_CONDITION, expression }] }];
     await cluster.kubectl('patch', WEBHOOKS, '--field-manager=holdfast', `--patch=${JSON.stringify({ webhooks })}`);
 
+    await upgrade(cluster, {}, '--reuse-values');
+    expect(await readReach()).toBe(expression);
+    await cluster.kubectl('patch', WEBHOOKS, ...patchReach({ games: ['arena'] }));
     await upgrade(cluster, { admission: { podRemoval: { exemptUsers: ['ana'] } } }, '--reuse-values');
-    expect(await readLists()).toEqual([expression]);
+    expect(await readReach()).toContain('arena');
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
-    expect(await readLists()).toEqual([expression]);
+    expect(await readReach()).toContain('arena');
   },
 );
 

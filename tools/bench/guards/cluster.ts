@@ -1,4 +1,4 @@
-/** Sets up the webhooks and the guarded servers of the `guards` part. */
+/** Sets up the webhooks and the guarded servers of the parts `guards` and `evictions`. */
 import { PROTECTED } from '../../../core/guards/status.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { HOLDFAST_API_VERSION } from '../../../crds/api.ts';
@@ -14,7 +14,7 @@ import { runConcurrently } from '../concurrency.ts';
 import { startSecondReplica } from '../second-replica.ts';
 import { buildCommonSpec, NAMESPACE } from '../workloads.ts';
 
-/** The addresses of simulated pods are made up. No guard asks its server, and this would refuse the query of one that did. */
+/** The addresses of simulated pods are made up. This refuses every query, so each server counts as silent. */
 export const NO_QUERIES = '--hook-deny=0.0.0.0/0,::/0';
 
 /** A guard that is not enforced costs less. Returns the environment of a controller that relies on the webhooks. */
@@ -34,11 +34,11 @@ export async function startWebhooks(operator: Operator): Promise<Record<string, 
   return { ...controller.spec.env, HOLDFAST_WEBHOOKS: 'true' };
 }
 
-/** Every second guard has a Deployment with one pod, and the others a StatefulSet without any. */
-export async function createGuards({ cluster }: Operator, count: number): Promise<void> {
+/** One guard in `podEvery` has a Deployment with one pod, and the others a StatefulSet without any. */
+export async function createGuards({ cluster }: Operator, count: number, podEvery = 2): Promise<void> {
   await runConcurrently(count, async (index) => {
     const metadata = { namespace: NAMESPACE, name: `server-${index}` };
-    const spec = buildCommonSpec(metadata.name, 1 - (index % 2));
+    const spec = buildCommonSpec(metadata.name, Number(index % podEvery === 0));
     if (spec.replicas > 0)
       await cluster.create(deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec });
     else await cluster.create(statefulSets, { metadata, spec });
@@ -51,11 +51,11 @@ export async function createGuards({ cluster }: Operator, count: number): Promis
 const isProtected = ({ status }: PlayerGuard): boolean =>
   findCondition(status?.conditions, PROTECTED)?.status === 'True';
 
-export async function waitUntilProtected({ cluster }: Operator, count: number): Promise<void> {
+export async function waitUntilProtected({ cluster }: Operator, count: number, podEvery = 2): Promise<void> {
   const check = async (): Promise<boolean> => {
     const ready = (await cluster.list(playerGuards, { namespace: NAMESPACE })).items.filter(isProtected);
     const withPod = ready.filter(({ status }) => status?.pods === 1);
-    if (ready.length === count && withPod.length === Math.ceil(count / 2)) return true;
+    if (ready.length === count && withPod.length === Math.ceil(count / podEvery)) return true;
     throw new Error(`${ready.length} are Protected, and ${withPod.length} of them have a pod`);
   };
   await waitFor(check, { what: `${count} Protected guards`, timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 2_000 });
