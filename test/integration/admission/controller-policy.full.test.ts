@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { HOLDFAST_API_VERSION } from '../../../crds/api.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
 import { renderChart } from '../install/render-chart.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
@@ -35,7 +36,8 @@ beforeAll(async () => {
   ];
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
   await cluster.kubectl('wait', 'pod/db-0', '--for=create');
-  await expect.poll(() => patch('statefulset/db', { spec: { replicas: 2 } })).toContain(OWN_KEYS);
+  const scale = () => patch('statefulset/db', { spec: { replicas: 2 } });
+  await eventually('the policy applies', scale, { until: (refusal) => refusal.includes(OWN_KEYS) });
 });
 afterAll(() => installation?.close());
 

@@ -1,4 +1,6 @@
 /** Which requests the chart's webhooks and the budget hold, on a real control plane. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { evictionWebhookOf } from '../../../apps/client/doctor/webhook.ts';
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
@@ -215,8 +217,9 @@ describe('with no admission server', () => {
     );
     const selectors = Array.from({ length: 5_000 }, (_, index) => `in,app,=w${index}`);
     const [manager, patch] = patchReach({ guarded: [...names, 'set1-0'] }, { guarded: selectors });
-    const args = ['patch', WEBHOOKS, manager!, '--patch-file=/dev/stdin'];
-    await cluster.exec('kubectl', args, JSON.parse(patch!.slice('--patch='.length)));
+    const file = join(installation.stack.dir, 'reach.json');
+    writeFileSync(file, patch!.slice('--patch='.length));
+    await cluster.kubectl('patch', WEBHOOKS, manager!, `--patch-file=${file}`);
     expect((await readNames())?.get('guarded')).toHaveLength(1_601);
     const path = '/api/v1/namespaces/guarded/pods/set6-0?dryRun=All';
     await expect.poll(() => evictAs('admin', 'guarded', 'set4-0')).toBe('');
