@@ -3,9 +3,7 @@ import { podNamesOf } from './pod-names.ts';
 import { type Lists, planWebhooks, REACH_CONDITION, readLists } from './reach.ts';
 
 function roundTrip(names: Lists) {
-  const [{ name, expression }] = planWebhooks({ names, selectors: new Map() }) as [
-    { name: string; expression: string },
-  ];
+  const { name, expression } = planWebhooks({ names, selectors: new Map() })[0]!;
   expect(expression.length).toBeLessThan(100_000);
   return readLists({ name, clientConfig: {}, matchConditions: [{ name: REACH_CONDITION, expression }] });
 }

@@ -1,7 +1,9 @@
 /** The admission policies that limit Holdfast's own accounts, because RBAC cannot limit a patch to a field or leave out a namespace. */
 import { COPY_LABEL } from '../../core/config-maps/copies.ts';
 import { SECRET_COPY_PREFIX } from '../../core/deletion/secret-copy.ts';
+import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { SERVICE_KIND_LABEL } from '../../core/pods/own-service.ts';
+import { LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP, HOOK_TEMPLATE, PLAYER_GUARD } from '../../crds/api.ts';
 import { DEPLOYMENT_LABEL } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -32,12 +34,22 @@ const keeps = (...paths: string[]): string => paths.map((path) => `object.?${pat
 const differOnlyIn = (path: string, condition: string): string =>
   `[object, oldObject].all(each, each.?${path}.orValue({}).all(key, ${condition} || object.?${path}[?key] == oldObject.?${path}[?key]))`;
 
+const finalizersOf = (object: string, sign: string): string =>
+  `${object}.metadata.?finalizers.orValue([]).filter(key, ${sign}(${IS_OWN_KEY}))`;
+const keepsFinalizers = (sign: '' | '!'): string =>
+  `${finalizersOf('object', sign)} == ${finalizersOf('oldObject', sign)}`;
+/** Another tool's mutating webhook can add keys to any write, and must not keep a finalizer from being added or removed. */
+const MAY_DIFFER = `${IS_OWN_KEY} || !(key in ${OWNING_LABELS}) && !(${keepsFinalizers('')})`;
+
 const OWN_METADATA = [
-  differOnlyIn('metadata.?labels', IS_OWN_KEY),
-  differOnlyIn('metadata.?annotations', IS_OWN_KEY),
+  differOnlyIn('metadata.?labels', MAY_DIFFER),
+  differOnlyIn('metadata.?annotations', `key == "${LAST_APPLIED_ANNOTATION}" || ${MAY_DIFFER}`),
   keeps('metadata.?ownerReferences'),
-  `object.metadata.?finalizers.orValue([]).filter(key, !(${IS_OWN_KEY})) == oldObject.metadata.?finalizers.orValue([]).filter(key, !(${IS_OWN_KEY}))`,
+  keepsFinalizers('!'),
 ].join(' && ');
+
+/** A Service that a rollback has taken from Holdfast must still lose the revision that it was pinned to. */
+const UNPINS = `${differOnlyIn('spec', 'key == "selector"')} && ${differOnlyIn('spec.?selector', `key == "${HASH_LABEL}" && !(key in object.spec.?selector.orValue({}))`)}`;
 
 const IS_GIVEN = `${OWNING_LABELS}.exists(key, key in oldObject.metadata.?labels.orValue({}))`;
 const HAS_OTHER_CONTROLLER = `oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) && !(owner.apiVersion.split("/")[0] in ["${API_GROUP}", "${COMPUTE_GROUP}"]))`;
@@ -55,7 +67,7 @@ const LIMITS: [resources: readonly string[], expression: string][] = [
   [['pods'], `!${HAS_OTHER_CONTROLLER} || ${keeps('spec', 'metadata.?ownerReferences')}`],
   [
     ['services', 'configmaps'],
-    `${IS_GIVEN} || object != null && ${keeps('spec', 'data', 'binaryData')} && ${OWN_METADATA}`,
+    `${IS_GIVEN} || object != null && ${keeps('data', 'binaryData')} && ${UNPINS} && ${OWN_METADATA}`,
   ],
   // Kubernetes would fill another type with the token of any ServiceAccount.
   [

@@ -5,7 +5,7 @@ import { getCachedController } from '../../activities/workload/kinds.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import { type Deletion, LINGER_MS } from '../../core/deletion/finalizer.ts';
 import { listBehind } from '../../core/deletion/services.ts';
-import { asWorkload, isGuarded } from '../../core/guards/select.ts';
+import { asWorkload, isGuarded, listDependents } from '../../core/guards/select.ts';
 import { hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { isPlayerGuard } from '../../core/kinds.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
@@ -44,11 +44,24 @@ export async function readDeletion(
   return { isForced: false, servers: servers.flat() };
 }
 
-export const listCachedBehind = ({ stores, guardStores }: Reader, service: Service): Pod[] =>
-  listBehind(service, () => [
-    ...stores.pods.in(service.metadata.namespace).list().filter(hasProtectedLabel),
-    ...guardStores.pods.in(service.metadata.namespace).list(),
+/** The Service of a router also leads to the servers that depend on it. */
+export function listCachedBehind(ports: Reader, service: Service): Pod[] {
+  const { namespace } = service.metadata;
+  const { stores, guardStores } = ports;
+  const selected = listBehind(service, () => [
+    ...stores.pods.in(namespace).list().filter(hasProtectedLabel),
+    ...guardStores.pods.in(namespace).list(),
   ]);
+  const guards =
+    selected.length > 0
+      ? guardStores.guards
+          .in(namespace)
+          .list()
+          .filter(({ spec }) => spec.dependencies)
+      : [];
+  const dependents = new Set(selected.flatMap((pod) => listDependents(guards, pod)));
+  return [...selected, ...[...dependents].flatMap((guard) => listServers(ports, asWorkload(guard)).filter(isActive))];
+}
 
 const hasProtectedLabel = ({ metadata }: Pod): boolean => metadata.labels?.[PROTECTED_LABEL] !== undefined;
 

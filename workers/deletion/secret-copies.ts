@@ -1,7 +1,7 @@
 /** The leader keeps the copies of core/deletion/secret-copy.ts. It may not watch Secrets, so it reads them each minute and for each new game. */
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
-import type { Ports } from '../../activities/ports.ts';
+import type { RecorderPorts } from '../../activities/ports.ts';
 import { listSecretKeys, planSecretCopy, secretCopyName } from '../../core/deletion/secret-copy.ts';
 import { classifyContainers, listProcesses } from '../../core/pods/game-containers.ts';
 import { isActive } from '../../core/pods/predicates.ts';
@@ -9,10 +9,11 @@ import type { SecretKey } from '../../crds/credentials.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod, Secret } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { secrets } from '../../kubernetes/resource-types.ts';
 import { listServers, listWorkloadsAndGuards, type ServerPorts } from '../players/servers.ts';
-import { type Key, startLoop } from '../reconcile-loop.ts';
+import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
 
 const RESYNC_MS = 2_000;
@@ -21,7 +22,8 @@ const CONCURRENT_WRITES = 4;
 /** The containers whose start the keys `first_*` are from. */
 const PROCESSES_ANNOTATION = 'holdfast.dev/processes';
 
-type CopyPorts = Pick<Ports, 'client' | 'log' | 'monotonicMs'> & ServerPorts & { isStandby(): boolean };
+type CopyPorts = Pick<RecorderPorts, 'client' | 'log' | 'monotonicMs' | 'recorder'> &
+  ServerPorts & { isStandby(): boolean };
 type Originals = Map<string, Secret['data']>;
 type Server = { pod: Pod; processes: string };
 
@@ -55,24 +57,36 @@ export function keepSecretCopies(ports: CopyPorts): () => void {
       for (const uid of copied.keys()) if (!users.has(uid)) copied.delete(uid);
       return [...users.values()].map(({ workload }) => workload.metadata);
     },
-    async reconcile({ namespace, uid }, signal) {
+    async reconcile({ namespace, uid }, signal): Promise<Requeue> {
       const { workload, refs = [] } = users.get(uid) ?? {};
-      if (workload === undefined) return;
+      if (workload === undefined) return undefined;
       const servers = listRunning(ports, workload);
       const last = copied.get(uid);
       const isCopied = ({ pod, processes }: Server): boolean => last?.servers.get(pod.metadata.uid) === processes;
       const isRecent = last && ports.monotonicMs() - last.readAtMs < REREAD_MS && isDeepStrictEqual(last.refs, refs);
-      if (servers.length === 0 || (isRecent && servers.every(isCopied))) return;
+      if (servers.length === 0 || (isRecent && servers.every(isCopied))) return undefined;
       const originals = await readOriginals(ports, namespace, refs, signal);
       const isSame = isDeepStrictEqual([last?.refs, last?.originals], [refs, originals]);
       const next: Copied = { readAtMs: ports.monotonicMs(), refs, originals, servers: new Map() };
       copied.set(uid, next);
-      await settleEach(servers, async (server) => {
+      const copy = async (server: Server): Promise<void> => {
         if (!(isSame && isCopied(server))) await limit(() => writeCopy(ports, server, next, signal));
         next.servers.set(server.pod.metadata.uid, server.processes);
-      });
+      };
+      return await settleEach(servers, copy).then(
+        () => undefined,
+        (error: unknown) => reportRefusal(ports, workload, error),
+      );
     },
   });
+}
+
+/** Such as that of a quota. @throws any other error. */
+function reportRefusal({ recorder }: CopyPorts, workload: WorkloadOrGuard, error: unknown): Requeue {
+  if (!isApiError(error, 'forbidden', 'invalid')) throw error;
+  const message = `A server has no copy of its Secrets, so its stop would stall if they were deleted or changed: ${error.message}`;
+  recordWarning(recorder, workload, 'Copy', { reason: 'SecretNotCopied', message });
+  return { afterMs: REREAD_MS };
 }
 
 const listRunning = (ports: ServerPorts, workload: WorkloadOrGuard): Server[] =>

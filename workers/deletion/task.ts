@@ -104,7 +104,7 @@ export function keepFinalizers(ports: Ports): () => void {
       if (isTerminating(object) && !deletedAtMs.has(uid)) {
         deletedAtMs.set(uid, ports.monotonicMs());
         if (type === types.services)
-          recordEvent(ports.recorder, { ...object, apiVersion: 'v1' }, 'Delete', SERVICE_WAITS);
+          recordEvent(ports.recorder, { ...object, apiVersion: 'v1', kind: type.kind }, 'Delete', SERVICE_WAITS);
       }
       const elapsedMs = ports.monotonicMs() - (deletedAtMs.get(uid) ?? 0);
       const facts = isTerminating(object) ? await readDeletion(ports, type, object, signal) : undefined;

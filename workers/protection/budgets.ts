@@ -37,16 +37,20 @@ const keyOf = ({ metadata: { namespace } }: KubernetesObject): Key => ({ namespa
 /** Returns the function that ends the leader's term. */
 export function keepBudgets(ports: BudgetPorts, budgets: Budgets): () => void {
   const podStores = [ports.stores.pods, ports.guardStores.pods];
+  /** The namespaces whose budget's role has had its owner checked. */
+  const tied = new Set<string | undefined>();
   return startLoop({
     log: ports.log,
     failureMessage: 'failed to write the PodDisruptionBudget of the servers in use; retrying',
     concurrency: CONCURRENT_WRITES,
     resyncMs: RESYNC_MS,
     list: () => [...podStores.flatMap((store) => store.list().filter(isInBudget)), ...budgets.list()].map(keyOf),
-    watch: ({ addAfter }) =>
-      podStores.map((store) =>
+    watch: ({ add, addAfter }) => [
+      budgets.onChange(({ kind, object }) => kind === 'added' && add(keyOf(object))),
+      ...podStores.map((store) =>
         store.onChange((change) => hasChanged(change, isInBudget) && addAfter(keyOf(change.object), DELAY_MS)),
       ),
+    ],
     async reconcile(key, signal) {
       const pods = podStores.map((store) => store.in(key.namespace));
       if (!pods.every(({ isSynced }) => isSynced)) return;
@@ -57,24 +61,24 @@ export function keepBudgets(ports: BudgetPorts, budgets: Budgets): () => void {
       } else if (spec.minAvailable === 0) await ports.client.delete(podDisruptionBudgets, key, { uid, signal });
       else if (stored.spec?.minAvailable !== spec.minAvailable)
         await ports.client.patch(podDisruptionBudgets, key, mergePatch({ uid }, { spec }), { signal });
+      if (stored === undefined || tied.has(key.namespace)) return;
+      await tieToNamespace(ports, roleTypeOf(ports), await readRole(ports, key, signal), signal);
+      tied.add(key.namespace);
     },
   });
 }
 
 /** With a list of namespaces, the budget of one goes with its Role when it is taken off the list. */
-async function createBudget(
-  ports: BudgetPorts,
-  key: Key,
-  spec: object,
-  signal: AbortSignal,
-): Promise<void> {
-  const { client, served } = ports;
-  const [type, name] = [served ? roles : clusterRoles, PROTECTION_ROLE];
-  const role = await client.get(type, served ? { ...key, name } : { name }, { signal });
-  await tieToNamespace(ports, type, role, signal);
-  const { uid = '' } = role.metadata;
+const roleTypeOf = ({ served }: BudgetPorts): ResourceType => (served ? roles : clusterRoles);
+
+const readRole = (ports: BudgetPorts, { namespace }: Key, signal: AbortSignal): Promise<KubernetesObject> =>
+  ports.client.get(roleTypeOf(ports), { name: PROTECTION_ROLE, ...(ports.served && { namespace }) }, { signal });
+
+async function createBudget(ports: BudgetPorts, key: Key, spec: object, signal: AbortSignal): Promise<void> {
+  const type = roleTypeOf(ports);
+  const { name, uid = '' } = (await readRole(ports, key, signal)).metadata;
   const ownerReferences = [{ apiVersion: apiVersionOf(type), kind: type.kind, name, uid }];
   const metadata = { ...key, labels: { [COMPONENT_LABEL]: IN_USE_BUDGET }, ownerReferences };
   const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec };
-  await client.create(podDisruptionBudgets, budget, { signal });
+  await ports.client.create(podDisruptionBudgets, budget, { signal });
 }

@@ -31,6 +31,11 @@ async function call({ code, webhook, objects = [aNamespace('default')] }: Case) 
 test.each<[string, Case, RegExp]>([
   ['an answer', { code: 409 }, /^ok/],
   ['no answer', { code: 500 }, /^problem: .* refuses evictions/],
+  [
+    'a webhook that no leader has written',
+    { code: 404, webhook: { rules: undefined } },
+    /^problem: No controller has led/,
+  ],
   ['a webhook that is not loaded yet', { code: 404 }, /^skipped: No admission server answered/],
   ['another webhook that allows no dry run', { code: 400 }, /^skipped: No admission server answered/],
 ])('%s', async (_, given, pattern) => {

@@ -31,6 +31,13 @@ export async function checkWebhookCall(
   const refusal = await evictProbe(context, namespace);
   const hasTimedOut = performance.now() - startMs >= EVICTION_WEBHOOK_TIMEOUT_MS;
   if (refusal?.status === DOCTOR_PROBE.code) return [REACHED];
+  if (webhook.rules === undefined)
+    return [
+      problem(
+        'No controller has led yet, and no admission server answers, so evictions do not wait',
+        await describeFix(context, false),
+      ),
+    ];
   const cause = refusal === undefined ? 'no refusal' : formatErrorLine(refusal);
   // The webhook fails closed, so another answer is that of another webhook, or comes before this one is loaded.
   if (refusal?.status !== 500) return [skipped(`No admission server answered the dry run of an eviction: ${cause}`)];

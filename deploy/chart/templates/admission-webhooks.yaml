@@ -22,6 +22,14 @@ metadata:
 data: {{ toJson $data }}
 ---
 {{- end }}
+{{- /* Helm would remove the eviction rule that the chart of 0.9.0 has rendered. One of the leader's must stay out of the release, or a rollback would remove it. */}}
+{{- $stored := lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" "holdfast" }}
+{{- $inheritedRules := list }}
+{{- range $webhook := dig "metadata" "annotations" "holdfast.dev/rules" "" $stored | empty | ternary $stored.webhooks list }}
+  {{- range .matchConditions }}
+    {{- if and (eq $webhook.name "game-pod-eviction.holdfast.dev") (eq .name "namespace-has-servers") }}{{ $inheritedRules = $webhook.rules }}{{ end }}
+  {{- end }}
+{{- end }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -31,6 +39,9 @@ metadata:
   annotations:
     # AKS would add to each namespaceSelector and then own it, which fails the next server-side apply.
     admissions.enforcer/disabled: "true"
+    {{- if not $inheritedRules }}
+    holdfast.dev/rules: by-the-leader
+    {{- end }}
     {{- with include "holdfast.generatedCertificate" . }}
     holdfast.dev/certificate-secret: {{ . }}
     {{- end }}
@@ -101,13 +112,8 @@ webhooks:
   - name: game-pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
-    {{- /* Helm would remove a rule that an earlier chart has rendered. */}}
-    {{- range $webhook := (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" "holdfast").webhooks }}
-    {{- range .matchConditions }}
-    {{- if and (eq $webhook.name "game-pod-eviction.holdfast.dev") (eq .name "namespace-has-servers") $webhook.rules }}
-    rules: {{ toJson $webhook.rules }}
-    {{- end }}
-    {{- end }}
+    {{- with $inheritedRules }}
+    rules: {{ toJson . }}
     {{- end }}
     matchConditions:
       # Nodes are not exempt, because Talos drains with a kubelet's credentials.

@@ -4,12 +4,11 @@ import { playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
 import { createDeveloper, type Games } from './fixture.ts';
-import { deploy, drainAroundPlayer, gameStatusOf, listPods, occupy, waitForPod, waitForWarning } from './steps.ts';
+import { deploy, drainAroundPlayer, gameStatusOf, listPods, occupy, waitForPod } from './steps.ts';
 import { DEPLOYMENT, type Fields, gamePort, hookTemplate, SET, WITH_FIELD, WITH_HOOK } from './workloads.ts';
 
 const SECRET_KEY = { name: 'rcon', key: 'password' };
 const PASSWORD = { name: 'PASSWORD', valueFrom: { secretKeyRef: SECRET_KEY } };
-const ADVICE = 'add the old value to Secret rcon under the key password.previous';
 
 const setSecret = (developer: Commands, stringData: Record<string, string>) =>
   developer.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'rcon' }, stringData });
@@ -78,21 +77,19 @@ const waitForRestart = (developer: Commands, pod: Pod) =>
     (current) => gameStatusOf(current)?.restartCount === 1 && playerStateOf(current) === 'empty',
   );
 
+const waitForCopy = (developer: Commands, { metadata }: Pod) =>
+  developer.kubectl('wait', `secret/holdfast-server-${metadata.uid}`, '--for=create');
+
 export function testPasswords(games: Games): void {
-  test('a hook names the way out of a rotation, and then announces and saves with the old password', async (context) => {
+  test('after a rotation, a hook announces and saves with the password that the game has started with', async (context) => {
     const developer = await createDeveloper(games, context);
     await setSecret(developer, { password: 'first' });
     await developer.apply(POLITE_HOOK);
     const [pod] = await deploy(developer, SET, WITH_FIELD, WITH_HOOK, WITH_CONSOLE);
     const player = await occupy(games, developer, pod);
+    await waitForCopy(developer, pod);
     await setSecret(developer, { password: 'second' });
     await developer.holdfast('restart', SET, '--in-place');
-    const readConditions = async () => JSON.stringify((await developer.get(SET)).status.conditions);
-    await expect.poll(readConditions).toContain('GateFailed');
-    expect([await readConditions(), player.cutOff]).toEqual([expect.stringContaining(ADVICE), undefined]);
-
-    await setSecret(developer, { password: 'second', 'password.previous': 'first' });
-    await developer.holdfast('retry', SET);
     await waitForRestart(developer, pod);
     expect(player.chat).toContain('Restarting.');
     // The game can be stopped before it has sent its last line to the player.
@@ -109,10 +106,8 @@ export function testPasswords(games: Games): void {
       .poll(() => developer.holdfast('get', DEPLOYMENT))
       .toMatch(new RegExp(`${busy.metadata.name} +occupied +1 +Serving\\n${empty!.metadata.name} +empty +0`));
 
+    for (const pod of [busy, empty!]) await waitForCopy(developer, pod);
     await setSecret(developer, { password: 'second' });
-    expect(await waitForWarning(developer, 'PasswordOutdated')).toContain(ADVICE);
-    expect(new Set((await listPods(developer)).map(playerStateOf))).toEqual(new Set(['empty', 'occupied']));
-    await setSecret(developer, { password: 'second', 'password.previous': 'first' });
 
     // The admission server has never seen the old password.
     await drainAroundPlayer(games, developer, { busy, empty: empty!, player }, context);

@@ -42,7 +42,7 @@ test('can be enabled on a release that predates the values, and keeps its certif
     cluster.helm(['upgrade', 'holdfast', 'deploy/chart', '--reuse-values', '--set', set]);
 
   await upgrade('logLevel=warn');
-  expect((await cluster.get(WEBHOOKS)).webhooks).toHaveLength(3);
+  expect((await cluster.get(WEBHOOKS)).webhooks).toHaveLength(5);
   await upgrade('admission.enabled=true');
   const { data } = await cluster.get('secret/holdfast-admission');
   const read = (key: string) => new X509Certificate(Buffer.from(data[key], 'base64'));
@@ -53,7 +53,7 @@ test('can be enabled on a release that predates the values, and keeps its certif
   expect((await cluster.get('secret/holdfast-admission')).data).toEqual(data);
   const webhook = { failurePolicy: 'Ignore', clientConfig: { caBundle: data['ca.crt'] } };
   const lock = { ...webhook, failurePolicy: 'Fail' };
-  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([lock, lock, webhook, webhook]);
+  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([lock, lock, lock, webhook, webhook, webhook]);
 });
 
 test('the controller replaces a lost Secret or caBundle without a gap, and Helm can still roll back', async () => {
@@ -136,7 +136,7 @@ test('without admission.podRemoval, there is no admission server', async () => {
 
 test.each([
   ['podRemoval', ['hook-templates']],
-  ['hookTemplates', ['pod-removal', 'pod-removal', 'last-replica']],
+  ['hookTemplates', [...Array(4).fill('pod-removal'), 'last-replica']],
 ])('turning %s off leaves %j', async (off, plugins) => {
   const objects = await render({ [off]: { enabled: false } });
   const webhooks = plugins.map((plugin) => ({ clientConfig: { service: { path: `/${plugin}` } } }));

@@ -30,7 +30,12 @@ beforeAll(async () => {
     ...Object.keys(chart).flatMap((key) => (wanted.test(key) ? chart[key] : [])),
     { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec },
     { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'db' }, spec: { ...spec, replicas: 0 } },
-    { apiVersion: 'v1', kind: 'Service', metadata: { name: 'db' }, spec: { ports: [{ port: 1 }] } },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'db' },
+      spec: { ports: [{ port: 1 }], selector: { ...labels, 'pod-template-hash': 'a' } },
+    },
     ...['ConfigMap', 'Secret'].map((kind) => ({ apiVersion: 'v1', kind, metadata: { name: 'db' } })),
     gameDeployment('lobby', 'game:1'),
   ];
@@ -53,6 +58,11 @@ test.each([
   ['replicaset/db', { spec: { replicas: 1 } }, true],
   ['replicaset/db', image, false],
   ['gamedeployment/lobby', finalizer('holdfast.dev/wait-for-servers'), true],
+  [
+    'gamedeployment/lobby',
+    { metadata: { ...finalizer('holdfast.dev/wait-for-servers').metadata, labels: { stamp: 'a' } } },
+    true,
+  ],
   ['gamedeployment/lobby', { spec: { updateStrategy: { paused: true } } }, true],
   ['gamedeployment/lobby', { spec: { updateStrategy: { maxUnavailable: 7 } } }, false],
   ['gamedeployment/lobby', finalizer('example.com/keep'), false],
@@ -62,7 +72,9 @@ test.each([
   ['pod/db-0', { metadata: { ownerReferences: null } }, false],
   ['service/db', label('holdfast.dev/held'), true],
   ['service/db', label('holdfast.dev/deployment'), false],
-  ['service/db', { spec: { selector: labels } }, false],
+  ['service/db', { spec: { selector: { app: 'other' } } }, false],
+  ['service/db', { spec: { selector: { 'pod-template-hash': null } } }, true],
+  ['service/db', { spec: { type: 'NodePort' } }, false],
   ['configmap/db', { data: { a: 'b' } }, false],
   ['secret/db', { stringData: { a: 'b' } }, false],
 ])('the controller may patch %s with %j: %s', async (object, body, isAllowed) => {

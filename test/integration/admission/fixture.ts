@@ -2,8 +2,8 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildClaimPatch, buildUnclaimPatch, isFree } from '../../../core/claims/claim.ts';
-import { planWebhooks, REACH_CONDITION } from '../../../core/protection/reach.ts';
-import { API_VERSION } from '../../../crds/api.ts';
+import { OTHER_EVICTION_WEBHOOK, planWebhooks, REACH_CONDITION } from '../../../core/protection/reach.ts';
+import { API_VERSION, EVICTION_WEBHOOK } from '../../../crds/api.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -44,6 +44,13 @@ export async function installWebhooks(
   for (const { clientConfig } of configuration.webhooks) {
     clientConfig.url = `https://${listen}${clientConfig.service.path}`;
     delete clientConfig.service;
+  }
+  // Most tests have no leader that would name their servers, so the eviction webhook starts out holding every pod.
+  const find = (name: string) => configuration.webhooks.find((webhook: { name: string }) => webhook.name === name);
+  const other = find(OTHER_EVICTION_WEBHOOK);
+  if (other !== undefined) {
+    find(EVICTION_WEBHOOK).rules = structuredClone(other.rules);
+    other.matchConditions.push({ name: REACH_CONDITION, expression: 'false' });
   }
   const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'].flatMap((kind) =>
     ['holdfast-admission', 'holdfast-admission-metrics'].flatMap((name) => objects[`${kind}/${name}`] ?? []),

@@ -177,7 +177,7 @@ describe('with no admission server', () => {
       ],
     };
     const base = { app: 'world', region: 'eu', 'example.com/game': 'a' };
-    const changes = [
+    const changes: Record<string, string>[] = [
       {},
       { region: '' },
       { region: 'us' },

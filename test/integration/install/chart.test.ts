@@ -82,7 +82,7 @@ describe('rendering', () => {
       renderChart(cluster, { ...base, admission: { enabled: true }, affinity: { nodeAffinity } }),
     ]);
     const webhooks = 'ValidatingWebhookConfiguration/holdfast';
-    expect(usual[webhooks].webhooks).toHaveLength(3);
+    expect(usual[webhooks].webhooks).toHaveLength(5);
     expect(strong[webhooks].webhooks).toEqual(expect.arrayContaining(usual[webhooks].webhooks));
     // The Job's name depends on the values.
     expect(Object.keys(usual).filter((key) => !(key in strong || key.startsWith('Job/')))).toEqual([]);

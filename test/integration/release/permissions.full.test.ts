@@ -14,7 +14,7 @@ import { Installation } from '../workers/installation.ts';
 
 let installation: Installation;
 
-const WRITE_RELEASES = rule('holdfast.dev', ['releases'], ['get', 'create', 'patch']);
+const WRITE_RELEASES = rule('holdfast.dev', ['releases'], ['get', 'create', 'patch', 'addCluster']);
 const LOCAL = { version: '1', stages: [{ name: 'all' }] };
 
 const remote = (count: number) => {
@@ -50,8 +50,15 @@ beforeAll(async () => {
 });
 afterAll(() => installation?.close());
 
-test('edit may write and command the largest Release, and view may only read it', async () => {
+test('an editor who writes hooks may write and command the largest Release, and view may only read it', async () => {
   await createAccount(installation, 'editor', 'edit');
+  await installation.kubectl([
+    'create',
+    'rolebinding',
+    'hooks',
+    '--clusterrole=holdfast-hook-author',
+    '--serviceaccount=default:editor',
+  ]);
   await createAccount(installation, 'viewer', 'view');
   const { stages, ...spec } = remote(MAX_CLUSTERS);
   await expect.poll(() => tryCreate('editor', { ...spec, stages: [...stages, { name: 'here' }] })).toBe(CREATED);
