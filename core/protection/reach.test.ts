@@ -18,7 +18,7 @@ test.each([0, 1_500])('the names of %i workloads can be read back', (count) => {
 
 test('beyond the limit, the largest namespace is covered whole, and at last all are', () => {
   const names = new Map(Object.entries({ large: deployments(2_000), small: deployments(2) }));
-  expect(roundTrip(names)).toEqual(new Map(Object.entries({ large: ['.*'], small: deployments(2) })));
+  expect(roundTrip(names)).toEqual(new Map(Object.entries({ large: ['[^/]*'], small: deployments(2) })));
   const namespaces = Array.from({ length: 1_500 }, (_, index) => `${index}`.padStart(63, 'n'));
   const many = new Map(namespaces.map((namespace) => [namespace, deployments(1)]));
   expect(planWebhooks({ names: many, selectors: many }).map(({ expression }) => expression.split(' ').at(-1))).toEqual([

@@ -10,7 +10,7 @@ import { DOCTOR_PROBE } from '../admission/doctor-probe.ts';
 export type Lists = Map<string, string[]>;
 
 export interface Reach {
-  /** Regular expressions for the names of servers. */
+  /** Regular expressions for the names of servers. Each is literal up to its first bracket. */
   names: Lists;
   /** Those of the guards, from `encodeSelector`. */
   selectors: Lists;
@@ -22,12 +22,14 @@ export const UNLABELED_DELETION_WEBHOOK = 'unlabeled-pod-deletion.holdfast.dev';
 
 /** The API server accepts an expression of 100,000 characters. */
 export const MAX_LIST_LENGTH = 99_000;
-export const EVERY_POD = { names: '.*', selectors: 'out,?' };
+export const EVERY_POD = { names: '[^/]*', selectors: 'out,?' };
 const LOOKUP = '[?request.namespace]';
 
 /** A probe shows a closed path before the namespace has a server. */
 const IS_PROBE = `request.name == '${DOCTOR_PROBE.podName}'`;
-const IS_NAMED = "request.name.matches('^(' + names.join('|') + ')$')";
+/** The API server compiles a pattern at each use, so the literal start of each is tried first. */
+const IS_NAMED =
+  "names.exists(each, request.name.startsWith(each.split('[', 2)[0]) && request.name.matches('^' + each + '$'))";
 const IS_SELECTED = `selectors.exists(selector, selector.split(' ').map(term, term.split(',')).all(term, (term[0] == 'in') ==
 oldObject.metadata.?labels[?term[1]].optMap(value, size(term) == 2 || '=' + value in term).orValue(false)))`;
 
@@ -71,7 +73,11 @@ export function planWebhooks(reach: Reach): { name: string; rules: object[]; exp
   const evictions = on('CREATE', 'pods/eviction');
   return [
     { name: EVICTION_WEBHOOK, rules: evictions, expression: `${IS_PROBE} || ${test('names', IS_NAMED) ?? true}` },
-    { name: OTHER_EVICTION_WEBHOOK, rules: evictions, expression: `!(${IS_PROBE}) && ${test('names', `!${IS_NAMED}`) ?? false}` },
+    {
+      name: OTHER_EVICTION_WEBHOOK,
+      rules: evictions,
+      expression: `!(${IS_PROBE}) && ${test('names', `!${IS_NAMED}`) ?? false}`,
+    },
     {
       name: UNLABELED_DELETION_WEBHOOK,
       rules: on('DELETE', 'pods'),

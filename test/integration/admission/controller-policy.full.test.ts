@@ -40,6 +40,14 @@ beforeAll(async () => {
     gameDeployment('lobby', 'game:1'),
   ];
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
+  // kubectl reads an object before it patches it.
+  await cluster.kubectl(
+    'create',
+    'rolebinding',
+    'reads',
+    '--clusterrole=view',
+    '--serviceaccount=holdfast-system:holdfast',
+  );
   await cluster.kubectl('wait', 'pod/db-0', '--for=create');
   const scale = () => patch('statefulset/db', { spec: { replicas: 2 } });
   await eventually('the policy applies', scale, { until: (refusal) => refusal.includes(OWN_KEYS) });

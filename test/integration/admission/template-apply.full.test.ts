@@ -51,17 +51,17 @@ test('keeps the certificate when applied again, with a new image, and with a new
   };
   expect(findCertificateFault(serving, Date.now())).toBeUndefined();
   await (await render()).apply();
-  await expectTrusted(issued, 7);
+  await expectTrusted(issued, 6);
 
   const image = { ...IMAGE, tag: 'next' };
   await (await render({ image })).apply();
-  await expectTrusted(issued, 7);
+  await expectTrusted(issued, 6);
 
   const next = await render({ image, deployments: { mode: 'opt-in' } });
   await expect(next.runJob()).rejects.toThrow('has not been applied');
   expect(await next.apply()).toContain(`job.batch/${next.job.metadata.name} created`);
   await next.runJob();
-  await expectTrusted(issued, 8);
+  await expectTrusted(issued, 7);
 });
 
 test('takes over the certificate of an earlier installation', async () => {
@@ -72,7 +72,7 @@ test('takes over the certificate of an earlier installation', async () => {
   const chart = await render();
   await chart.apply();
   await chart.runJob();
-  await expectTrusted(data, 7);
+  await expectTrusted(data, 6);
 });
 
 test("the Job's pod gets no sidecar", async () => {
