@@ -312,7 +312,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     await cluster.kubectl('uncordon', node);
   });
 
-  test('when calls to the webhook fail, the workload says so, and no server is evicted', async () => {
+  test('when calls to the webhook fail, the workload says so, and only its neighbors are evicted', async () => {
     await cluster.apply(arenaFleet('last'));
     const { pod, player } = await claimAndJoin(cluster, 'last');
     // Calls to this port fail at once. Those to a Service without endpoints may wait for their timeout.
@@ -326,6 +326,10 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       body: { message: expect.stringContaining('game-pod-eviction.holdfast.dev') },
     });
     expect(await player.send('version')).toBe('1');
+    await cluster.kubectl('run', 'last-db', '--image=none', '--overrides={"spec":{"schedulerName":"none"}}');
+    const neighbor = { ...eviction, metadata: { name: 'last-db' } };
+    const evicted = await cluster.stack.api('POST', '/api/v1/namespaces/default/pods/last-db/eviction', neighbor);
+    expect(evicted).toMatchObject({ status: 201 });
   });
 
   test("the chart's roles allowed every write", () => expectNoForbiddenWrites(cluster.stack));
