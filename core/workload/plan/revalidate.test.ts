@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { aGamePod } from '../../../test/support/fixtures/game-pods.ts';
+import { aGamePod, PLAYERS } from '../../../test/support/fixtures/game-pods.ts';
 import { moveTargetOf } from '../../../test/support/fixtures/pod-activities.ts';
 import { aPermit, aPod, aWorkload, NOW } from '../../../test/support/fixtures/pods.ts';
 import { GATE_CLOSED_REASON, READINESS_GATE } from '../../well-known-keys.ts';
@@ -30,4 +30,16 @@ it('an image patch is not sent again once a player has been counted', () => {
     return isMoveStillValid(pod, { act: 'patch-images', ...planned }, NOW);
   });
   expect(retries).toEqual([true, false]);
+});
+
+it.each([
+  ['stopped', { players: PLAYERS }, false],
+  ['none', { preInplaceUpdateStrategy: hook }, false],
+  ['none', { players: PLAYERS }, true],
+  ['none', {}, true],
+] as const)('an image patch with the permit %s and %j is sent again to a game that runs: %s', (check, spec, isSent) => {
+  const gate = { type: READINESS_GATE, status: 'False', reason: GATE_CLOSED_REASON, message: 'r2' } as const;
+  const pod = aGamePod(0, 'starting').condition(gate).build();
+  const planned = { ...moveTargetOf(pod), revision: 'r2', spends: false, permit: aPermit(check) };
+  expect(isMoveStillValid(pod, { act: 'patch-images', ...planned }, NOW, aWorkload(spec))).toBe(isSent);
 });

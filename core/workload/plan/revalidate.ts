@@ -8,6 +8,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { asksBeforeStop } from '../../game-stop/decide.ts';
 import { isWaiver } from '../../game-stop/last-check.ts';
+import type { LastCheck } from '../../game-stop/types.ts';
 import { classifyContainers, isAnyRunning } from '../../pods/game-containers.ts';
 import { isDelivering } from '../../pods/in-place/delivery.ts';
 import { canOpenReadinessGate, imagePatchOf, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
@@ -29,6 +30,10 @@ function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   return patched === 'next' && revisionOf(pod) === revision;
 }
 
+/** Whether such a permit may rest on a game that was not running. With `spec.players`, `none` means that the patch spares the game. */
+const mayAssumeNoGame = (permit: LastCheck, { spec }: GameWorkload): boolean =>
+  permit === (spec.players === undefined ? 'none' : 'stopped');
+
 /** The plan skips the hook and the wait of a game that is not running, and the game may have started since. */
 const mayHaveToAsk = (pod: Pod, workload: GameWorkload): boolean =>
   asksBeforeStop(workload, 'restart') &&
@@ -45,6 +50,7 @@ export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?:
     case 'patch-images':
       // The change may be that a player was counted after the last check.
       if (playerStateOf(pod) === 'occupied' && move.permit !== 'none' && !isWaiver(move.permit)) return false;
+      if (workload && mayAssumeNoGame(move.permit, workload) && mayHaveToAsk(pod, workload)) return false;
       return isImagePatchValid(pod, move.revision, nowMs);
     case 'close-gate':
       return (
