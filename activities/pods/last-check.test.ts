@@ -1,10 +1,13 @@
-import { expect, it, vi } from 'vitest';
+import { assert, expect, it, vi } from 'vitest';
+import { buildRemovalRun } from '../../core/admission/removal-run.ts';
 import type { LastCheck } from '../../core/game-stop/types.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { aGamePod, PLAYERS, WAITING } from '../../test/support/fixtures/game-pods.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
 /** The store has missed the start of the game. */
@@ -45,4 +48,32 @@ it('a waived stop says how many players it cuts off', async () => {
   const { state, events } = await deleteWith('waived', 3);
   expect([state, events]).toMatchObject(['deleted', [{ reason: 'PlayersCutOff' }]]);
   expect(JSON.stringify(events)).toContain('cuts off 3 players');
+});
+
+it.each([
+  ['has begun its next step', 20_000, 1],
+  ['is still between two steps', 0, 0],
+])("a stop asks whether a removal's hook %s, which the cache may not show", async (_, erredAgoMs, podsLeft) => {
+  const fixture = new PodActivityFixture();
+  const pod = fixture.adopt(aGamePod(0, 'empty').build());
+  const metrics = [{ name: 'save', provider: { web: { url: 'http://game' } } }];
+  const built = buildRemovalRun(pod, { templateName: 'save' }, {
+    metadata: { name: 'save' },
+    spec: { metrics },
+  } as never);
+  assert('hookRun' in built);
+  const putRun = (erredAtMs: number) => {
+    const measurements = [{ phase: 'Error', finishedAt: iso(erredAtMs) }];
+    const metricResults = [{ name: 'save', phase: 'Running', consecutiveError: 1, measurements }];
+    fixture.cluster.put('hookruns', { ...built.hookRun, status: { phase: 'Running', metricResults } } as never);
+  };
+  putRun(NOW);
+  fixture.cluster.isWatchPaused = true;
+  putRun(NOW - erredAgoMs);
+  await runMoves(
+    fixture.ports,
+    fixture.moveRequest([{ act: 'delete', ...moveTargetOf(pod), spends: true }]),
+    anAttempt(),
+  );
+  expect(fixture.cluster.all<Pod>('pods').filter(isActive)).toHaveLength(podsLeft);
 });

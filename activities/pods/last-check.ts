@@ -1,5 +1,6 @@
 /** Asks a server for its players, and its hook for its state, just before the write that would stop it. */
 
+import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isInStep } from '../../core/game-stop/hook-step.ts';
 import { listStopWarnings, needsQuery, needsSilence, passesLastCheck } from '../../core/game-stop/last-check.ts';
 import type { Count } from '../../core/game-stop/types.ts';
@@ -14,6 +15,7 @@ import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, tryLabel } from '../players/count.ts';
+import { listControlled } from '../ports.ts';
 import type { CheckContext } from './check-context.ts';
 import { doFirstUpdatedPodsAnswer } from './first-updated-pods.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
@@ -51,14 +53,18 @@ export async function withLastCheck(
   return written;
 }
 
-/** A stop may pass over a hook that gets no answer, but that hook's next step may have begun since the cache saw it. */
+/** A stop may pass over its own hook or a removal's between two steps, but the next may have begun since the cache saw that run. */
 async function hasBegunStep({ uid }: StoppingMove, { ports, namespace, observed }: CheckContext): Promise<boolean> {
   const pod = ports.stores.pods.in(namespace).getByUid(uid);
-  const cached = pod && findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
-  if (cached === undefined || isWaitRun(cached) || isTerminal(cached.status?.phase)) return false;
-  if (isInStep(cached, ports.nowMs())) return false;
-  const current = await findObject(ports.client, hookRuns, cached.metadata).catch(() => 'unreadable' as const);
-  return current === 'unreadable' || (current !== undefined && isInStep(current, ports.nowMs()));
+  if (pod === undefined) return false;
+  const marked = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
+  for (const cached of [marked, ...listControlled(ports.stores.hookRuns, pod).filter(isRemovalRun)]) {
+    if (cached === undefined || isWaitRun(cached) || isTerminal(cached.status?.phase)) continue;
+    if (isInStep(cached, ports.nowMs())) continue;
+    const current = await findObject(ports.client, hookRuns, cached.metadata).catch(() => 'unreadable' as const);
+    if (current === 'unreadable' || (current !== undefined && isInStep(current, ports.nowMs()))) return true;
+  }
+  return false;
 }
 
 /** A wait disrupts nothing, so its outcome need not be known. The next plan finds its mark, or tries again. */
