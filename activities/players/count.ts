@@ -3,7 +3,7 @@ import type { Count } from '../../core/game-stop/types.ts';
 import { guardNameOf } from '../../core/guards/select.ts';
 import { buildAnswerPatch, type Finding } from '../../core/players/label.ts';
 import { runningContainers } from '../../core/pods/containers.ts';
-import { listProcesses } from '../../core/pods/game-containers.ts';
+import { classifyContainers, listProcesses } from '../../core/pods/game-containers.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
@@ -67,7 +67,8 @@ export async function writeLabel(
   } catch (error) {
     if (!isApiError(error, 'conflict') || !mustBeRecorded(pod, state)) throw error;
     const current = await client.get(pods, pod.metadata, { signal });
-    if (identifyProcesses(current) !== identifyProcesses(pod) || !mustBeRecorded(current, state)) throw error;
+    const isSameGame = identifyProcesses(current, workload) === identifyProcesses(pod, workload);
+    if (!isSameGame || !mustBeRecorded(current, state)) throw error;
     return (await patch(current)) ?? current;
   }
 }
@@ -75,11 +76,15 @@ export async function writeLabel(
 const mustBeRecorded = (pod: Pod, state: PlayerState | undefined): boolean =>
   state === 'occupied' || (playerStateOf(pod) === 'starting' && (state === 'empty' || state === 'silent'));
 
-/** Changes with each restart of a container, with each patch that will cause one, and when a guard lets the pod go. */
-export const identifyProcesses = (pod: Pod): string =>
+/**
+ * Changes with each restart of a container that may be the game, with each patch that will restart any, and when a guard
+ * lets the pod go. An answer outlives the crash of a helper, as its record on the pod does.
+ */
+export const identifyProcesses = (pod: Pod, workload: WorkloadOrGuard | undefined): string =>
   JSON.stringify([
     pod.metadata.uid,
     guardNameOf(pod),
     imagePatchOf(pod),
-    runningContainers(pod.spec).map(({ name, image }) => [image, listProcesses(pod, [name])]),
+    runningContainers(pod.spec).map(({ image }) => image),
+    listProcesses(pod, classifyContainers(pod, workload).possible),
   ]);

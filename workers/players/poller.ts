@@ -156,8 +156,8 @@ export class PlayerPoller {
       const isGateDue = current === 'starting' && inPlaceStageOf(pod, nowMs()).stage === 'restarted';
       if (state === 'empty' && (isUpdating || isGateDue) && nowMs() < getUnrecordedUntilMs(pod, possible))
         return { afterMs: STARTING_INTERVAL_MS };
-      if (current === 'starting') server.startedAs = identifyProcesses(pod);
-    } else if (isYetToAnswer(server, pod, nowMs())) state = 'starting';
+      if (current === 'starting') server.startedAs = identifyProcesses(pod, workload);
+    } else if (isYetToAnswer(server, pod, workload, nowMs())) state = 'starting';
     else if (isWatched || unansweredMs >= SILENT_AFTER_MS) state = 'silent';
     if (state !== undefined) await record({ state, lastCount: server.players });
     state ??= current;
@@ -195,9 +195,9 @@ export class PlayerPoller {
 }
 
 /** The pod's record outlasts an answer whose write has failed. */
-function isYetToAnswer(server: Server, pod: Pod, nowMs: number): boolean {
+function isYetToAnswer(server: Server, pod: Pod, workload: WorkloadOrGuard, nowMs: number): boolean {
   const state = playerStateOf(pod);
-  if (state !== undefined) return state === 'starting' && server.startedAs !== identifyProcesses(pod);
+  if (state !== undefined) return state === 'starting' && server.startedAs !== identifyProcesses(pod, workload);
   // A guard may first see a game in the middle of its start.
   const mayBeStarting = isGuarded(pod) && (!isReady(pod) || nowMs < changedAtMs(pod) + SILENT_AFTER_MS);
   return server.players === undefined && mayBeStarting;

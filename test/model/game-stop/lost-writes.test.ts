@@ -51,6 +51,17 @@ it.each([
   expect(playerStateOf(script.pod)).toBe(label);
 });
 
+it('a counted player is recorded although a helper has restarted since the cache saw the pod', async () => {
+  const { pod: cached, world, holdfast } = await start({ players: 'named' }, 1);
+  const containerStatuses = cached.status!.containerStatuses!.map((status) =>
+    status.name === 'side' ? { ...status, containerID: 'side-2', restartCount: 1 } : status,
+  );
+  world.api.update(cached, { status: { containerStatuses } });
+  const ports = { client: holdfast.connection.client, nowMs: () => world.api.nowMs };
+  await labelIfOccupied(ports, cached, holdfast.workload, 1);
+  expect(world.api.pods.map(playerStateOf)).toEqual(['occupied']);
+});
+
 it("an answer after an update that the cache lacks does not change the old revision's query", async () => {
   const script = new Script({ query: 'moves' });
   await script.run();
