@@ -7,7 +7,13 @@ import { waitsWithoutSlot } from '../occupied-pods.ts';
 import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
-import { areUpdatesHalted, isInGracePeriodFor, type UpdatePlan } from '../updates.ts';
+import {
+  areUpdatesHalted,
+  createDiffLookup,
+  isInGracePeriodFor,
+  isRestartedOrRecreated,
+  type UpdatePlan,
+} from '../updates.ts';
 import { buildMoveBase, hasHookSucceeded } from './lifecycle-hooks.ts';
 
 /** After a workflow loses its state, it cannot tell which marks are valid until the rollout resends the allowance. */
@@ -90,14 +96,16 @@ export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
   const { toDelete, update, moving } = plan;
   const deleting = new Set(toDelete.chosen);
   const revoked = findRevokedMarks(snapshot, plan);
+  const diffOf = createDiffLookup(snapshot);
+  const isDue = (view: PodView): boolean =>
+    !update.idle.has(view.uid) && isRestartedOrRecreated(snapshot, diffOf(view));
   const untouched = snapshot.marked.filter(({ uid }) => !moving.has(uid));
   return untouched.flatMap((view): Move[] => {
     const { mark } = view;
     if (mark.kind === 'update' && isAwaitingAllowance(snapshot.input)) return [];
     if (advanceStop(view).next === 'rest') return [];
-    // The hook of a canceled scale-in must not go on until the pod's turn in an update.
-    const isStale =
-      mark.kind === 'update' ? mark.revision !== snapshot.target : !deleting.has(view) && update.idle.has(view.uid);
+    // The hook of a canceled scale-in must not go on, unless an update is about to stop the pod.
+    const isStale = mark.kind === 'update' ? mark.revision !== snapshot.target : !deleting.has(view) && !isDue(view);
     const isChosen = deleting.has(view) || update.chosen.has(view.uid);
     if (isChosen && !isStale && !revoked.has(view)) return [];
     return [unmark(view, revoked.get(view) ?? 'it is no longer chosen')];
