@@ -27,6 +27,8 @@ function isBehindFirstBatch({ api }: World, updated: Pod[], unproven: Pod[]): bo
 /** An updated server that fails or has not answered. */
 export interface UnprovenServer {
   name: string;
+  /** Whether all its containers ran, and it has given a count since it was listed. */
+  hasAnswered(): boolean;
   conditions: Parameters<typeof excuses.apply>[0];
 }
 
@@ -61,14 +63,20 @@ export function listUnprovenServers(world: World, wanted: string): UnprovenServe
     });
   const left = unproven.filter(({ conditions }) => !Object.values(conditions).some(Boolean)).map(({ pod }) => pod);
   const behindFirstBatch = isBehindFirstBatch(world, updated, left);
-  return unproven.map(({ pod, conditions }) => ({
-    name: pod.metadata.name,
-    conditions: { ...conditions, behindFirstBatch, changeNotInCache: world.staleInPlan.includes(pod.metadata.name) },
-  }));
+  return unproven.map(({ pod, conditions }) => {
+    const [{ name }, { answerCount }] = [pod.metadata, world.serverOf(pod)];
+    return {
+      name,
+      hasAnswered: () => !isDown(pod) && world.serverOf(pod).answerCount > answerCount,
+      conditions: { ...conditions, behindFirstBatch, changeNotInCache: world.staleInPlan.includes(name) },
+    };
+  });
 }
 
 export const listUnexcused = (unproven: UnprovenServer[]): string[] =>
-  unproven.filter(({ conditions }) => !excuses.apply(conditions)).map(({ name }) => name);
+  unproven
+    .filter(({ hasAnswered, conditions }) => !hasAnswered() && !excuses.apply(conditions))
+    .map(({ name }) => name);
 
 /** A pod in its grace period has begun with the others of its wave. */
 export const beginsUpdate = (move: Move, pod: Pod): boolean =>

@@ -142,6 +142,9 @@ function mayBypassHook(world: World, stop: Stop): boolean {
   // The sidecar of the Agones SDK, which has no status here, keeps a retired pod unready after a crashed container is back.
   const hasFailed =
     isUnready() || (retiredBy(pod) && pod.status?.containerStatuses?.some(({ lastState }) => lastState));
+  // A pod with a container that has exited for good has failed, also if it is outdated and goes as part of an update.
+  const hasExited = pod.status?.containerStatuses?.some(({ state }) => state?.terminated);
+  const isReplaced = isFleetCleanup(world, stop) || (cause === 'recreate' && world.draw.kind === 'fleet' && hasExited);
   return excuses.apply({
     hookOfGameThatIsDown: looksDown(world, pod) && hasHookErred,
     hookOutlastsFix: looksDown(world, pod) && isFix && (hasHookFailed || isSlow),
@@ -154,8 +157,7 @@ function mayBypassHook(world: World, stop: Stop): boolean {
     evictedFromLostNode:
       cause === 'eviction' && world.has('kubeletOutage') && (hasHookErred || hasHookFailed || isSlow),
     hookAfterShutdown: hasShutDown && hasHookErred,
-    hookOfFailedPod:
-      isFleetCleanup(world, stop) && ((hasHookErred && hasFailed) || (hasHookFailed && isUnready('game'))),
+    hookOfFailedPod: isReplaced && ((hasHookErred && hasFailed) || (hasHookFailed && isUnready('game'))),
     hookInPendingPod: isUnheardOf(pod) && typeof lastCheck !== 'number' && hasHookErred,
   });
 }

@@ -17,8 +17,15 @@ const hasRunLongEnough = ({ api, draw }: World, pod: Pod, name: string) =>
   Date.parse(actualStatusOf(pod, name)!.state!.running!.startedAt!) + minReadyOf(draw) * 1000 <= api.nowMs;
 
 /** Only the restarts that an update has caused count, because nobody can know of a crash before it is reported. */
-const isRecovering = (world: World, pod: Pod) =>
-  [...world.serverOf(pod).restarting].some((name) => !hasRunLongEnough(world, pod, name));
+function isRecovering(world: World, pod: Pod): boolean {
+  const reported = { ...pod, unreported: undefined } as Pod;
+  const seemsBack = (name: string, stoppedAtMs: number) =>
+    hasRunLongEnough(world, reported, name) &&
+    Date.parse(actualStatusOf(reported, name)!.state!.running!.startedAt!) > stoppedAtMs;
+  return [...world.serverOf(pod).restarting].some(
+    ([name, stoppedAtMs]) => !hasRunLongEnough(world, pod, name) && !seemsBack(name, stoppedAtMs),
+  );
+}
 
 /** Call on each tick. */
 export function forgetFinishedRestarts(world: World, pod: Pod): void {

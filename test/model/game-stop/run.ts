@@ -113,8 +113,7 @@ export class Run {
     const isMute = (isFrozen || isRefusing || (hasExited && isUnanswered(playerStateOf(pod)))) && !hasShutDown;
     const isWanted = revisionOf(pod) === holdfast.wanted;
     const { trouble, blockers = [] } = holdfast.plan ?? {};
-    const isOverdue =
-      trouble === undefined && blockers.some((each) => each.pod === pod.metadata.name && each.runsClock);
+    const isOverdue = blockers.some((each) => each.pod === pod.metadata.name && each.runsClock);
     if ((hasExited ? isOverdue && isClaimed(pod) : isMute) && isWanted && holdfast.wanted !== world.stable) {
       holdfast.isAborted = true;
       return;

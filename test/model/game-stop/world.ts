@@ -56,6 +56,8 @@ export interface Server {
   answeredAtMs?: number;
   /** That count had a player, or the pod's label has yet to show that it had none. */
   hadPlayers?: boolean;
+  /** How many queries it has answered. */
+  answerCount: number;
   hasShutDown?: boolean;
   /** After Shutdown, the game answers neither a query nor a hook. */
   awaitsSigterm?: boolean;
@@ -67,8 +69,8 @@ export interface Server {
   isUnheard: boolean;
   /** How far the user's hooks have come, by what has started the run and the hook's type. */
   hooks: Map<string, 'started' | 'done' | 'skipped'>;
-  /** The containers that an update has stopped, until they have run for minReadySeconds. */
-  restarting: Set<string>;
+  /** The containers that an update has stopped, and when, until they have run for minReadySeconds. */
+  restarting: Map<string, number>;
   lateSinceMs?: number;
   /** How many syncs in a row have reported the current patch without restarting a container. */
   idleSyncs?: number;
@@ -162,8 +164,9 @@ export class World {
         hooks: new Map(),
         attempts: new Map(),
         steps: new Map(),
-        restarting: new Set(),
+        restarting: new Map(),
         isUnheard: true,
+        answerCount: 0,
         ...chances,
       });
     }
@@ -193,6 +196,7 @@ export class World {
     const isDisturbed = this.faults.has('laggingCache') || this.faults.has('lostWrites');
     const hadPlayers = server.lastCheck > 0 || (mayHavePlayers(pod) && !wasEmpty(pod));
     Object.assign(server, { isUnheard: false, answeredAtMs: this.api.nowMs, hadPlayers });
+    server.answerCount += 1;
     if (server.lastCheck > 0) {
       server.countedAtMs = this.api.nowMs;
       server.isCountUnstored = isDisturbed && playerStateOf(pod) !== 'occupied';
@@ -211,7 +215,7 @@ export class World {
     if (isNewPlayer && !imagePatchOf(after)?.mayCutOff) server.isHookSettled = false;
     if (mayHavePlayers(before) && (playerStateOf(after) === 'empty' || wasEmpty(after))) server.hadPlayers = false;
     for (const { name } of before.spec.containers)
-      if (isUp(before, name) && !isUp(after, name)) server.restarting.add(name);
+      if (isUp(before, name) && !isUp(after, name)) server.restarting.set(name, this.api.nowMs);
     if (isUp(before, 'game') && !isUp(after, 'game')) server.isUnheard = true;
     if (revisionOf(after) !== revisionOf(before)) server.wasSilentAtUpdate = playerStateOf(after) === 'silent';
   }
