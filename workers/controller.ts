@@ -15,9 +15,9 @@ import { createKubernetesClient, type KubernetesClient } from '../kubernetes/cli
 import { type Clocks, createProcessClocks } from '../kubernetes/clocks.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
+import { playerGuards } from '../kubernetes/resource-types.ts';
 import type { AdmissionConfig } from './admission/config.ts';
 import { repairCertificate, startCertificateRepair } from './admission/repair-certificate.ts';
-import { playerGuards } from '../kubernetes/resource-types.ts';
 import { noteBareSelector } from './bare-selectors.ts';
 import { Caches, watchSharedStores } from './caches.ts';
 import { checkCrdsInstalled, checkLeaderLocks, mayReadLeaderLocks, readClusterUid } from './cluster-checks.ts';

@@ -3,7 +3,7 @@ import { HELD_LABEL } from '../../crds/api.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isActive } from '../pods/predicates.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../pods/stop-commands.ts';
+import { allowsRemoval } from '../pods/stop-commands.ts';
 import { isInUse } from '../protection/labels.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 
@@ -16,7 +16,7 @@ function carriesPlayers({ spec = {} }: Service): boolean {
 
 /** `listServers` returns the protected pods of the namespace. */
 export const listBehind = (service: Service, listServers: () => readonly Pod[]): Pod[] =>
-  carriesPlayers(service) && service.metadata.annotations?.[ALLOW_REMOVAL_ANNOTATION] !== 'true'
+  carriesPlayers(service) && !allowsRemoval(service)
     ? listServers().filter(
         (pod) => isActive(pod) && matchesLabelSelector({ matchLabels: service.spec?.selector }, pod.metadata.labels),
       )

@@ -6,6 +6,11 @@ export const ALLOW_REMOVAL_ANNOTATION = 'holdfast.dev/allow-removal';
 /** The same without that attempt. The API server then lets a deletion pass without asking Holdfast. */
 export const WITHOUT_HOOK_ANNOTATION = 'holdfast.dev/allow-removal-without-hook';
 
+/** The annotation also lets a Service go that has players behind it. */
+export const allowsRemoval = ({ metadata }: Pick<Pod, 'metadata'>): boolean =>
+  metadata.annotations?.[ALLOW_REMOVAL_ANNOTATION] === 'true';
+export const ALLOW_REMOVAL_ADVICE = `set the annotation ${ALLOW_REMOVAL_ANNOTATION}=true`;
+
 const restartCommand = (namespace: string | undefined, pods: readonly string[]): string =>
   `holdfast restart ${pods.map((name) => `--pod ${name}`).join(' ')} -n ${namespace}`;
 

@@ -35,7 +35,10 @@ export async function startAdmissionProcess(
   const registry = new Registry();
   const temporalAddress = process.env.TEMPORAL_ADDRESS ?? 'localhost';
   const queryPlayers = openPlayerQuerier({ client, nowMs }, config.hooks, temporalAddress, shutdown);
-  const caches = new Caches({ client, log, namespaces: config.namespaces, metrics: { watchFailed() {} } }, shutdown.signal);
+  const caches = new Caches(
+    { client, log, namespaces: config.namespaces, metrics: { watchFailed() {} } },
+    shutdown.signal,
+  );
   shutdown.add(() => caches.stop());
   const ports = {
     client,

@@ -8,7 +8,7 @@ import { asWorkload } from '../../core/guards/select.ts';
 import { SERVICE_KIND_LABEL } from '../../core/pods/own-service.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { holdsUpDrains } from '../../core/pods/protected.ts';
-import { ALLOW_REMOVAL_ANNOTATION } from '../../core/pods/stop-commands.ts';
+import { ALLOW_REMOVAL_ADVICE } from '../../core/pods/stop-commands.ts';
 import { isInUse } from '../../core/protection/labels.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -31,7 +31,7 @@ const CONCURRENCY = 8;
 const SERVICE_WAITS = {
   type: 'Normal',
   reason: 'WaitingForPlayers',
-  message: `It stays while its servers have players or are being stopped. To delete it now, set the annotation ${ALLOW_REMOVAL_ANNOTATION}=true.`,
+  message: `It stays while its servers have players or are being stopped. To delete it now, ${ALLOW_REMOVAL_ADVICE}.`,
 } as const;
 
 type Ports = RecorderPorts & {

@@ -29,7 +29,10 @@ export const listReplicas = ({ deployments, statefulSets }: NamespaceStores, sel
   );
 
 /** Also for a workload that has no pod now, because it may get one while Holdfast is down. */
-export function listPodNames({ deployments, statefulSets, replicaSets }: NamespaceStores, guard: PlayerGuard): string[] {
+export function listPodNames(
+  { deployments, statefulSets, replicaSets }: NamespaceStores,
+  guard: PlayerGuard,
+): string[] {
   const workloads = {
     Deployment: deployments.list(),
     StatefulSet: statefulSets.list(),

@@ -36,7 +36,9 @@ const POLL_MS = 2_000;
 /** Each write makes every API server compile the expressions, so workloads that are created together share one. */
 const DELAY_MS = 200;
 
-type ReachPorts = Pick<Ports, 'client' | 'log'> & Required<ServerPorts> & Pick<FeaturePorts, 'namespaces'> & { ownNamespace: string };
+type ReachPorts = Pick<Ports, 'client' | 'log'> &
+  Required<ServerPorts> &
+  Pick<FeaturePorts, 'namespaces'> & { ownNamespace: string };
 
 export class WebhookReach {
   readonly #ports: ReachPorts;
@@ -139,7 +141,8 @@ export class WebhookReach {
       add(reach.selectors, namespace, selectors.map(encodeSelector));
     }
     for (const key of ['names', 'selectors'] as const)
-      for (const [namespace, entries] of stored[key] ?? []) if (!this.#knows(namespace)) add(reach[key], namespace, entries);
+      for (const [namespace, entries] of stored[key] ?? [])
+        if (!this.#knows(namespace)) add(reach[key], namespace, entries);
     return reach;
   }
 

@@ -67,7 +67,9 @@ async function checkWebhook(
 }
 
 function checkLists(lists: Lists | undefined, workloads: WorkloadOrGuard[]): Finding[] {
-  const lacking = workloads.map(({ metadata }) => metadata.namespace ?? '').filter((name) => lists?.has(name) === false);
+  const lacking = workloads
+    .map(({ metadata }) => metadata.namespace ?? '')
+    .filter((name) => lists?.has(name) === false);
   if (lacking.length === 0) return [];
   const message = `The eviction webhook names no server in ${listSome([...new Set(lacking)])}, so evictions there may not wait`;
   return [problem(message, 'The leader writes those names. See that a controller runs, and read its log.')];
@@ -77,7 +79,11 @@ function readProtection(installation: Installation, configuration: WebhookConfig
   const webhook = evictionWebhookOf(configuration);
   if (webhook === undefined)
     return { isOn: false, fix: describeSetValues(installation, 'admission.podRemoval.enabled=true') };
-  return { isOn: true, selector: webhook.namespaceSelector ?? {}, lists: webhook.rules ? readLists(webhook) : new Map() };
+  return {
+    isOn: true,
+    selector: webhook.namespaceSelector ?? {},
+    lists: webhook.rules ? readLists(webhook) : new Map(),
+  };
 }
 
 async function listVulnerable(list: List): Promise<WorkloadOrGuard[]> {

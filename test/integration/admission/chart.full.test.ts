@@ -159,6 +159,7 @@ test('leaves the Secret and the CA to cert-manager, and opens the port in the Ne
   expect(objects[WEBHOOKS].metadata.annotations).toEqual({
     'admissions.enforcer/disabled': 'true',
     'cert-manager.io/inject-ca-from': 'holdfast-system/serving',
+    'holdfast.dev/rules': 'by-the-leader',
   });
   expect(objects['ClusterRole/holdfast-protection'].rules).toContainEqual(
     expect.objectContaining({ resources: ['validatingwebhookconfigurations'], resourceNames: ['holdfast'] }),

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { installWebhooks } from '../admission/fixture.ts';
+import { installWebhooks, patchReach } from '../admission/fixture.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { writeModifiedKubeconfig } from '../workers/kubeconfigs.ts';
@@ -91,7 +91,9 @@ describe('a chart whose drains do not wait', () => {
   });
 
   test('one value makes drains wait', async () => {
-    expect(await applyFix('drains')).toMatch(/^ok: Evictions and deletions wait/);
+    expect(await applyFix('drains')).toMatch(/names no server in default/);
+    await cluster.kubectl('patch', 'validatingwebhookconfiguration/holdfast', ...patchReach({ default: ['arena'] }));
+    expect((await doctor()).drains).toMatch(/^ok: Evictions and deletions wait/);
     expect(await doctor()).toMatchObject(
       matching({ 'temporal-auth': /^ok/, certificate: /^ok/, webhook: /^problem: .* no ready endpoint/ }),
     );

@@ -69,11 +69,12 @@ test('what holds something back is limited to the list, and what protects is not
     'holdfast-delete-protection-workloads',
     'holdfast-deployment-warnings',
     'holdfast-keep-canary-steps',
-    ...['gamedeployments', 'gamestatefulsets', 'hooktemplates', 'playerguards'].map(
+    ...['gamedeployments', 'gamestatefulsets', 'hooktemplates', 'playerguards', 'services'].map(
       (kind) => `holdfast-keep-roles-${kind}`,
     ),
     'holdfast-one-server-per-world',
     'holdfast-replica-sets',
+    'holdfast-service-in-use',
     'holdfast-still-being-deleted',
   ]);
 });

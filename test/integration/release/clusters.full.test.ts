@@ -71,6 +71,16 @@ test('a missing Secret, an invalid kubeconfig and a token without permissions ea
   await untilRelease(hub, 'shards', 'ReleaseCompleted');
 });
 
+test('whoever can write only the Secret cannot send the controller to another host', async () => {
+  const { host } = new URL(/"server": ?"([^"]+)"/.exec(account.kubeconfig)?.[1] ?? '');
+  const readStatus = async () => (await hub.get('release/shards')).status;
+  await expect.poll(readStatus).toMatchObject({ knownHosts: [{ secret: 'eu', hosts: [host] }] });
+  await hub.apply(kubeconfigSecret('eu', account.kubeconfig.replace(host, '127.0.0.1:1')));
+  await expect.poll(readStatus).toMatchObject({ unavailableClusters: [{ name: 'eu', reason: 'InvalidKubeconfig' }] });
+  await hub.apply(kubeconfigSecret('eu', account.kubeconfig));
+  await expect.poll(readStatus).not.toHaveProperty('unavailableClusters');
+});
+
 test('a version reaches the other cluster only in its stage, through Commands of the account', async () => {
   await deploy('2');
   await untilRelease(hub, 'shards', 'PausedByStage', 'home');

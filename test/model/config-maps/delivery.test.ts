@@ -145,7 +145,7 @@ class Rollouts {
     return {
       ports: {
         client,
-        stores: { pods: aStoreStub(pods) },
+        stores: { pods: aStoreStub(pods), hookRuns: aStoreStub({ byIndex: () => [] }) },
         log,
         newSeed: () => String(this.#random.next()),
         monotonicMs: () => 0,

@@ -225,7 +225,8 @@ export class Cluster {
   /** Their pods are replaced at once, so the world need not have them. */
   async #removeNeighbors(): Promise<void> {
     for (const pod of this.isAdmissionDown ? NEIGHBORS : [])
-      for (const user of [undefined, 'person']) this.promises.checkNeighbor(pod, (await this.#admit(pod, user)).response);
+      for (const user of [undefined, 'person'])
+        this.promises.checkNeighbor(pod, (await this.#admit(pod, user)).response);
   }
 
   async #removeRouter(router: Router, user?: string): Promise<void> {

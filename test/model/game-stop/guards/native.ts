@@ -147,7 +147,8 @@ export class NativeControllers {
     for (let index = 0; index < owner.spec.replicas; index += 1) {
       const pod = this.isStatefulSet ? pods.find((each) => ordinalOf(each) === index) : pods[index];
       if (pod === undefined && isRefusedByWorldPolicy(this.#world.api.pods)) hasFailed = true;
-      else if (pod === undefined) this.#create(owner, this.isStatefulSet ? `${name}-${index}` : generateName(name, this.#created++));
+      else if (pod === undefined)
+        this.#create(owner, this.isStatefulSet ? `${name}-${index}` : generateName(name, this.#created++));
       if (this.#draw.owner === 'OrderedReady' && !(pod && isReady(pod))) break;
     }
     const failure = { type: 'ReplicaFailure', status: 'True', lastTransitionTime: iso(this.#world.api.nowMs) };

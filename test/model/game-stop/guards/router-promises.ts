@@ -43,8 +43,7 @@ export class RouterPromises {
     if (!isHookOnly && !started.every((run) => isWaitRun(run) || isOwn(run)))
       this.#ledger.report("a router's stop runs the hook of a server");
     if (!removal.response.allowed || guard === undefined) return;
-    if (guardExcuses.apply({ newGuard: !removal.isReviewed && promises.isGuardNew }))
-      return;
+    if (guardExcuses.apply({ newGuard: !removal.isReviewed && promises.isGuardNew })) return;
     for (const pod of pods.filter((each) => isUp(each, 'game')))
       for (const broken of promises.findBroken({ ...removal, pod }))
         if (isHookOnly || !broken.includes('hook')) this.#ledger.report(`the router: ${broken}`, pod);
