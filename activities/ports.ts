@@ -3,7 +3,7 @@
  * tests construct them.
  */
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
-import { listWritableClaims } from '../core/pods/volume-claims.ts';
+import { listWorlds, worldKey } from '../core/pods/worlds.ts';
 import { controllerOf, hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
@@ -32,8 +32,8 @@ export const CONTROLLER_INDEX = 'controller';
 export const ORPHAN_INDEX = 'orphan';
 /** Lets a listener follow one workload or Deployment. */
 export const UID_INDEX = 'uid';
-/** Indexes pods by the names of the PersistentVolumeClaims that they can write to. */
-export const VOLUME_CLAIM_INDEX = 'volumeClaim';
+/** Indexes pods by the `worldKey` of their worlds. */
+export const WORLD_INDEX = 'world';
 /** Indexes the scheduled pods of all namespaces by node name. */
 export const NODE_INDEX = 'node';
 /** Indexes the pods of all namespaces by the numbers that `spec.hostPorts` has given them. */
@@ -53,7 +53,7 @@ export const ownerIndexes: Indexes = {
 };
 
 export const podIndexes: Pick<StoreOptions<Pod>, 'indexes' | 'clusterIndexes'> = {
-  indexes: { ...ownerIndexes, [VOLUME_CLAIM_INDEX]: ({ spec }) => listWritableClaims(spec) },
+  indexes: { ...ownerIndexes, [WORLD_INDEX]: ({ spec }) => listWorlds(spec).map(worldKey) },
   clusterIndexes: {
     [NODE_INDEX]: ({ spec }) => (spec.nodeName ? [spec.nodeName] : []),
     [HOST_PORT_INDEX]: (pod) => listNumbers(getHostPorts(pod)).map(String),

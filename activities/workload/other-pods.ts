@@ -1,16 +1,17 @@
 /** Reads the pods that may still run a workload's world, although they are not among its pods. */
 import { inferPodCreator } from '../../core/pods/adoption.ts';
+import { worldKey } from '../../core/pods/worlds.ts';
 import { formatLabelSelector, matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { POD_ORDINAL_LABEL } from '../../core/well-known-keys.ts';
 import type { Plan, PlanInput } from '../../core/workload/plan/types.ts';
-import { hasOneServer, listWantedClaims, mayWaitForVolume } from '../../core/workload/plan/volume-wait.ts';
+import { hasOneServer, listWantedWorlds, mayWaitForVolume } from '../../core/workload/plan/volume-wait.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { type Ports, VOLUME_CLAIM_INDEX } from '../ports.ts';
+import { type Ports, WORLD_INDEX } from '../ports.ts';
 
 const HAS_NO_ORDINAL = { key: POD_ORDINAL_LABEL, operator: 'DoesNotExist' } as const;
 
@@ -25,8 +26,8 @@ export async function readOtherPods(
   plan: () => Plan,
 ): Promise<Pod[]> {
   const { workload, issued, unselected = [] } = input;
-  const claims = mayWaitForVolume(input) ? listWantedClaims(input, plan().moves) : [];
-  if (claims.length === 0 || validateSelector(workload) !== undefined) return [];
+  const worlds = mayWaitForVolume(input) ? listWantedWorlds(input, plan().moves) : [];
+  if (worlds.length === 0 || validateSelector(workload) !== undefined) return [];
   const { namespace, name, uid } = workload.metadata;
   const { selector } = workload.spec;
   const knownUids = new Set([...input.pods, ...unselected].map(({ metadata }) => metadata.uid));
@@ -41,8 +42,8 @@ export async function readOtherPods(
   // If a workload of this name has created the pod, a label or the selector can have changed since.
   const isServer = (pod: Pod): boolean =>
     inferPodCreator(pod)?.name === name || matchesLabelSelector(selector, pod.metadata.labels);
-  const cached = claims
-    .flatMap((claim) => stores.pods.in(namespace).byIndex(VOLUME_CLAIM_INDEX, claim))
+  const cached = worlds
+    .flatMap((world) => stores.pods.in(namespace).byIndex(WORLD_INDEX, worldKey(world)))
     .filter((pod) => isServer(pod) && !isKnown(pod))
     .map(({ metadata }) => findObject(client, pods, metadata, { signal }));
   return [...items, ...(await Promise.all(cached))].flatMap((pod) => (pod === undefined || isKnown(pod) ? [] : [pod]));

@@ -4,35 +4,18 @@
  */
 import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
-import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isDeletedWithPods } from '../admission/requests.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
 import { revisionOf } from '../deployment/replica-sets.ts';
 import { hasRunningContainer, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
-import { listWritableVolumes } from '../pods/volume-claims.ts';
+import { describeWorld, isSameWorld, listWorlds } from '../pods/worlds.ts';
 import { findCondition } from '../util/conditions.ts';
 import { shortHash } from '../util/hash.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
-import { fieldsOf } from '../util/plain-json.ts';
 import type { NativeOwner } from './owner.ts';
 
 type Server = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: Node };
-
-/** The storage that outlasts the pod, in words. Home clusters often mount a share or a directory without a claim. */
-function listWorlds(spec: PodSpec): string[] {
-  return listWritableVolumes(spec).flatMap((volume) => {
-    const { persistentVolumeClaim: claim, nfs, hostPath } = volume;
-    const { claimName, server, path, type, readOnly } = fieldsOf(claim ?? nfs ?? hostPath);
-    if (readOnly === true) return [];
-    if (claim !== undefined) return `the claim ${String(claimName)}`;
-    if (nfs !== undefined) return `the share ${String(server)}:${String(path)}`;
-    // Devices and the node's own files are no world.
-    const isDirectory = !type || String(type).startsWith('Directory');
-    const isOwnData =
-      hostPath !== undefined && isDirectory && !/^\/(dev|etc|proc|run|sys|var\/log|var\/run)(\/|$)/.test(String(path));
-    return isOwnData ? `the directory ${String(path)} of node ${spec.nodeName}` : [];
-  });
-}
 
 /** Several replicas share their volumes on purpose, and a StatefulSet never runs an ordinal twice. */
 export const hasOwnWorld = ({ pod, deployment }: Server): boolean =>
@@ -90,11 +73,12 @@ export function findSharedWorld(server: Server, servers: readonly Server[]): str
   const { pod, owner, deployment } = server;
   const isOld = owner && deployment && hasOwnWorld(server) && revisionOf(owner) < revisionOf(deployment);
   if (!hasRunningContainer(pod) || !(isOld || isDeleted(server))) return undefined;
-  return servers
+  const shared = servers
     .filter(
       (other) =>
         hasRunningContainer(other.pod) && !isDeleted(other) && (isDeleted(server) || isOtherRevision(pod, other.pod)),
     )
     .flatMap((other) => listWorlds(other.pod.spec))
-    .find((world) => listWorlds(pod.spec).includes(world));
+    .find((world) => listWorlds(pod.spec).some((own) => isSameWorld(own, world)));
+  return shared && describeWorld(shared);
 }

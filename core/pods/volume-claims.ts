@@ -1,6 +1,6 @@
 /**
  * The PersistentVolumeClaims of a GameStatefulSet. They are created before the pod that mounts them. They have no owner
- * and are never deleted, so that a recreated pod keeps its data. `listWritableClaims` applies to any pod.
+ * and are never deleted, so that a recreated pod keeps its data.
  */
 
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
@@ -9,7 +9,6 @@ import type { KubernetesObject, ObjectMeta, Pod, PodSpec } from '../../crds/kube
 import type { VolumeClaimTemplate } from '../../crds/volume-claim-template.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import { isGameStatefulSet } from '../kinds.ts';
-import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { ordinalOf } from './ordinals.ts';
 
 interface PersistentVolumeClaim extends KubernetesObject {
@@ -76,22 +75,3 @@ export function mountedVolumeClaims(set: GameStatefulSet, pod: Pod): string[] {
 
 export const mountsVolumeClaims = (workload: GameWorkload): boolean =>
   isGameStatefulSet(workload) && (workload.spec.volumeClaimTemplates ?? []).length > 0;
-
-/** The volumes that a container mounts without `readOnly`. `spec` may be that of a template with wrong types. */
-export function listWritableVolumes(spec: PodSpec | undefined): Record<string, unknown>[] {
-  const isWritten = (volume: unknown): boolean =>
-    [...itemsOf(spec?.containers), ...itemsOf(spec?.initContainers)]
-      .map(fieldsOf)
-      .flatMap(({ volumeMounts, volumeDevices }) => [...itemsOf(volumeMounts), ...itemsOf(volumeDevices)].map(fieldsOf))
-      .some(({ name, readOnly }) => name === volume && readOnly !== true);
-  return itemsOf(spec?.volumes)
-    .map(fieldsOf)
-    .filter(({ name }) => isWritten(name));
-}
-
-/** The claims that a container can write to. */
-export const listWritableClaims = (spec: PodSpec | undefined): string[] =>
-  listWritableVolumes(spec).flatMap(({ persistentVolumeClaim }) => {
-    const { claimName: claim, readOnly } = fieldsOf(persistentVolumeClaim);
-    return typeof claim === 'string' && readOnly !== true ? [claim] : [];
-  });

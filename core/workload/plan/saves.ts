@@ -4,9 +4,10 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { terminationGraceSecondsOf } from '../../pods/containers.ts';
-import { findLongerGrace, savesToVolume } from '../../pods/grace-period.ts';
+import { findLongerGrace } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { findKill, isStillStopping } from '../../pods/killed.ts';
+import { hasWorld } from '../../pods/worlds.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { Saves } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
@@ -25,7 +26,7 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   const stopped = [
     ...deleted.filter((view) => view.revision !== revision),
     ...views.filter((view) => view.hasSigkillExit && view.isActive && view.revision === revision),
-  ].filter(({ pod, isActive }) => savesToVolume(pod) && (!isActive || imagePatchOf(pod)?.revision === revision));
+  ].filter(({ pod, isActive }) => hasWorld(pod) && (!isActive || imagePatchOf(pod)?.revision === revision));
   const [seen] = stopped.flatMap(({ pod }) => findKill(pod) ?? []);
   // A planned delete may never have been sent.
   const isGone = (uid: string): boolean =>
@@ -55,7 +56,7 @@ export function addPlannedStops(
   if (deletes.size === 0 || revision === stableRevision || saves?.kill !== undefined) return saves;
   const planned = views
     .filter((view) => deletes.has(view.uid) && view.isActive && view.isNodeReady && view.revision !== revision)
-    .filter(({ pod }) => savesToVolume(pod))
+    .filter(({ pod }) => hasWorld(pod))
     .flatMap(({ name, uid, pod }) => {
       const seconds = findLongerGrace(workload, pod) ?? terminationGraceSecondsOf(pod.spec);
       return isStillStopping(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000 } : [];
@@ -66,7 +67,7 @@ export function addPlannedStops(
 
 /** A return to the stable revision is never held, and neither is a rollout that has no save left to lose. */
 export function holdForSaves(hold: RolloutHold, saves: Saves | undefined, old: PodView[], target: string): RolloutHold {
-  if (saves?.revision !== target || saves.isSkipped || !old.some(({ pod }) => savesToVolume(pod))) return hold;
+  if (saves?.revision !== target || saves.isSkipped || !old.some(({ pod }) => hasWorld(pod))) return hold;
   const { kill, stopping } = saves;
   if (kill === undefined) {
     const { pod } = stopping[0]!;

@@ -1,6 +1,6 @@
 /**
- * Holds back a new pod while another server may still write to its PersistentVolumeClaim. ReadWriteOnce does not do that,
- * because the pods of one node can share such a claim. See docs/reference/workloads.md#one-server-per-volume.
+ * Holds back a new pod while another server may still write to its world. ReadWriteOnce does not do that,
+ * because the pods of one node can share a claim. See docs/reference/workloads.md#one-server-per-volume.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -8,12 +8,8 @@ import { fleetOf } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { isTerminal } from '../../pods/predicates.ts';
-import {
-  listWritableClaims,
-  mountsVolumeClaims,
-  volumeClaimNames,
-  volumesWithClaims,
-} from '../../pods/volume-claims.ts';
+import { mountsVolumeClaims, volumeClaimNames } from '../../pods/volume-claims.ts';
+import { describeWorld, listWorlds, listWorldsFor, type World, worldKey } from '../../pods/worlds.ts';
 import { controllerOf, isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { resolveStatefulSetBudgets } from './game-stateful-set/limits.ts';
@@ -29,14 +25,14 @@ const TAKEOVER_MS = 30_000;
 export const hasOneServer = (workload: GameWorkload): boolean =>
   (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;
 
-/** Several replicas share the claims of their pod template on purpose. Those of a claim template belong to one ordinal. */
-const isExclusive = (workload: GameWorkload, pod: string, claim: string): boolean =>
-  hasOneServer(workload) || (isGameStatefulSet(workload) && volumeClaimNames(workload, pod).includes(claim));
+/** Several replicas share the volumes of their pod template on purpose. Those of a claim template belong to one ordinal. */
+const isExclusive = (workload: GameWorkload, pod: string, { name }: World): boolean =>
+  hasOneServer(workload) || (isGameStatefulSet(workload) && volumeClaimNames(workload, pod).includes(name));
 
 /** Spares all other workloads the search for other owners' pods. */
 export const mayWaitForVolume = ({ workload, revisions }: Input): boolean =>
   mountsVolumeClaims(workload) ||
-  (hasOneServer(workload) && revisions.some(({ template }) => listWritableClaims(template.spec).length > 0));
+  (hasOneServer(workload) && revisions.some(({ template }) => listWorlds(template.spec).length > 0));
 
 /** With a surge, the user has asked for the workload's own pods to overlap. */
 export const allowsSurge = (workload: GameWorkload): boolean =>
@@ -44,23 +40,20 @@ export const allowsSurge = (workload: GameWorkload): boolean =>
     ? resolveStatefulSetBudgets(workload.spec).maxSurge > 0
     : resolveBudgets(workload.spec.updateStrategy ?? {}, 1).maxSurge > 0;
 
-/** The claims that such a pod needs for itself. In outage mode, it can still get the stable revision after the plan. */
-const listClaimsOf = ({ workload, revisions, isOutage, stableRevision }: Input, pod: string, revision = ''): string[] =>
+/** The worlds that such a pod needs for itself. In outage mode, it can still get the stable revision after the plan. */
+const listOwnWorlds = ({ workload, revisions, isOutage, stableRevision }: Input, pod: string, revision = ''): World[] =>
   revisions
     .filter(({ name }) => name === revision || (isOutage && name === stableRevision))
-    .map(({ template: { spec } }) =>
-      isGameStatefulSet(workload) ? { ...spec, volumes: volumesWithClaims(workload, pod, spec) } : spec,
-    )
-    .flatMap(listWritableClaims)
-    .filter((claim) => isExclusive(workload, pod, claim));
+    .flatMap(({ template }) => listWorldsFor(workload, pod, template.spec))
+    .filter((world) => isExclusive(workload, pod, world));
 
-/** The claims of the pods that the moves create, or that they begin to replace. */
-export const listWantedClaims = (input: Input, moves: Move[]): string[] =>
+/** The worlds of the pods that the moves create, or that they begin to replace. */
+export const listWantedWorlds = (input: Input, moves: Move[]): World[] =>
   moves.flatMap((move) => {
-    if (move.act === 'create') return listClaimsOf(input, move.pod, move.revision);
+    if (move.act === 'create') return listOwnWorlds(input, move.pod, move.revision);
     const isUpdate =
       move.act === 'mark' ? move.mark.kind === 'update' : move.act === 'delete' && move.cause === 'update';
-    return isUpdate ? listClaimsOf(input, move.pod, input.allowance?.revision) : [];
+    return isUpdate ? listOwnWorlds(input, move.pod, input.allowance?.revision) : [];
   });
 
 function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'message' | 'overdueAtMs'> {
@@ -83,22 +76,22 @@ function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'messa
 /** Each of a thousand moves can ask about the same thousands of pods. */
 const writersByList = new WeakMap<Pod[], Map<string, Pod>>();
 
-/** The first pod that can write to each claim. One that has ended runs no container, even if a finalizer keeps it. */
+/** The first pod that can write to each world. One that has ended runs no container, even if a finalizer keeps it. */
 function indexWriters(pods: Pod[]): Map<string, Pod> {
   const known = writersByList.get(pods);
   if (known !== undefined) return known;
   const live = pods.filter((pod) => !isTerminal(pod)).toReversed();
-  const writers = new Map(live.flatMap((pod) => listWritableClaims(pod.spec).map((claim) => [claim, pod] as const)));
+  const writers = new Map(live.flatMap((pod) => listWorlds(pod.spec).map((world) => [worldKey(world), pod] as const)));
   writersByList.set(pods, writers);
   return writers;
 }
 
-function findWriter(input: Input, pods: Pod[], wanted: string[]): Blocker | undefined {
-  for (const claim of wanted) {
-    const pod = indexWriters(pods).get(claim);
+function findWriter(input: Input, pods: Pod[], wanted: World[]): Blocker | undefined {
+  for (const world of wanted) {
+    const pod = indexWriters(pods).get(worldKey(world));
     if (pod === undefined) continue;
     const { message: state, ...times } = explainWait(input, pod);
-    const message = `A new pod waits for PersistentVolumeClaim ${claim}. Pod ${pod.metadata.name} mounts it, and ${state}.`;
+    const message = `A new pod waits for ${describeWorld(world)}. Pod ${pod.metadata.name} mounts it, and ${state}.`;
     return { reason: 'WaitsForVolume', message, pod: pod.metadata.name, ...times };
   }
   return undefined;
@@ -111,7 +104,7 @@ export function waitForVolumes(input: Input, creates: PartialPlan): PartialPlan 
   // Among several ordinals, the pod's name already keeps a replacement waiting.
   const own = !hasOneServer(workload) || hasSurgeInSpec || allowsSurge(workload) ? [] : pods;
   const writers = [...own, ...unselected, ...otherPods];
-  const waits = creates.moves.map((move) => findWriter(input, writers, listWantedClaims(input, [move])));
+  const waits = creates.moves.map((move) => findWriter(input, writers, listWantedWorlds(input, [move])));
   return {
     moves: creates.moves.filter((_, index) => waits[index] === undefined),
     blockers: [...creates.blockers, ...waits.filter((wait) => wait !== undefined)],
@@ -120,4 +113,4 @@ export function waitForVolumes(input: Input, creates: PartialPlan): PartialPlan 
 
 /** An update must not delete a server whose replacement would have to wait for another owner's pod. */
 export const findVolumeBlocker = (input: Input, pod: string, revision: string): Blocker | undefined =>
-  input.otherPods && findWriter(input, input.otherPods, listClaimsOf(input, pod, revision));
+  input.otherPods && findWriter(input, input.otherPods, listOwnWorlds(input, pod, revision));

@@ -71,9 +71,9 @@ test('an outage cuts nobody off and blocks no other pod or namespace, and one an
     until: ({ metadata, status }) =>
       status.observedGeneration === metadata.generation && status.disruptionsAllowed === 0,
   });
-  const readWebhooks = async () =>
-    JSON.stringify((await cluster.get('validatingwebhookconfiguration/holdfast')).webhooks);
-  await poll(readWebhooks).not.toContain('unguarded');
+  await eventually('the webhooks no longer name it', () => cluster.get('validatingwebhookconfiguration/holdfast'), {
+    until: ({ webhooks }) => !JSON.stringify(webhooks).includes('unguarded'),
+  });
   await stopHoldfast();
 
   await Promise.all([world, later, rolling, unguarded].map((each) => each.setImage('game:2')));
