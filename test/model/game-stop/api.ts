@@ -1,4 +1,4 @@
-/** The world's access to the fake API server. Names are unique across kinds, and a deleted pod goes at once. */
+/** The world's access to the fake API server. Names are unique across kinds, and a deleted pod goes at once unless it has a save to make. */
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { FakeApiServer, keyOf } from '../../support/fixtures/fake-api-server.ts';
@@ -13,6 +13,9 @@ export class MemoryApi implements PodHistory {
   nowMs = NOW;
   /** Reports each write of Holdfast before it is stored. `after` is undefined for a deletion. */
   onPodWrite = (_before: Pod, _after?: Pod): void => {};
+  lingers = (_pod: Pod): boolean => false;
+  /** The UIDs of the pods that are no servers of the workload, or no longer. */
+  readonly strangers = new Set<string | undefined>();
   readonly server = new FakeApiServer();
   readonly history: PodHistory['history'][number][] = [];
   readonly #byName = new Map<string, KubernetesObject>();
@@ -38,10 +41,10 @@ export class MemoryApi implements PodHistory {
       const { name, deletionTimestamp } = object.metadata;
       if (event === 'DELETED') this.#byName.delete(name);
       else this.#byName.set(name, object);
-      const pod = event === 'DELETED' ? undefined : (object as Pod);
+      const pod = event === 'DELETED' || this.strangers.has(object.metadata.uid) ? undefined : (object as Pod);
       if (object.kind === 'Pod') this.history.push({ version: this.version, name, pod });
-      if (event !== 'DELETED' && deletionTimestamp !== undefined && !object.metadata.finalizers?.length)
-        this.objects.delete(name);
+      const isDue = event !== 'DELETED' && deletionTimestamp !== undefined && !object.metadata.finalizers?.length;
+      if (isDue && !(object.kind === 'Pod' && this.lingers(object as Pod))) this.objects.delete(name);
     });
   }
 
@@ -53,9 +56,20 @@ export class MemoryApi implements PodHistory {
     return [...this.server.objectsOf(typeOf(kind)).values()] as T[];
   }
 
-  /** The game servers. */
+  /** The workload's game servers that have not been deleted. */
   get pods(): Pod[] {
-    return this.list<Pod>('Pod').filter(({ metadata }) => metadata.labels?.app !== 'router');
+    return this.allPods.filter((pod) => this.isServer(pod));
+  }
+
+  /** Also those that are terminating, and the strangers of the namespace. */
+  get allPods(): Pod[] {
+    return this.list<Pod>('Pod').filter(
+      ({ metadata }) => metadata.labels?.app !== 'router' && metadata.namespace !== 'other-team',
+    );
+  }
+
+  isServer({ metadata }: Pod): boolean {
+    return metadata.deletionTimestamp === undefined && !this.strangers.has(metadata.uid);
   }
 
   /** Stores the object, with no precondition and no report. */

@@ -1,12 +1,14 @@
 /** What lies between the controller and the API server: a client that loses writes, and caches that lag. */
-import { controllerIndex } from '../../../activities/ports.ts';
+import { controllerIndex, podIndexes } from '../../../activities/ports.ts';
 import { COPIES_CONDITION } from '../../../core/pods/in-place/delivery.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
+import { REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { hookRuns, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
-import { ObjectStore } from '../../../kubernetes/store.ts';
+import { ObjectStore, type StoreOptions } from '../../../kubernetes/store.ts';
 import { WatchHealth } from '../../../kubernetes/watch-health.ts';
+import { trimPod } from '../../../workers/trim.ts';
 import { apiError } from '../../support/fixtures/fake-api-server.ts';
 import { FakeClient, isWrite, type Request } from '../../support/fixtures/fake-client.ts';
 import type { World } from './world.ts';
@@ -15,6 +17,14 @@ export const LOST = apiError('timeout', 'the request was lost');
 
 /** Longer than the controller waits for a cache. */
 const MAX_LAG_MS = 16_000;
+
+type Cache<T extends KubernetesObject> = Pick<StoreOptions<T>, 'indexes'> & { trim?: (object: T) => T | undefined };
+
+/** As in workers/caches.ts, it has little or nothing of other controllers' pods. */
+export const WORKLOAD_PODS = {
+  indexes: podIndexes.indexes,
+  trim: (pod: Pod) => (pod.metadata.labels?.[REVISION_LABEL] === undefined ? undefined : trimPod(pod)),
+};
 
 /** Each watch lags by itself, and keeps the order of its events. */
 export class Watch<T extends KubernetesObject> {
@@ -25,17 +35,19 @@ export class Watch<T extends KubernetesObject> {
   readonly #backlog: { atMs: number; deliver(): void }[] = [];
   #lagMs?: number;
 
-  constructor(world: World, type: ResourceType<T>) {
+  constructor(world: World, type: ResourceType<T>, { indexes = controllerIndex, trim }: Cache<T> = {}) {
     const { api } = world;
     this.#world = world;
-    this.store = new ObjectStore<T>({ indexes: controllerIndex, health: new WatchHealth(() => api.nowMs) });
+    this.store = new ObjectStore<T>({ indexes, health: new WatchHealth(() => api.nowMs) });
     this.store.replace([], '0');
     this.store.health.markConnected();
     // First, because another listener removes a pod as soon as it is terminating.
     api.server.listeners.unshift((plural, event, object) => {
       if (plural !== type.plural) return;
+      const cached = trim ? trim(object as T) : (object as T);
+      if (cached === undefined) return;
       this.latestVersion = api.server.version;
-      this.#backlog.push({ atMs: api.nowMs, deliver: () => this.store.apply(event, object as T) });
+      this.#backlog.push({ atMs: api.nowMs, deliver: () => this.store.apply(event, cached) });
       this.advance();
     });
   }
@@ -53,6 +65,7 @@ export class Watch<T extends KubernetesObject> {
 
 export class Connection {
   readonly client: FakeClient;
+  readonly requests: Request[] = [];
   readonly pods: Watch<Pod>;
   readonly hookRuns: Watch<HookRun>;
   readonly #world: World;
@@ -60,10 +73,10 @@ export class Connection {
   #hasLostLast = false;
   #hasCrashed = false;
 
-  constructor(world: World) {
+  constructor(world: World, podCache?: Cache<Pod>) {
     this.#world = world;
     this.client = new FakeClient(world.api.server, async (request, handle) => this.#send(request, handle));
-    this.pods = new Watch(world, pods);
+    this.pods = new Watch(world, pods, podCache);
     this.hookRuns = new Watch(world, hookRuns);
   }
 
@@ -91,6 +104,7 @@ export class Connection {
   /** The read that would tell what has become of a lost write may be lost too. */
   #send<R>(request: Request, handle: () => R): R {
     const world = this.#world;
+    this.requests.push(request);
     if (this.#crashes(request)) throw LOST;
     const chance = isWrite(request) ? 0.25 : this.#hasLostLast ? 0.5 : 0;
     this.#hasLostLast = chance > 0 && world.has('lostWrites') && world.random.chance(chance);

@@ -35,6 +35,21 @@ const SEPARATE_FEATURES = {
   steps: ['instant', 'slow', 'blocking'],
 } as const;
 
+/** Only a scope that has these draws them, because the pairs of the other features need several replicas and quick stops. */
+export const WORLD_FEATURES = {
+  /** Each ordinal has a claim from `templates`. Several replicas have a `shared` claim. The others have one replica. */
+  volume: ['templates', 'templates', 'claim', 'hostPath', 'shared', 'readOnly'],
+  /** Some saves need more than 30 s, in a template that sets no period or a short one. Some `failing` ones exit with 1. */
+  sigterm: ['slow', 'tooSlow', 'failing', 'ignored'],
+  /** The sidecar, which cannot write to the world, takes as long as the slowest save. */
+  slowSidecar: [false, true],
+  oldVersionsReadWorlds: [false, true],
+  /** A pod of another owner that has the world at the start. A `backup` has other labels, and is no server. */
+  predecessor: ['none', 'stays', 'saves', 'backup'],
+  /** Pods fail, lose their labels and lose their node. People rename the workload, create it again, and change its claim. */
+  takeovers: [false, true],
+} as const;
+
 const FEATURES = {
   kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],
   strategy: ['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'],
@@ -86,7 +101,8 @@ const FAULTS = [
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];
-type Features = { [Name in keyof typeof FEATURES]: (typeof FEATURES)[Name][number] };
+type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
+type Features = Values<typeof FEATURES> & Partial<Values<typeof WORLD_FEATURES>>;
 /** Narrows features to the values under which a promise applies. */
 export type Scope = { [Name in keyof Features]?: readonly Features[Name][] };
 
@@ -101,10 +117,12 @@ const listChoices = (scope: Scope) => Object.entries<readonly unknown[]>({ ...FE
 /** The faults take turns, because chance would need many more seeds to reach each pair of them. */
 export function drawFor(seed: number, random: Random, scope: Scope): Draw {
   const separate = new Random(-seed);
+  const generatorOf = (name: string) => (name in SEPARATE_FEATURES || name in WORLD_FEATURES ? separate : random);
   const features = Object.fromEntries(
-    listChoices(scope).map(([name, values]) => [name, (name in SEPARATE_FEATURES ? separate : random).pick(values)]),
-  );
-  return { ...(features as Features), faults: FAULT_SETS[seed % FAULT_SETS.length]! };
+    listChoices(scope).map(([name, values]) => [name, generatorOf(name).pick(values)]),
+  ) as Features;
+  const kind = features.volume === 'templates' ? 'GameStatefulSet' : features.kind;
+  return { ...features, kind, faults: FAULT_SETS[seed % FAULT_SETS.length]! };
 }
 
 export const isInScope = (draw: Draw, scope: Scope): boolean =>
@@ -120,5 +138,9 @@ export function listPossiblePairs(scope: Scope): string[] {
   ];
   return pairsOf(groups)
     .flatMap(([first, second]) => first!.flatMap((a) => second!.map((b) => `${a},${b}`)))
-    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && !/^players=none,(silence|version)/.test(pair));
+    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && !/^players=none,(silence|version)/.test(pair))
+    .filter((pair) => !/^kind=(GameDeployment|fleet),volume=templates/.test(pair));
 }
+
+export const hasWorldFeature = (pair: string): boolean =>
+  pair.split(',').some((each) => each.split('=')[0]! in WORLD_FEATURES);

@@ -14,14 +14,16 @@ import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { holdsUpDrains } from '../../../core/pods/protected.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
+import { controllerReferenceTo, isControlledBy } from '../../../core/util/ownership.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
+import type { Saves } from '../../../core/workload/plan/failed-starts/types.ts';
 import type { HookCommandState, Move, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
-import type { Node, Pod } from '../../../crds/kubernetes.ts';
+import type { ControllerRevision, Node, Pod } from '../../../crds/kubernetes.ts';
 import { createClocks } from '../../../kubernetes/clocks.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -36,9 +38,11 @@ import { performDuty } from '../../../workers/servers/loop.ts';
 import { finishRemovals, type RemovalPorts } from '../../../workers/servers/removal.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
-import { Connection, LOST } from './connection.ts';
+import { Connection, LOST, WORKLOAD_PODS } from './connection.ts';
 import { advanceRun } from './hooks.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
+import { Surroundings } from './surroundings.ts';
+import { LOST_NODE } from './volumes.ts';
 import { callWebhook, isDeletionReviewed, UNANSWERED } from './webhooks.ts';
 import type { World } from './world.ts';
 import { WriteProtocol } from './write-protocol.ts';
@@ -52,12 +56,14 @@ function retryLater(error: unknown): void {
 }
 
 export class Holdfast {
-  readonly revisions;
+  revisions;
   readonly commands: Required<Pick<HookCommandState, 'pods'>> = { pods: {} };
-  workload: GameWorkload;
+  workload!: GameWorkload;
   target = 'r1';
-  isAborted = false;
+  /** No person has asked for the current abort. */
+  isAbortAutomatic = false;
   partition = 0;
+  isPaused = false;
   plan?: Plan;
   /** What is being carried out. */
   acting?: Move | 'eviction';
@@ -79,21 +85,25 @@ export class Holdfast {
   readonly #world: World;
   readonly #ports;
   readonly connection: Connection;
-  readonly #protocol: WriteProtocol;
+  readonly surroundings: Surroundings;
+  #protocol: WriteProtocol;
+  #isAborted = false;
+  #wasOutage = false;
+  /** What the workflow remembers about the servers that its rollout has stopped. */
+  #saves?: Saves;
   readonly #findUnreadySinceMs: (pod: Pod) => number;
 
   constructor(world: World) {
     const { api, draw, random } = world;
     this.#world = world;
-    this.connection = new Connection(world);
+    this.connection = new Connection(world, draw.volume && WORKLOAD_PODS);
+    this.surroundings = new Surroundings(api, this.connection);
     this.#protocol = new WriteProtocol(api, this.connection);
     this.#findUnreadySinceMs = trackSyncTimes(this.connection.pods.store, () => api.nowMs);
     this.revisions = buildRevisions(draw);
-    this.workload = api.update(buildWorkload(draw));
+    this.#create(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
     for (const each of Object.values(HOOK_TEMPLATES)) api.update(each, { metadata: { namespace: 'default' } });
-    for (const source of SETTINGS)
-      api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
 
     const workloads = aStoreStub({ get: () => this.workload, getByUid: () => this.workload });
     const byName = { get: ({ name }: { name: string }) => api.objects.get(name) };
@@ -107,8 +117,7 @@ export class Holdfast {
     this.#ports = {
       client: this.connection.client,
       stores: {
-        pods: this.connection.pods.store,
-        controllerRevisions: byName,
+        ...this.surroundings.stores,
         hookRuns: { ...byName, in: (namespace: string) => this.connection.hookRuns.store.in(namespace) },
         nodes: byName,
         gameDeployments: workloads,
@@ -130,6 +139,54 @@ export class Holdfast {
   /** The revision that pods are updated to. */
   get wanted(): string {
     return this.isAborted ? this.#world.stable : this.target;
+  }
+
+  get isAborted(): boolean {
+    return this.#isAborted;
+  }
+
+  /** A person's abort or retry. */
+  set isAborted(isAborted: boolean) {
+    [this.#isAborted, this.isAbortAutomatic] = [isAborted, false];
+  }
+
+  /** A background hook with `onFailure: abort` has failed. */
+  abortAutomatically(): void {
+    [this.#isAborted, this.isAbortAutomatic] = [true, true];
+  }
+
+  /** A person deletes the workload, and applies its last template again. The caller deals with its pods. */
+  recreate({ renames = false, orphans = false } = {}): void {
+    const { api, draw } = this.#world;
+    const old = this.workload;
+    const name = renames ? `lobby${api.version}` : old.metadata.name;
+    const manifest = buildWorkload(draw, name);
+    api.objects.delete(old.metadata.name);
+    this.revisions = buildRevisions(draw, name);
+    this.#create({ ...manifest, metadata: { ...manifest.metadata, uid: `uid-${name}-${api.version}` } });
+    const owned = [...api.list('ControllerRevision'), ...api.list('HookRun')];
+    for (const each of owned.filter((object) => isControlledBy(object, old.metadata))) {
+      const ownerReferences = [controllerReferenceTo(this.workload)];
+      if (orphans) api.update({ ...each, metadata: { ...each.metadata, ownerReferences } });
+      else api.objects.delete(each.metadata.name);
+    }
+    Object.assign(this, { isAborted: false, isPaused: false, partition: 0, plan: undefined });
+    [this.#world.stable, this.#saves, this.commands.pods] = [this.target, undefined, {}];
+    this.#protocol = new WriteProtocol(api, this.connection);
+  }
+
+  #create(manifest: GameWorkload): void {
+    const { api, draw } = this.#world;
+    this.workload = api.update(manifest, draw.volume && { metadata: { creationTimestamp: iso(api.nowMs) } });
+    for (const source of SETTINGS)
+      api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
+  }
+
+  /** The pods that the leader's loops would find this workload for. */
+  #listCachedPods(): Pod[] {
+    const { strangers } = this.#world.api;
+    const isOwn = (pod: Pod) => !strangers.has(pod.metadata.uid) || isControlledBy(pod, this.workload.metadata);
+    return this.connection.pods.store.list().filter((pod) => pod.metadata.namespace === 'default' && isOwn(pod));
   }
 
   async step(): Promise<void> {
@@ -210,7 +267,7 @@ export class Holdfast {
     const others = (['get', 'list', 'create', 'patch'] as const).map((verb) => [verb, client[verb].bind(client)]);
     const ports = { ...this.#reviewPorts, client: { ...Object.fromEntries(others), delete: remove } };
     const duty = finishRemovals(ports as RemovalPorts);
-    for (const { metadata } of this.connection.pods.store.list()) {
+    for (const { metadata } of this.#listCachedPods()) {
       if (this.#world.draw.removal === 'drain' || this.#world.sdkRandom.chance(0.5)) continue;
       this.#begin('eviction');
       await performDuty({ ...ports, isStandby: () => false } as never, duty, metadata, signal).catch(retryLater);
@@ -225,12 +282,12 @@ export class Holdfast {
   /** Labels and offers lag. */
   async #lead(node: Node): Promise<void> {
     const { api, random } = this.#world;
-    const { client, stores } = this.#ports;
+    const { client } = this.#ports;
     this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
-    for (const pod of stores.pods.list())
+    for (const pod of this.#listCachedPods())
       if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
         await this.#poller.reconcile(pod.metadata, signal).catch(retryLater);
-    for (const pod of stores.pods.list().filter(() => random.chance(0.7))) {
+    for (const pod of this.#listCachedPods().filter(() => random.chance(0.7))) {
       const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
       const before = api.objects.get(pod.metadata.name);
       if (body !== undefined) await client.patch(podType, pod.metadata, { kind: 'merge', body }).catch(retryLater);
@@ -239,26 +296,52 @@ export class Holdfast {
     }
   }
 
-  async #applyWave(isOutage: boolean): Promise<void> {
+  /** With worlds, the template is the target's, and its revision is the newest. */
+  #recordTarget(): void {
     const { api, draw, stable } = this.#world;
     const conditions = [{ type: 'Progressing', reason: this.isAborted ? 'RolloutAborted' : 'RolloutInProgress' }];
     const status = { currentRevision: stable, updateRevision: this.target, conditions, fleet: this.plan?.counts.fleet };
     const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
-    this.workload = api.update(this.workload, { spec, status });
-    if (!api.objects.has(this.target)) api.update(newControllerRevision(this.workload, 0, this.target));
-    const observed = this.#protocol.observe();
+    const { template } = draw.volume ? this.revisions.find(({ name }) => name === this.target)! : this.workload.spec;
+    const edited = { ...this.workload, spec: { ...this.workload.spec, template } } as GameWorkload;
+    this.workload = api.update(edited, { spec, status });
+    const recorded = api.objects.get(this.target) as ControllerRevision | undefined;
+    const newest = Math.max(0, ...api.list<ControllerRevision>('ControllerRevision').map(({ revision }) => revision));
+    if (recorded === undefined) api.update(newControllerRevision(this.workload, newest + 1, this.target));
+    else if (draw.volume && recorded.revision < newest) api.update(recorded, { revision: newest + 1 });
+  }
+
+  async #read(isCached: boolean): Promise<Partial<PlanInput> & Pick<PlanInput, 'pods' | 'hookRuns'>> {
+    const { api, draw } = this.#world;
+    const { pods, hookRuns } = this.connection;
+    if (draw.volume) return await this.surroundings.read(this.workload, isCached);
+    if (isCached) return { pods: pods.store.list(), hookRuns: hookRuns.store.list() };
+    return { pods: api.pods, hookRuns: api.list<HookRun>('HookRun') };
+  }
+
+  async #applyWave(isOutage: boolean): Promise<void> {
+    const { api, draw, stable } = this.#world;
+    this.#recordTarget();
+    // The outage mode and the workflow know nothing of each other's writes.
+    if (draw.volume && isOutage !== this.#wasOutage) this.#protocol = new WriteProtocol(api, this.connection);
+    this.#wasOutage = isOutage;
+    const observed = await this.#protocol.observe((isCached) => this.#read(isCached));
     if (observed === undefined) return;
     const leavingTaints = this.workload.spec.players?.leaveServices
       ? [{ key: 'cordon', effect: 'NoSchedule' }]
       : undefined;
-    const input = planInput({
+    const allowance = { revision: this.wanted, partition: this.partition, paused: this.isPaused };
+    const own = planInput({
       workload: this.workload as GameDeployment,
       revisions: this.revisions,
       updateRevision: this.target,
       stableRevision: stable,
-      allowance: { revision: this.wanted, partition: this.partition, paused: false },
+      allowance: draw.volume && isOutage ? null : allowance,
       ...observed,
-      nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints } },
+      nodes: {
+        'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints },
+        ...(api.objects.has(LOST_NODE) && { [LOST_NODE]: { ready: false } }),
+      },
       hookRuns: observed.hookRuns.filter((run) => !isRemovalRun(run)),
       listRemovalRuns: (pod) => listControlled(this.connection.hookRuns.store, pod).filter(isRemovalRun),
       hookTemplates: HOOK_TEMPLATES,
@@ -267,15 +350,19 @@ export class Holdfast {
       findUnreadySinceMs: this.#findUnreadySinceMs,
       gates: this.commands,
       seed: String(api.nowMs),
-      ...(isOutage && { isOutage }),
+      ...(isOutage
+        ? { isOutage }
+        : this.#saves && { startFailures: { streaks: [], nodes: [], ports: [], saves: this.#saves } }),
     });
+    const input = draw.volume ? await this.surroundings.withOtherPods(own) : own;
     this.#world.staleInPlan = this.#listStale(observed.pods);
     this.plan = planByKind(input);
+    if (!isOutage) this.#saves = this.plan.startFailures?.saves;
     this.onWave(input, this.plan);
     this.connection.setInWave(true);
     await this.#send(this.plan, input);
     this.connection.setInWave(false);
-    if (!this.plan.reached || this.partition > 0) return;
+    if (!this.plan.reached || this.partition > 0 || this.isPaused || input.allowance === null) return;
     this.#world.stable = this.wanted;
     this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });
   }
@@ -283,7 +370,10 @@ export class Holdfast {
   async #send(plan: Plan, input: PlanInput): Promise<void> {
     const { fence, results, end } = this.#protocol.beginWave(plan, input);
     // A wave takes its HookRuns from the cache, even after a consistent read.
-    const hookRuns = this.connection.hookRuns.store.list().filter((run) => !isRemovalRun(run));
+    const hookRuns = this.connection.hookRuns.store
+      .in('default')
+      .list()
+      .filter((run) => !isRemovalRun(run));
     const context = {
       ports: this.#ports,
       namespace: 'default',
@@ -291,6 +381,7 @@ export class Holdfast {
       observed: { workload: this.workload, input: { ...input, hookRuns } },
       results,
       copyIds: new Map(),
+      canAdopt: async () => true,
     } as unknown as MoveContext;
     for (const move of plan.moves) {
       this.#begin(move);
@@ -309,7 +400,9 @@ export class Holdfast {
   /** Empty if the plan lacks a write of an earlier wave, which nothing excuses. */
   #listStale(observed: Pod[]): string[] {
     if (this.connection.pods.store.highestResourceVersion < this.#lastWrite) return [];
-    const { pods } = this.#world.api;
+    const { api } = this.#world;
+    const isOwn = (pod: Pod) => isControlledBy(pod, this.workload.metadata) && pod.metadata.labels?.app !== undefined;
+    const pods = api.allPods.filter((pod) => api.isServer(pod) || isOwn(pod));
     const isIn = (list: Pod[], { metadata }: Pod) =>
       list.some((each) => each.metadata.resourceVersion === metadata.resourceVersion);
     return [...observed, ...pods]
@@ -320,7 +413,7 @@ export class Holdfast {
   #listReadyReaders(): ReadyReader[] | undefined {
     const { draw, hasReader } = this.#world;
     if (draw.readers === 'unknown') return undefined;
-    const [metadata, matchLabels] = [{ name: 'lobby' }, { app: hasReader ? 'lobby' : 'other' }];
+    const [metadata, matchLabels] = [{ name: 'lobby' }, { app: hasReader ? this.workload.metadata.name : 'other' }];
     return draw.readers === 'budget'
       ? listReadyReaders([], [{ kind: 'PodDisruptionBudget', metadata, spec: { selector: { matchLabels } } }])
       : listReadyReaders([{ metadata, spec: { selector: matchLabels } }], []);

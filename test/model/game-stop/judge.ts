@@ -18,6 +18,7 @@ import {
 } from './progress.ts';
 import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady } from './readiness.ts';
+import { VolumeJudge } from './volume-judge.ts';
 import { actualStatusOf, isUp, type World } from './world.ts';
 
 /** The kubelet counts a restart only after its back-off, when the game has long been gone. */
@@ -35,6 +36,7 @@ export class Judge {
   readonly #world: World;
   readonly #holdfast: Holdfast;
   readonly #freePods: FreePodBudget;
+  readonly #volumes?: VolumeJudge;
   /** As of the start of the current wave. */
   #unproven: UnprovenServer[] = [];
   /** By the ID of the claim. */
@@ -44,12 +46,14 @@ export class Judge {
     this.#world = world;
     this.#holdfast = holdfast;
     this.#freePods = new FreePodBudget(world.api);
+    if (world.draw.volume) this.#volumes = new VolumeJudge(world, holdfast, (violation) => this.report(violation));
     world.api.onPodWrite = (before, after) => this.#judgeWrite(before, after);
     holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
     world.onSecondHook = (pod) => this.report('two hooks ran at once', pod);
     holdfast.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
-    holdfast.onWave = (input, { moves }) => {
-      if (input.workload.spec.fleet) this.#freePods.recordPlan(input, moves);
+    holdfast.onWave = (input, plan) => {
+      this.#volumes?.checkWave(plan);
+      if (input.workload.spec.fleet) this.#freePods.recordPlan(input, plan.moves);
       this.#unproven = listUnprovenServers(world, holdfast.wanted);
     };
   }
@@ -63,6 +67,7 @@ export class Judge {
   }
 
   #judgeOffer(before: Pod, after: Pod): void {
+    if (!this.#world.api.isServer(before)) return;
     this.report(findEarlyOffer(this.#world, before, after), after);
     const ended = listClaimIds(before).filter((id) => !listClaimIds(after).includes(id));
     if (ended.some((id) => this.#processAtClaim.get(id) === describeProcess(after)))
@@ -70,6 +75,8 @@ export class Judge {
   }
 
   #judgeWrite(pod: Pod, after?: Pod): void {
+    if (!this.#world.api.isServer(pod)) return;
+    this.#volumes?.checkWrite(pod, after);
     this.#judgeProgress(pod, after);
     this.#judgeStop(pod, after);
     this.#world.noteWrite(pod, after);
@@ -90,10 +97,10 @@ export class Judge {
     this.report(write && findTrustInReady(this.#world, workload, write), pod);
   }
 
-  report(violation: string | undefined, pod: Pod): void {
+  report(violation: string | undefined, pod?: Pod): void {
     if (violation === undefined) return;
     this.violations.push(violation);
-    this.#world.log(`BROKEN: ${violation}: ${JSON.stringify(pod)}`);
+    this.#world.log(`BROKEN: ${violation}: ${JSON.stringify(pod ?? this.#world.api.allPods)}`);
   }
 
   #judgeStop(pod: Pod, after?: Pod): void {
@@ -111,11 +118,13 @@ export class Judge {
     if (isStep && !isUp(pod, 'game')) this.#world.serverOf(pod).isHookSettled = true;
     if (!isStop && !isFirstPatch) return;
     const { kind, metadata, spec } = this.#holdfast.workload;
+    const ordinal = Number(pod.metadata.name.split('-')[1]);
+    const [reserved = Number.POSITIVE_INFINITY] = ('reserveOrders' in spec && spec.reserveOrders) || [];
     const stop = {
       isBeyondReplicas:
         kind === 'GameStatefulSet' &&
         !metadata.deletionTimestamp &&
-        Number(pod.metadata.name.split('-')[1]) >= spec.replicas!,
+        (ordinal === reserved || ordinal - Number(reserved < ordinal) >= spec.replicas!),
       ...this.#describe(pod),
       isLaterStep: after !== undefined && !isFirstPatch,
       isOutdated: revisionOf(pod) !== this.#holdfast.wanted,

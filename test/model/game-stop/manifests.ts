@@ -1,8 +1,9 @@
 /** The workload, revisions and HookTemplates of a draw. */
 import { withContents } from '../../../core/config-maps/template.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
-import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { Pod, PodSpec, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
 import { aWorkload } from '../../support/fixtures/pods.ts';
 import type { Draw } from './draw.ts';
@@ -41,6 +42,36 @@ const EDITS: Record<string, { game?: number; side?: number; settings?: number; v
   r6: { variable: 'new' },
 };
 
+/** An update in steps relabels a pod before it replaces the game's image. */
+export function runsImageOf(pod: Pod): boolean {
+  const { image = '' } = pod.spec.containers.find(({ name }) => name === 'game')!;
+  return /\d+/.exec(image.replace('sha256', ''))?.[0] === String(EDITS[revisionOf(pod)]?.game ?? 1);
+}
+
+export const hasOneServer = ({ volume }: Draw): boolean =>
+  volume === 'claim' || volume === 'hostPath' || volume === 'readOnly';
+
+/** Long enough for every quick save. */
+export const GRACE_SECONDS = 12;
+
+/** A claim template replaces the volume of the same name. */
+function withWorld({ volume, sigterm, takeovers }: Draw, spec: PodSpec, isLast: boolean): PodSpec {
+  const source =
+    volume === 'hostPath'
+      ? { hostPath: { path: '/srv/world' } }
+      : { persistentVolumeClaim: { claimName: takeovers && isLast ? 'second-world' : 'world' } };
+  const mount = { name: 'data', mountPath: '/data', readOnly: volume === 'readOnly' };
+  const { terminationGracePeriodSeconds: _, volumes, containers, ...rest } = spec;
+  return {
+    ...rest,
+    ...((sigterm !== 'slow' || volume === 'readOnly') && { terminationGracePeriodSeconds: GRACE_SECONDS }),
+    volumes: [...(volumes as object[]), { name: 'data', ...source }],
+    containers: containers.map((each) =>
+      each.name === 'game' ? { ...each, volumeMounts: [...(each.volumeMounts as object[]), mount] } : each,
+    ),
+  };
+}
+
 export const QUERY_PORT = 7001;
 
 /** The containers that have the host port, and that answer the query. */
@@ -49,7 +80,11 @@ export const rolesOf = ({ sidecar, ports }: Draw) => ({
   queried: sidecar !== 'none' && ports === 'exporter' ? 'side' : 'game',
 });
 
-function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable = '' }): PodTemplateSpec {
+function buildTemplate(
+  draw: Draw,
+  { game = 1, side = 1, settings = 0, variable = '' },
+  app = 'lobby',
+): PodTemplateSpec {
   const { exposed, queried } = rolesOf(draw);
   const portsOf = (name: string) => [
     ...(name === exposed ? [{ name: 'play', containerPort: 7000 }] : []),
@@ -75,13 +110,13 @@ function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable 
     volumes,
     ...(draw.removal === 'taint' && { tolerations }),
   };
-  const template = { metadata: { labels: { app: 'lobby' } }, spec };
+  const template = { metadata: { labels: { app } }, spec: draw.volume ? withWorld(draw, spec, variable !== '') : spec };
   const content = { configMap: 'settings', reload: draw.config === 'reload', ...measureContent(SETTINGS[settings]!) };
   return draw.config === 'none' ? template : withContents(template, [content]);
 }
 
-export const buildRevisions = (draw: Draw) =>
-  Object.entries(EDITS).map(([name, edit], number) => ({ name, number, template: buildTemplate(draw, edit) }));
+export const buildRevisions = (draw: Draw, app?: string) =>
+  Object.entries(EDITS).map(([name, edit], number) => ({ name, number, template: buildTemplate(draw, edit, app) }));
 
 export const minReadyOf = ({ kind, minReady }: Draw) => (kind === 'GameStatefulSet' ? 0 : minReady);
 
@@ -102,7 +137,7 @@ const CAUSES = {
   notUpdate: ['ScaleIn', 'Replacement', 'Eviction', 'Restart', 'WorkloadDeletion'],
 };
 
-export function buildWorkload(draw: Draw): GameWorkload {
+export function buildWorkload(draw: Draw, name = 'lobby'): GameWorkload {
   const hookOf = (templateName: string) => (templateName === 'none' ? undefined : { hook: { templateName } });
   const budget = { maxUnavailable: BATCH_SIZE - draw.surge, maxSurge: draw.surge };
   const players = {
@@ -115,11 +150,13 @@ export function buildWorkload(draw: Draw): GameWorkload {
   };
   const isSet = draw.kind === 'GameStatefulSet';
   const spec: object = {
-    replicas: 3,
+    replicas: hasOneServer(draw) ? 1 : 3,
+    selector: { matchLabels: { app: name } },
     ...(!isSet && { minReadySeconds: draw.minReady }),
-    template: buildTemplate(draw, {}),
+    template: buildTemplate(draw, {}, name),
     updateStrategy: {
       type: draw.strategy,
+      ...(draw.oldVersionsReadWorlds && { oldVersionsReadWorlds: true }),
       inPlaceUpdateStrategy: { policy: draw.policy, gracePeriodSeconds: draw.gate === 'grace' ? 4 : 0 },
       ...(isSet ? { rollingUpdate: budget } : budget),
     },
@@ -131,9 +168,19 @@ export function buildWorkload(draw: Draw): GameWorkload {
     ...(draw.players !== 'none' && { players }),
     ...(draw.ports !== 'internal' && { hostPorts: [{ name: 'play', from: 7000, to: 7099 }] }),
     ...(draw.kind === 'fleet' && {
-      fleet: { maxPods: 6, claimsPerPod: draw.claimsPerPod, claimSeconds: claimSecondsOf(draw) },
+      fleet: {
+        maxPods: hasOneServer(draw) ? 1 : 6,
+        claimsPerPod: draw.claimsPerPod,
+        claimSeconds: claimSecondsOf(draw),
+      },
     }),
     ...(isSet && { serviceName: 'lobby', podManagementPolicy: draw.surge ? 'Parallel' : 'OrderedReady' }),
+    ...(draw.volume === 'templates' && { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] }),
   };
-  return { ...aWorkload(spec), kind: isSet ? 'GameStatefulSet' : 'GameDeployment' } as GameWorkload;
+  const { metadata, ...rest } = aWorkload(spec);
+  return {
+    ...rest,
+    metadata: { ...metadata, name },
+    kind: isSet ? 'GameStatefulSet' : 'GameDeployment',
+  } as GameWorkload;
 }

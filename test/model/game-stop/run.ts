@@ -19,6 +19,7 @@ import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
 import { RESTART_REQUESTED_ANNOTATION, SHARED_CLAIM_PREFIX } from '../../../crds/api.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Request } from '../../support/fixtures/fake-client.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import { Random } from '../random.ts';
@@ -28,9 +29,11 @@ import { excuses } from './excuses.ts';
 import { Holdfast } from './holdfast.ts';
 import { hookKeyOf } from './hooks.ts';
 import { Judge } from './judge.ts';
+import { hasOneServer } from './manifests.ts';
 import { checkRefusal } from './promises.ts';
 import { forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
+import { VolumeEvents } from './volume-events.ts';
 import { isUp, World } from './world.ts';
 
 const BUSY_STEPS = 70;
@@ -40,16 +43,19 @@ export class Run {
   readonly world: World;
   readonly #holdfast: Holdfast;
   readonly #judge: Judge;
+  readonly #events?: VolumeEvents;
   /** The UIDs of the pods that a drain keeps evicting. */
   readonly #draining = new Set<string | undefined>();
 
   readonly #requested = new Set<string | undefined>();
 
-  constructor(seed: number, scope: Scope) {
+  constructor(seed: number, scope: Scope, { hasOtherTeam = false } = {}) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random, seed);
     this.#holdfast = new Holdfast(this.world);
     this.#judge = new Judge(this.world, this.#holdfast);
+    if (hasOtherTeam) this.#holdfast.surroundings.addOtherTeam();
+    if (this.world.draw.volume) this.#events = new VolumeEvents(this.world, this.#holdfast);
     this.#holdfast.onAdmitted = (name) => {
       const pod = this.world.api.objects.get(name) as Pod;
       // With less than certainty, or no deletion that is admitted again would ever pass.
@@ -63,6 +69,10 @@ export class Run {
     return this.#judge.violations;
   }
 
+  get requests(): Request[] {
+    return this.#holdfast.connection.requests;
+  }
+
   /** Returns the draw with only the faults that had an effect, or undefined if no running game was ever stopped. */
   async play(): Promise<Draw | undefined> {
     const { world } = this;
@@ -72,6 +82,7 @@ export class Run {
     const busySteps = BUSY_STEPS * (world.draw.kind === 'fleet' && world.draw.faults.includes('versionMute') ? 2 : 1);
     for (let step = 0; step < busySteps; step += 1) {
       this.#disturb(step === 3);
+      this.#events?.disturb();
       await this.#step();
     }
     world.isOpen = false;
@@ -92,12 +103,13 @@ export class Run {
     for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
       for (const pod of api.pods) this.#isPruned ? this.#helpWithPrune(pod) : this.#helpWith(pod);
       this.#emptyOneIfFull();
+      this.#events?.help();
       await this.#step();
       const mustGo = (pod: Pod) => this.#draining.has(pod.metadata.uid) || this.world.serverOf(pod).hasShutDown;
       const isOver = this.#isPruned ? api.pods.length === 0 : this.#holdfast.plan?.reached && !api.pods.some(mustGo);
       if (isOver) return;
     }
-    this.world.log(`the pods are ${JSON.stringify(api.pods)}`);
+    this.world.log(`the pods are ${JSON.stringify(api.allPods)}`);
     this.world.log(`the trouble is ${JSON.stringify(this.#holdfast.plan?.trouble)}`);
     this.violations.push(
       `the rollout, a drain or a Shutdown does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`,
@@ -239,8 +251,9 @@ export class Run {
       Object.assign(holdfast, { target: random.pick(holdfast.revisions)!.name, isAborted: false });
     else if (holdfast.target !== this.world.stable && random.chance(0.02)) holdfast.isAborted = true;
     if (this.#abortsHalfway()) holdfast.isAborted = true;
-    if (random.chance(0.03))
-      holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
+    const fewest = draw.volume === 'shared' ? 2 : 1;
+    if (random.chance(0.03) && !hasOneServer(draw))
+      holdfast.workload = api.update(holdfast.workload, { spec: { replicas: Math.max(fewest, 1 + random.below(4)) } });
     if (draw.maxDrainSeconds && random.chance(0.02)) Object.assign(this.world, { cordonedAtMs: api.nowMs, drain: {} });
     const pod = random.chance(0.03) ? random.pick(api.pods) : undefined;
     const { sdkRandom, forceRandom } = this.world;

@@ -17,6 +17,7 @@ import type { Draw, Fault } from './draw.ts';
 import { filterUnderWay, type HookStep } from './hook-steps.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
 import { ServiceProxy } from './service-proxy.ts';
+import { hasEnded, Volumes } from './volumes.ts';
 import { ALLOWANCES } from './webhooks.ts';
 
 export interface Server {
@@ -103,6 +104,7 @@ export class World {
   /** Its own, so that runs without the Agones SDK and joins stay as they are. */
   readonly sdkRandom: Random;
   readonly proxy: ServiceProxy;
+  readonly volumes: Volumes;
   readonly syncRandom: Random;
   readonly stepRandom: Random;
   readonly forceRandom: Random;
@@ -142,6 +144,7 @@ export class World {
     this.stepRandom = new Random(seed + 4_000_000);
     this.forceRandom = new Random(seed + 5_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
+    this.volumes = new Volumes(this, new Random(seed + 6_000_000));
     // Real UIDs have one length, so none is a part of another. The cache of EndpointSlices relies on that.
     const { newUid } = this.api.server;
     this.api.server.newUid = () => newUid().padEnd(12, 'x');
@@ -221,7 +224,8 @@ export class World {
   }
 
   listens(pod: Pod): boolean {
-    return isUp(pod, 'game') && !this.serverOf(pod).isFrozen && !this.serverOf(pod).awaitsSigterm;
+    const { isFrozen, awaitsSigterm } = this.serverOf(pod);
+    return isUp(pod, 'game') && !isFrozen && !awaitsSigterm && !pod.metadata.deletionTimestamp;
   }
 
   listSteps(pod: Pod): HookStep[] {
@@ -248,11 +252,13 @@ export class World {
 
   tick(ms = 2_000): void {
     this.api.nowMs += ms;
-    for (const pod of this.api.pods) {
+    this.volumes.stop();
+    for (const pod of this.api.allPods.filter((each) => !each.metadata.deletionTimestamp && !hasEnded(each))) {
       if (this.isOpen && this.random.chance(0.08)) this.serverOf(pod).players = [];
       this.#admit(pod, 0.08);
       if (!this.has('kubeletOutage') && this.random.chance(0.8) && !this.isPulling(pod)) this.#sync(pod);
     }
+    this.volumes.start();
     for (const pod of this.api.pods) this.#freeze(pod);
     this.proxy.sync();
   }
@@ -286,7 +292,8 @@ export class World {
   }
 
   #sync(pod: Pod): void {
-    const isIdle = this.#onlyReports(pod);
+    const isIdle = !this.volumes.hasSignaled(pod) && this.#onlyReports(pod);
+    if (!isIdle && this.volumes.delaysSync(pod)) return;
     const containerStatuses = pod.spec.containers.map(
       (container) => (isIdle && actualStatusOf(pod, container.name)) || this.#run(pod, container),
     );
@@ -355,10 +362,11 @@ export class World {
       return down({ terminated: { exitCode: 1, finishedAt: now } });
     const { startedAt = now } = before?.state?.running ?? {};
     // A container has exited when it goes down, not when it starts again. A claim can arrive in between.
+    const exit = name === 'game' ? this.volumes.exitOf(pod) : undefined;
     const lastState =
       before?.state?.waiting?.reason === 'CrashLoopBackOff'
         ? before.lastState
-        : { terminated: { exitCode: this.exitCode, startedAt, finishedAt: now } };
+        : { terminated: { exitCode: this.exitCode, startedAt, finishedAt: now, ...exit } };
     if (before?.containerID && this.#crashes(pod, name))
       return { ...down({ waiting: { reason: 'CrashLoopBackOff' } }), lastState };
     if (before && isUp(pod, name)) return { ...before, ready: name === PROXY.name || !this.#failsProbe(pod) };

@@ -35,7 +35,7 @@ export class WriteProtocol {
   }
 
   /** Like `readObservedState`. Returns undefined while that would wait for the caches. */
-  observe() {
+  async observe<T extends { pods: Pod[]; hookRuns: HookRun[] }>(read: (isCached: boolean) => Promise<T>) {
     const [state, api, stores] = [this.#state, this.#api, this.#stores];
     const isReached = isFenceReached(
       stores as unknown as Stores,
@@ -46,8 +46,8 @@ export class WriteProtocol {
     if (!isReached && !state.needsConsistentRead && this.#waits()) return undefined;
     this.#waitingSinceMs = undefined;
     state.needsConsistentRead = false;
-    const pods = isCached ? stores.pods.list() : api.pods;
-    const hookRuns = isCached ? stores.hookRuns.list() : api.list<HookRun>('HookRun');
+    const related = await read(isCached);
+    const { pods, hookRuns } = related;
     const isMissing = (uid?: string) => !pods.some(({ metadata }) => metadata.uid === uid);
     const deleted = state.unresolved.flatMap(({ uid }) => (uid && isMissing(uid) ? [uid] : []));
     state.fence.gone = isCached ? [] : [...state.fence.gone, ...deleted];
@@ -55,7 +55,7 @@ export class WriteProtocol {
     const unresolved = pruneUnresolvedWrites(state.unresolved, pods);
     const issued = pruneIssuedPods(state.issued, pods, { unresolved, isQuorum: true });
     Object.assign(state, { unresolved, issued });
-    return { pods, hookRuns, unresolved, issued, nowMs: api.nowMs - (isCached ? stores.pods.behindMs() : 0) };
+    return { ...related, unresolved, issued, nowMs: api.nowMs - (isCached ? stores.pods.behindMs() : 0) };
   }
 
   /** Like `runMoves`. Call `end` after the last move. */

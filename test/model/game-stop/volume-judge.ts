@@ -1,0 +1,102 @@
+/** Applies the invariants about worlds to a game workload, and checks that it neither waits nor halts without need. */
+import { revisionOf } from '../../../core/pods/predicates.ts';
+import { isControlledBy } from '../../../core/util/ownership.ts';
+import type { Blocker, Plan } from '../../../core/workload/plan/types.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Fault } from './draw.ts';
+import type { Holdfast } from './holdfast.ts';
+import { hasOneServer } from './manifests.ts';
+import { BACKUP, VolumePromises } from './volume-promises.ts';
+import { findVolume, hasEnded, LOST_NODE, type Process } from './volumes.ts';
+import { isUp, type World } from './world.ts';
+
+export const isHalt = ({ reason }: Blocker): boolean => reason === 'KilledAfterGracePeriod';
+
+/** After these, Holdfast may not have seen how a server ended. */
+const BLINDING: Fault[] = ['controllerOutage', 'temporalOutage', 'kubeletOutage', 'laggingCache', 'lostWrites'];
+
+export class VolumeJudge {
+  readonly #promises: VolumePromises;
+  readonly #world: World;
+  readonly #holdfast: Holdfast;
+  readonly #report: (violation: string) => void;
+  /** The revision of each pod, by its UID. */
+  readonly #written = new Map<string | undefined, string>();
+  /** As of the start of the current wave. */
+  #saving: Process[] = [];
+  #template = '';
+  /** A skip holds for all further saves of a template. */
+  #isSkipped = false;
+  #halt?: { pod: string; sinceMs: number };
+
+  constructor(world: World, holdfast: Holdfast, report: (violation: string) => void) {
+    const { api, draw } = world;
+    this.#world = world;
+    this.#holdfast = holdfast;
+    this.#report = report;
+    this.#promises = new VolumePromises(world);
+    this.#promises.isExclusive = draw.volume === 'templates' || (hasOneServer(draw) && draw.surge === 0);
+    this.#promises.onSecondWriter = report;
+    if (!draw.oldVersionsReadWorlds) this.#promises.onOlderRevision = report;
+    api.server.listeners.push((plural, _, object) => {
+      const [pod, { uid }] = [object as Pod, object.metadata];
+      if (plural !== 'pods' || this.#written.get(uid) === revisionOf(pod)) return;
+      this.#written.set(uid, revisionOf(pod));
+      this.#promises.noteRevision(pod, revisionOf(pod));
+    });
+  }
+
+  checkWave({ blockers }: Plan): void {
+    const { api, draw, stable } = this.#world;
+    const { target, workload, isAborted, isAbortAutomatic } = this.#holdfast;
+    const promises = this.#promises;
+    const template = `${workload.metadata.uid} ${target}`;
+    if (template !== this.#template) [this.#template, this.#isSkipped, this.#halt] = [template, false, undefined];
+    promises.noteRequest(isAborted && !isAbortAutomatic ? stable : target);
+    if (isAbortAutomatic && !draw.oldVersionsReadWorlds && promises.hasRun(target) && !promises.isExclusive)
+      this.#report(`an older revision runs on a world: an automatic abort returns it from ${target}`);
+    const { pod = '', sinceMs = 0 } = this.#halt ?? {};
+    const skips = [pod, promises.unanswered ?? ''].map((name) => this.#holdfast.commands.pods[name]?.skippedAtMs ?? -1);
+    this.#isSkipped ||= skips.some((atMs) => atMs >= Math.max(sinceMs, api.nowMs - 600_000));
+    this.#saving = promises.listSaving();
+    for (const blocker of blockers) {
+      if (isHalt(blocker)) this.#checkHalt(blocker);
+      if (blocker.reason === 'WaitsForVolume' && !this.#world.faults.has('laggingCache')) this.#checkWait(blocker);
+    }
+  }
+
+  checkWrite(pod: Pod, after?: Pod): void {
+    const { acting, wanted } = this.#holdfast;
+    const isStop = isUp(pod, 'game') && !(after && isUp(after, 'game'));
+    if (!isStop || typeof acting !== 'object' || (acting.act === 'delete' && acting.cause !== 'update')) return;
+    const cutShort = this.#promises.noteUpdate(pod);
+    if (this.#isSkipped || wanted === this.#world.stable) return;
+    const { name } = pod.metadata;
+    if (cutShort) this.#report(`a save was cut short without a halt: ${name} is updated after ${cutShort}`);
+    const saving = this.#saving.find((each) => this.#isDeleted(each));
+    if (saving) this.#report(`a server is updated while another saves: ${name} beside ${saving.pod}`);
+  }
+
+  #isDeleted({ uid }: Process): boolean {
+    const pod = this.#world.api.allPods.find(({ metadata }) => metadata.uid === uid);
+    return pod?.metadata.deletionTimestamp !== undefined && pod.spec.nodeName !== LOST_NODE;
+  }
+
+  #checkHalt({ pod = '' }: Blocker): void {
+    if (this.#halt?.pod !== pod) this.#halt = { pod, sinceMs: this.#world.api.nowMs };
+    if (!this.#promises.cutShort.has(pod) && !BLINDING.some((fault) => this.#world.struck.has(fault)))
+      this.#report(`a halt for a server that has saved: ${pod}`);
+  }
+
+  #checkWait({ pod: name = '', message }: Blocker): void {
+    const { api, draw } = this.#world;
+    const pod = api.objects.get(name) as Pod | undefined;
+    const isSurge = hasOneServer(draw) && draw.surge > 0 && draw.volume !== 'readOnly';
+    const isOwn = pod !== undefined && isControlledBy(pod, this.#holdfast.workload.metadata);
+    if (isSurge ? isOwn : !this.#promises.isExclusive || draw.volume === 'readOnly')
+      this.#report(`a workload that shares its volume waits: ${message}`);
+    if (pod === undefined || name === BACKUP || hasEnded(pod)) this.#report(`a wait for no server: ${message}`);
+    else if (!message.includes(name) || !message.includes(` ${findVolume(pod)?.volume}`))
+      this.#report(`a wait does not name its pod and its volume: ${message}`);
+  }
+}
