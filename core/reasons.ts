@@ -97,6 +97,7 @@ export const READY_REASONS = {
   PausedByCanaryPauseStep: RESUMABLE,
   PausedByLostRun: RESUMABLE,
   PausedByStepBasedHook: STEP_HOOK,
+  PausedForWorlds: { ...STEP_HOOK, verbs: ['retry', 'abort'], label: 'Failed, not aborted' },
   /** The verdict is `PrewarmFailed`. */
   PausedByPrewarm: WAIT,
   PausedByRelease: { ...WAIT, verbs: ['skip'] },
@@ -148,6 +149,10 @@ export type Reason = keyof typeof REASONS;
 /** Empty for any other text, such as the reason of a VM or of a later version. */
 export const factsOf = (reason = ''): Partial<ReasonFacts> =>
   Object.hasOwn(REASONS, reason) ? REASONS[reason as Reason] : {};
+
+/** No `resume` ends such a pause. */
+export const isPausedByFailure = (reason: string | undefined): boolean =>
+  reason === 'PausedByStepBasedHook' || reason === 'PausedForWorlds';
 
 /** A game workload keeps the abort in `Progressing` even if it stalls for another reason. A Deployment has it in `Stalled`. */
 export const isAborted = ({ conditions = [] }: { conditions?: readonly Condition[] } = {}): boolean =>

@@ -4,6 +4,7 @@ import { canarySchema } from './canary.ts';
 import type { IntOrString } from './kubernetes.ts';
 import { count, podsOrPercent } from './primitives.ts';
 import type { Rule } from './rule.ts';
+import { oldVersionsReadWorlds } from './worlds.ts';
 
 const inPlaceUpdateStrategySchema = z.object({
   gracePeriodSeconds: count
@@ -51,6 +52,7 @@ export const updateStrategyFields = {
       'Rolls out a template change in steps. The initial creation and a rollback to the stable revision skip ' +
         'the steps.',
     ),
+  oldVersionsReadWorlds,
 };
 
 export const scaleStrategySchema = z.object({

@@ -12,6 +12,7 @@ import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
 import { stepEvents } from './step-events.ts';
 import { podWaitingFields } from './waiting.ts';
+import { newerWorlds } from './worlds.ts';
 
 const PAUSE_REASONS = [
   'PausedByUser',
@@ -20,6 +21,7 @@ const PAUSE_REASONS = [
   'PausedByPrewarm',
   'PausedByLostRun',
   'PausedByRelease',
+  'PausedForWorlds',
 ] as const;
 
 const pauseConditionSchema = z.object({
@@ -27,7 +29,7 @@ const pauseConditionSchema = z.object({
     .enum(PAUSE_REASONS)
     .describe(
       'Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step ' +
-        'or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` ' +
+        'or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`), a Release (`PausedByRelease`) or an automatic abort that would send a world back (`PausedForWorlds`). `PausedByPrewarm` ' +
         'appears only in the `Paused` condition.',
     ),
   startTime: timestamp.optional().describe('Time at which the pause started.'),
@@ -229,6 +231,7 @@ export const workloadStatusFields = {
         '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.',
     ),
   ...podWaitingFields,
+  newerWorlds,
   pauseConditions: z
     .array(pauseConditionSchema)
     .max(16)

@@ -9,6 +9,7 @@ import { buildMoveQueue, type MoveQueue, possiblySent } from './move-queue.ts';
 import { MoveResultCollector } from './move-results.ts';
 import { type MoveContext, tryPerform } from './perform-move.ts';
 import type { MoveRequest, MoveResult } from './types.ts';
+import { recordWorlds } from './world-record.ts';
 import { WriteFence } from './write-fence.ts';
 import type { WriteTools } from './writes.ts';
 
@@ -104,7 +105,10 @@ async function beginRound(
   onPlanned(queue.asOfMs);
   results.drop(queue.dropped);
   for (const item of queue.inFlight) results.add(item, { result: 'unknown' });
-  return { queue, deferred: runQueue(queue, shared) };
+  const unrecorded = new Set(await recordWorlds(ports, round, queue.items, results));
+  for (const item of unrecorded) results.add(item, { result: 'moved', isUnsent: true });
+  const items = queue.items.filter((item) => !unrecorded.has(item));
+  return { queue, deferred: runQueue({ ...queue, items }, shared) };
 }
 
 /** Returns undefined on cancellation. Throwing would discard the results so far and make every outcome unknown. */

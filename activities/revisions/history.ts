@@ -104,7 +104,8 @@ export function protectedRevisionNames(
   extraNames: (string | undefined)[],
 ): Set<string> {
   const held = status && 'heldOrdinals' in status ? status.heldOrdinals?.map(({ revision }) => revision) : [];
-  const names = [...extraNames, ...(held ?? []), status?.canary?.revision, status?.currentRevision];
+  const onWorlds = status?.newerWorlds?.map(({ revision }) => revision) ?? [];
+  const names = [...extraNames, ...(held ?? []), ...onWorlds, status?.canary?.revision, status?.currentRevision];
   return new Set(names.filter((name) => name !== undefined));
 }
 

@@ -5,7 +5,8 @@ import { formatLabelSelector, matchesLabelSelector } from '../../core/util/label
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { POD_ORDINAL_LABEL } from '../../core/well-known-keys.ts';
 import type { Plan, PlanInput } from '../../core/workload/plan/types.ts';
-import { hasOneServer, listWantedWorlds, mayWaitForVolume } from '../../core/workload/plan/volume-wait.ts';
+import { hasOneServer } from '../../core/workload/plan/limits.ts';
+import { listWantedWorlds, mayWaitForVolume } from '../../core/workload/plan/volume-wait.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

@@ -6,6 +6,7 @@ import { rollBack } from '../client/revisions/rollback.ts';
 import { warnAboutGitOps } from '../client/workload/gitops.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
 import { withCluster } from './cluster.ts';
+import { confirmWorlds } from './confirm.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadOrReleaseArguments, toTargetArgs } from './options.ts';
 import { printWarnings } from './output.ts';
 import { collectClusterContext, type ReleaseRollbackFlags, rollBackRelease } from './release/rollback.ts';
@@ -45,6 +46,7 @@ export function addRollbackCommand(program: Command): void {
     )
     .option('--gitops-suspended', 'for a Release: also edit objects of Flux or Argo CD, whose sync you have suspended')
     .option('--reason <text>', 'reason to record with the rollback')
+    .option('-y, --yes', 'do not ask before an older version starts on a world')
     .option('--dry-run', 'validate the change with a server-side dry run and print it, without saving it')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(command)).action(
@@ -68,7 +70,12 @@ async function rollback(args: string[], { toRevision, dryRun = false, ...flags }
     const { history, target, effects, notes, diff, warnings } = await rollBack(
       client,
       { kind, name, namespace },
-      { toRevision, reason: flags.reason, dryRun },
+      {
+        toRevision,
+        reason: flags.reason,
+        dryRun,
+        beforeWrite: ({ worlds }) => confirmWorlds(dryRun || flags.yes ? undefined : worlds),
+      },
     );
     const action = dryRun ? 'would roll back' : 'rolls back';
     const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, target)}.`;

@@ -8,7 +8,7 @@ import { ROLLOUT_TARGETS, type RolloutKind } from '../../core/rollout/target.ts'
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { readTarget } from '../client/commands/binding.ts';
-import { GOING_ON } from '../client/commands/known-failure.ts';
+import { GOING_ON, warnAboutAbort } from '../client/commands/known-failure.ts';
 import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
@@ -16,7 +16,7 @@ import { readUnseenAtAbort } from '../client/workload/unseen-servers.ts';
 import { type BindingFlags, readBinding } from './binding-flags.ts';
 import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from './command-path.ts';
-import { confirmFailure } from './confirm-failure.ts';
+import { confirmFailure, confirmWorlds } from './confirm.ts';
 import {
   addClusterOptions,
   addNamespaceOption,
@@ -92,6 +92,7 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
     .option('--reason <text>', 'reason to record in the log of the rollout or Release')
     .addHelpText('after', formatHelpFooter(commandName));
   if (GOING_ON.includes(commandName)) command.option('-y, --yes', 'do not ask before going on past a known failure');
+  if (commandName === 'abort') command.option('-y, --yes', 'do not ask before an older version starts on a world');
   const podOption = POD_OPTIONS[commandName];
   if (podOption !== undefined) command.option('--pod <name>', podOption);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addPathOptions(command)))).action(
@@ -108,8 +109,11 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   const useCluster: WithCluster = (use) => withCluster({ ...flags, namespace }, use);
   if (pod !== undefined) requirePodHooks(kind);
   // `--pod` itself names the failure that is to be passed.
-  if (GOING_ON.includes(commandName) && !flags.yes && pod === undefined && (await hasKubeconfig(flags)))
-    await confirmFailure(commandName, () => useCluster((client) => readTarget(client, { ...target, namespace })));
+  const mayAsk = !flags.yes && pod === undefined && (await hasKubeconfig(flags));
+  const read = () => useCluster((client) => readTarget(client, { ...target, namespace }));
+  if (mayAsk && GOING_ON.includes(commandName)) await confirmFailure(commandName, read);
+  if (mayAsk && commandName === 'abort')
+    await confirmWorlds(await read().then((found) => found && warnAboutAbort(found)));
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
   // Read before sending, because the abort may restart them. A command needs no permission to read pods.

@@ -42,6 +42,12 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   // Commands cannot override `paused` in the spec.
   if (pauseReason === 'PausedByUser' && workload.spec.updateStrategy?.paused === true)
     return wrapText(`To resume, set ${pausedPathOf(workload)} to false.`, width);
+  if (pauseReason === 'PausedForWorlds')
+    return [
+      'To go on, apply a fixed version.',
+      suggest('If it was not at fault, to start again:', holdfast('retry')),
+      suggest('To start the old version on those worlds:', holdfast('abort')),
+    ].join('\n');
   if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', holdfast('resume'));
   const hookRun = findFailedHookRun(state);
   const get = `holdfast get hookrun/${hookRun} -n ${workload.metadata.namespace}`;

@@ -1,4 +1,5 @@
 /** Renders the steps of an open rollout, or the step log of a finished one. */
+import { isPausedByFailure } from '../../core/reasons.ts';
 
 import { changesCanary, describeChange } from '../../core/rollout/step-parts.ts';
 import type { Step, StepLogEntry } from '../../core/rollout/types.ts';
@@ -27,7 +28,7 @@ function describeProgress(progress: StepProgress, { isAborted, pause }: OpenRoll
   const { state, passedFailure, commands } = progress;
   if (state === 'pending') return ['·', ''];
   if (state === 'current' && isAborted) return ['✘', 'aborted'];
-  if (state === 'current' && pause?.reason === 'PausedByStepBasedHook') return ['✘', 'failed'];
+  if (state === 'current' && isPausedByFailure(pause?.reason)) return ['✘', 'failed'];
   if (state === 'current') return ['▶', pause ? 'paused' : 'now'];
   if (passedFailure) return ['✘', 'failed, skipped'];
   return state === 'done' ? ['✔', commands.at(-1)?.verb === 'resume' ? 'resumed' : 'done'] : ['-', state];

@@ -20,6 +20,7 @@ export function offerRolloutCommands(conditions: Condition[], open: Position | u
   const isActive = open !== undefined && !isAborted({ conditions });
   const hasFailedPodHook = factsOf(stall).isPodHookFailure === true;
   const isResumable = pause === 'PausedByCanaryPauseStep' ? !hasFailedPodHook : pause !== 'PausedByStepBasedHook';
+  if (pause === 'PausedForWorlds') return { verbs: ['retry', 'abort'], ...open };
   const applies = {
     pause: isActive && pause !== 'PausedByUser',
     resume: isActive && pause !== undefined && pause !== 'PausedByRelease' && isResumable,

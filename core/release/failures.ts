@@ -1,5 +1,7 @@
 /** Halts a release when its stage fails, and returns the members of an aborted one to their stable revisions. */
+
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
+import { truncateList } from '../util/truncate.ts';
 import {
   commandReasonOf,
   type Draft,
@@ -102,6 +104,14 @@ export function abortMembers(draft: Draft): Wait {
     detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
     hint: hintAtOtherVersion(draft),
   };
+}
+
+/** The members whose worlds an abort could send back. One that waits may have pods of a superseded version. */
+export function nameMembersWithWorlds({ stages }: Draft): string | undefined {
+  const mayGoBack = ({ hasWorlds, gate, isAborted }: Member): boolean =>
+    hasWorlds !== undefined && !isAborted && (hasWorlds === 'newer' || gate === 'Admitted' || gate === 'Updated');
+  const members = stages.flatMap(({ allMembers }) => allMembers.filter(mayGoBack));
+  return truncateList(members, 3, ({ id }) => id) || undefined;
 }
 
 /** A restart is the only update of a VM, and is not repeated. */

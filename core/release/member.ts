@@ -15,6 +15,7 @@ import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { isFailure, readAttention } from '../outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
 import { countHeldReplicas } from '../pods/held-ordinals.ts';
+import { protectsWorlds } from '../pods/world-record.ts';
 import { hasOpenRollout } from '../rollout/release-gate.ts';
 import { targetsFormerStable } from '../rollout/skip-steps.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
@@ -88,6 +89,7 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     ...(release?.withdrawn && { gate: 'Admitted' }),
     waitsForPlayers: release?.waitsForPlayers === true && judgment.cause === undefined,
     ...(targetsFormerStable(status) && judgment.step === undefined && { isRollingBack: true }),
+    ...(protectsWorlds(workload) && { hasWorlds: status.newerWorlds ? 'newer' : 'any' }),
     hasUpdatedPods: status.updatedReplicas !== 0,
     sequence: status.sequences?.rollout,
   };

@@ -17,7 +17,7 @@ import {
   type Wait,
 } from './draft.ts';
 import { checkEvidence, isUntested, listUntestedImages, waitForEvidence } from './evidence.ts';
-import { abortMembers, findFailure, listFailed, retryMembers, startAbort } from './failures.ts';
+import { abortMembers, findFailure, listFailed, nameMembersWithWorlds, retryMembers, startAbort } from './failures.ts';
 import { findRevertedMembers, hurryRollback } from './going-back.ts';
 import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
@@ -67,6 +67,12 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   const fatal = failures.find((each) => each.stage?.spec.onFailure === 'abort');
   // An abort would either hurry a rollback that is failing, or bring back the version that it leaves.
   if (fatal !== undefined && !draft.status.rollback) {
+    const members = nameMembersWithWorlds(draft);
+    if (members)
+      return {
+        ...fatal,
+        message: `${fatal.message.replace(/\.$/, '')}. It is not aborted, because worlds of ${members} could go back`,
+      };
     startAbort(draft, { message: fatal.message });
     return abortMembers(draft);
   }

@@ -20,7 +20,7 @@ import {
   summarizeWait,
   type Wait,
 } from './draft.ts';
-import { listFailed } from './failures.ts';
+import { listFailed, nameMembersWithWorlds } from './failures.ts';
 import { PHASE_BY_REASON, type ReleaseReason } from './reasons.ts';
 import { isReverted } from './revisions.ts';
 import type { Member } from './types.ts';
@@ -58,6 +58,7 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
     const hosts = draft.clusters.find((each) => each.name === name)?.hosts;
     return hosts ? { secret, hosts } : (previous.knownHosts?.find((each) => each.secret === secret) ?? []);
   });
+  status.membersWithWorlds = nameMembersWithWorlds(draft);
   status.knownHosts = knownHosts.length > 0 ? knownHosts : undefined;
   // A new version has the whole time again.
   const carried = previous.version === status.version ? (previous.conditions ?? []) : [];

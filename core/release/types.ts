@@ -72,6 +72,8 @@ export interface Judgment {
   /** It has the pods that it needs, which may be none. */
   isAvailable: boolean;
   isAborted: boolean;
+  /** It has worlds that older versions must stay away from. With `newer`, some are known to have a newer revision. */
+  hasWorlds?: 'newer' | 'any';
   /** For a `Pending` member: its last status showed a failure, or `ConfigChanging` may hide one. */
   hadFailed?: boolean;
   /** Why it has failed, is paused or is unmanaged, or the upgrade that a VM waits for. It changes only when that cause does. */

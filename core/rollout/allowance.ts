@@ -3,7 +3,14 @@
 import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
-import { isAwaitingAdmission, isMemberReturn, isPaused, isPausedOutsideStep, type RolloutState } from './state.ts';
+import {
+  isAbortWithheld,
+  isAwaitingAdmission,
+  isMemberReturn,
+  isPaused,
+  isPausedOutsideStep,
+  type RolloutState,
+} from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Allowance, Step } from './types.ts';
@@ -80,6 +87,8 @@ export const needsCanary = ({ allowance }: RolloutState): boolean =>
 
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
+  if (isAbortWithheld(state))
+    return { revision: state.toRevision, ...effectiveSplit(state.steps, state.stepIndex), paused: true };
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
   if (state.release?.isReturning) return { revision: state.fromRevision, partition: 0, paused: isPaused(state) };
   const isWaiting = isAwaitingAdmission(state);

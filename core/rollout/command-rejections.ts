@@ -5,6 +5,7 @@ import { isAtGate } from './release-gate.ts';
 import {
   currentStep,
   failureOutsideStep,
+  isAbortWithheld,
   isAwaitingAdmission,
   isoSeconds,
   isPastSteps,
@@ -27,6 +28,7 @@ export function findRejection(
     return describeWrongRevision(message.revision, state.toRevision);
   if (message.step !== undefined && message.step !== state.stepIndex) return wrongStep(state, message.step);
   if (message.pod !== undefined) return findPodRejection(state, command);
+  if (isAbortWithheld(state)) return command === 'retry' || command === 'abort' ? undefined : describeRollout(state);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
   return REJECTION_CHECKS[command](state, nowMs, message);

@@ -5,7 +5,7 @@ import { isBackgroundEntry } from './background-hook.ts';
 import { rolloutSignal } from './command-text.ts';
 import { describePods } from './notes.ts';
 import { isAtGate, isGateEntry } from './release-gate.ts';
-import { currentStep, isoSeconds, isRollback, type RolloutState } from './state.ts';
+import { currentStep, isAbortWithheld, isoSeconds, isRollback, type RolloutState } from './state.ts';
 import { RESTART_ENTRY } from './step-log.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import type { Step, StepLogEntry } from './types.ts';
@@ -46,6 +46,8 @@ function blockedLines({ blocked, view }: RolloutState): string[] {
 function commandLines(state: RolloutState): string[] {
   if (state.closed) return [];
   const commandFor = (name: string): string => rolloutSignal(state, name);
+  if (isAbortWithheld(state))
+    return [`To start again: ${commandFor('retry')}`, `To go back all the same: ${commandFor('abort')}`];
   if (state.aborted) return [`If the template was not at fault, to start again: ${commandFor('retry')}`];
   if (state.view.pause?.reason === 'PausedByStepBasedHook')
     return [`To ${describeRetry(state.view)}: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];

@@ -7,7 +7,9 @@ import { addNote, noteNewPods } from './notes.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import type { RolloutState } from './state.ts';
 import { closeAllEntries, openEntry } from './step-log.ts';
-import type { CommandInput } from './types.ts';
+import type { CommandInput, Safeguards } from './types.ts';
+
+export const WORLDS_ENTRY = 'pause instead of an abort';
 
 /** Ends the hooks and pauses. */
 export function leaveSteps(
@@ -27,10 +29,28 @@ export function leaveSteps(
 
 /** `because` is set if a failed hook or the progress deadline, not a user, aborts the rollout. */
 export function abortRollout(draft: RolloutState, message: CommandInput, nowMs: number, because?: string): void {
-  if (because !== undefined) addNote(draft, `aborted by ${quote(message.by ?? '')}, because ${quote(because, 280)}`);
+  const isWithheld = because !== undefined && draft.safeguards?.keepsWorlds !== undefined;
+  if (because !== undefined)
+    addNote(
+      draft,
+      `${isWithheld ? 'stopped' : 'aborted'} by ${quote(message.by ?? '')}, because ${quote(because, 280)}`,
+    );
   leaveSteps(draft, 'aborted', message, nowMs);
   draft.aborted = { atMs: nowMs, ...(because === undefined ? {} : { because }) };
-  openEntry(draft, `back to ${draft.fromRevision}`, nowMs, message);
+  openEntry(draft, isWithheld ? WORLDS_ENTRY : `back to ${draft.fromRevision}`, nowMs, message);
+}
+
+/** Call after the safeguards have changed. `before` is their earlier `keepsWorlds`. */
+export function followWorlds(draft: RolloutState, before: Safeguards['keepsWorlds'], nowMs: number): void {
+  const now = draft.safeguards?.keepsWorlds;
+  const reason = draft.aborted?.because;
+  if (reason === undefined) return;
+  if (now?.names !== undefined && now.names !== before?.names)
+    addNote(draft, `paused and not aborted, to keep ${draft.fromRevision} from starting on ${quote(now.names, 280)}`);
+  if ((now === undefined) === (before === undefined)) return;
+  if (now === undefined) addNote(draft, 'aborted, because no world has to be kept');
+  closeAllEntries(draft, 'superseded', nowMs);
+  openEntry(draft, now ? WORLDS_ENTRY : `back to ${draft.fromRevision}`, nowMs, { reason });
 }
 
 /** Does nothing unless `progressDeadlineAbort` applies. */

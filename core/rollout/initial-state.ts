@@ -9,6 +9,7 @@ import {
   resetBackgroundHook,
 } from './background-hook.ts';
 import { nonDefaultNamespace } from './command-text.ts';
+import { WORLDS_ENTRY } from './exit-steps.ts';
 import { limitMsOf } from './progress-deadline.ts';
 import { openGate } from './release-gate.ts';
 import { ROLLBACK_ENTRY, type RollbackRequest } from './rollback-request.ts';
@@ -151,7 +152,12 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
   if (at.backgroundHook) restoreBackgroundHook(state, at.backgroundHook, nowMs);
   // The step is repeated once the user has dealt with that failure.
   if (isPausedByBackgroundHook(at)) return;
-  if (at.aborted) {
+  if (at.paused && at.pausedBy === 'PausedForWorlds') {
+    state.aborted = { atMs: nowMs, because: 'the canary failed before the previous workflow run was lost' };
+    // Only the workload's next look at the pods can withdraw this.
+    state.safeguards = { keepsWorlds: {}, ...state.safeguards };
+    openEntry(state, WORLDS_ENTRY, nowMs);
+  } else if (at.aborted) {
     state.aborted = { atMs: nowMs };
     openEntry(state, `back to ${state.fromRevision}`, nowMs);
   } else if (state.release?.gate === 'Waiting' || at.release?.gate === 'Updated' || at.pausedBy === 'PausedByRelease') {

@@ -7,7 +7,7 @@ import { type EvidenceRequest, findNextRead } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { isAtGate } from './release-gate.ts';
-import { currentStep, isPausedOutsideStep, type RolloutState, sendsAllowances } from './state.ts';
+import { currentStep, isAbortWithheld, isPausedOutsideStep, type RolloutState, sendsAllowances } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
 import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -120,7 +120,7 @@ export function stepWait(state: RolloutState): Wait | undefined {
 }
 
 function waitKind(state: RolloutState): string {
-  if (state.aborted) return `aborted ${state.aborted.atMs}`;
+  if (state.aborted) return `${isAbortWithheld(state) ? 'withheld' : 'aborted'} ${state.aborted.atMs}`;
   if (state.background?.failure) return `background hook failed ${state.background.failure.atMs}`;
   if (state.crash) return `crashed ${state.crash.atMs}`;
   if (state.hold) return `held ${state.hold.startedAtMs}`;
@@ -131,6 +131,7 @@ function waitKind(state: RolloutState): string {
 
 function timerSummary(state: RolloutState): string {
   const at = currentStep(state) ? `step ${state.stepIndex}: ` : '';
+  if (isAbortWithheld(state)) return `${at}paused instead of an abort`;
   if (state.aborted) return `aborted at step ${state.stepIndex}: back to ${state.fromRevision}`;
   if (state.background?.failure) return `${at}paused, the background hook failed`;
   if (state.crash) return `${at}paused, a canary pod crashed`;

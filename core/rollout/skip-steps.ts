@@ -48,7 +48,10 @@ function findPrevious(history: StableHistory, target: string): number {
 }
 
 /** Whether the revisions differ at most in a restart. */
-export function isSameVersion({ templates, isEqual }: StableHistory, ...names: [string, string]): boolean {
+export function isSameVersion(
+  { templates, isEqual }: Pick<StableHistory, 'templates' | 'isEqual'>,
+  ...names: [string, string]
+): boolean {
   const [left, right] = names.map((name) => templates.get(name));
   return left !== undefined && right !== undefined && isEqual(withoutRestart(left), withoutRestart(right));
 }

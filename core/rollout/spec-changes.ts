@@ -12,6 +12,7 @@ import { resetBackgroundHook } from './background-hook.ts';
 import { findResumeFailure } from './command-rejections.ts';
 import { resumeToken } from './command-text.ts';
 import { applyCommand, type CommandResult, recordIgnoredMessage } from './commands.ts';
+import { followWorlds } from './exit-steps.ts';
 import { dropHook } from './hook-step.ts';
 import type { Revise } from './messages.ts';
 import { addNote } from './notes.ts';
@@ -73,8 +74,10 @@ function editSafeguards(draft: RolloutState, safeguards: Safeguards | undefined,
     addNote(draft, 'the background hook was edited');
     resetBackgroundHook(draft, 'superseded', nowMs, { reason: 'the background hook was edited' });
   }
+  const keptWorlds = draft.safeguards?.keepsWorlds;
   if (safeguards) draft.safeguards = safeguards;
   else delete draft.safeguards;
+  followWorlds(draft, keptWorlds, nowMs);
   followReleaseLabel(draft, nowMs);
 }
 

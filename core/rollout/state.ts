@@ -225,6 +225,10 @@ export const failureOutsideStep = (state: RolloutState): { message: string; atMs
 export const isPausedOutsideStep = (state: RolloutState): boolean =>
   state.hold !== undefined || failureOutsideStep(state) !== undefined;
 
+/** The steps have ended as for any abort, but the pods stay until a person decides. See core/workload/plan/worlds.ts. */
+export const isAbortWithheld = ({ aborted, safeguards }: RolloutState): boolean =>
+  aborted?.because !== undefined && safeguards?.keepsWorlds !== undefined;
+
 /** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
 export const isPaused = (state: RolloutState): boolean => isPausedOutsideStep(state) || state.pause !== undefined;
 

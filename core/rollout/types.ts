@@ -35,6 +35,8 @@ export interface BackgroundHook {
 export interface Safeguards {
   backgroundHook?: BackgroundHook;
   progressDeadlineAbort?: true;
+  /** An automatic abort only pauses. `names` has the worlds that it would send back, once they are known. */
+  keepsWorlds?: { names?: string };
   /** The name of the Release that admits and confirms the rollout. */
   release?: string;
 }
@@ -94,7 +96,12 @@ export interface CommandInput {
 
 /** `PausedByLostRun`: the workflow run was terminated during a step, and its replacement waits for `resume`. */
 export type PauseReason =
-  'PausedByCanaryPauseStep' | 'PausedByStepBasedHook' | 'PausedByUser' | 'PausedByLostRun' | 'PausedByRelease';
+  | 'PausedByCanaryPauseStep'
+  | 'PausedByStepBasedHook'
+  | 'PausedByUser'
+  | 'PausedByLostRun'
+  | 'PausedByRelease'
+  | 'PausedForWorlds';
 
 /** The last known position of a rollout whose workflow run was terminated. */
 export interface ResumePoint {

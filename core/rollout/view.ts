@@ -1,7 +1,14 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
 
 import { findSplitStep, keepsAllOld } from './allowance.ts';
-import { formatAbortHint, nonDefaultNamespace, resumeToken, rolloutCommand, rolloutSignal } from './command-text.ts';
+import {
+  formatAbortHint,
+  formatWorldsHint,
+  nonDefaultNamespace,
+  resumeToken,
+  rolloutCommand,
+  rolloutSignal,
+} from './command-text.ts';
 import { needsEvidence } from './evidence.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
@@ -10,6 +17,7 @@ import {
   type BackgroundRun,
   currentStep,
   failureOutsideStep,
+  isAbortWithheld,
   isAwaitingAdmission,
   isoSeconds,
   type RolloutState,
@@ -72,7 +80,7 @@ export function awaitedHookRuns({ hookRun, pause, backgroundHook }: RolloutView)
 
 export function phaseOf(state: RolloutState): RolloutPhase {
   if (state.closed) return state.closed.outcome;
-  if (state.aborted) return 'Aborted';
+  if (state.aborted && !isAbortWithheld(state)) return 'Aborted';
   return pauseOf(state) ? 'Paused' : 'Progressing';
 }
 
@@ -85,7 +93,9 @@ function findOverridingFailure(state: RolloutState): ReturnType<typeof failureOu
 
 /** In order of precedence: a failed hook, a crash, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
-  if (state.closed || state.aborted) return undefined;
+  if (state.closed) return undefined;
+  if (state.aborted)
+    return isAbortWithheld(state) ? { reason: 'PausedForWorlds', startedAtMs: state.aborted.atMs } : undefined;
   const failure = findOverridingFailure(state);
   if (failure) return { reason: 'PausedByStepBasedHook', startedAtMs: failure.atMs };
   if (state.hold) {
@@ -112,6 +122,11 @@ const toMessage = ({ summary, cause = summary, hint }: RolloutText): string =>
 
 function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
+  if (isAbortWithheld(state))
+    return {
+      summary: describeWithheldAbort(state),
+      hint: formatWorldsHint(rolloutCommand(state, 'retry'), rolloutCommand(state, 'abort')),
+    };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
   const failure = findOverridingFailure(state);
   if (failure) return describeHookPause(state, stepLabel(state), failure);
@@ -144,6 +159,12 @@ function describeAborted(state: RolloutState): string {
     : `pods are returning to ${state.fromRevision}`;
   const { because } = state.aborted ?? {};
   return `Aborted${because === undefined ? '' : ` because ${withoutPeriod(because)}`}: ${back}`;
+}
+
+function describeWithheldAbort(state: RolloutState): string {
+  const { aborted, safeguards, fromRevision } = state;
+  const worlds = safeguards?.keepsWorlds?.names ?? 'a world';
+  return `Paused and not aborted, because ${fromRevision} may not read what a newer revision wrote to ${worlds}. The failure: ${withoutPeriod(aborted?.because ?? '')}`;
 }
 
 function describeHold(state: RolloutState): string {

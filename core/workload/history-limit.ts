@@ -23,6 +23,7 @@ export function countExcessRevisions(input: PlanInput<GameWorkload>): number {
     ...[...pods, ...unselected].map(revisionOf),
     ...issued.map(({ revision }) => revision),
     ...heldRevisionsOf(workload),
+    ...(workload.status?.newerWorlds ?? []).map(({ revision }) => revision),
   ]);
   return Math.max(0, others.filter(({ metadata }) => !inUse.has(metadata.name)).length - limit);
 }

@@ -177,3 +177,6 @@ const MAX_NOTICES = 5;
 export function addWorkloadNotice(state: WorkloadState, text: string): void {
   state.notices = [...state.notices, text].slice(-MAX_NOTICES);
 }
+
+export const isAbortAutomatic = ({ rollout }: Pick<WorkloadState, 'rollout'>): boolean =>
+  rollout?.isOpen === true && rollout.view?.abortedBecause !== undefined;

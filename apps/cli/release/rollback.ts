@@ -6,6 +6,7 @@ import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { applyRollback, prepareRollback } from '../../client/release/rollback.ts';
 import { listEdited, type RollbackPlan } from '../../client/release/rollback-plan.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
+import { confirmWorlds } from '../confirm.ts';
 import { printWarnings } from '../output.ts';
 import { formatTable } from '../table.ts';
 
@@ -18,6 +19,7 @@ export interface ReleaseRollbackFlags extends NamespaceFlags {
   gitopsSuspended?: boolean;
   reason?: string;
   dryRun?: boolean;
+  yes?: boolean;
 }
 
 const MAX_NAMED = 3;
@@ -36,6 +38,7 @@ export async function rollBackRelease(name: string, flags: ReleaseRollbackFlags)
       process.stdout.write(`${formatRollback(plan, dryRun)}\n`);
       printWarnings(plan.warnings);
       if (dryRun) return;
+      if (!flags.yes) await confirmWorlds(plan.worlds && 'Older versions would start on those worlds.');
       printWarnings(await applyRollback(client, plan, flags.reason));
       process.stdout.write(`Follow it with \`${boundCommand('status', plan.release, { revision: plan.to })}\`.\n`);
     }),

@@ -2,12 +2,14 @@
 import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
+import { warnAboutReturn } from '../../../core/pods/world-record.ts';
 import { factsOf } from '../../../core/reasons.ts';
 import { skipKey } from '../../../core/release/draft.ts';
 import { describeUntested } from '../../../core/release/text.ts';
 import { passesFailure } from '../../../core/rollout/step-events.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { StepEvent } from '../../../crds/step-events.ts';
@@ -31,6 +33,16 @@ export function findKnownFailure(object: Commanded, verb: string): KnownFailure 
   if (found.length === 0) return undefined;
   const sentences = found.map(({ message }) => `${printable(toSummary(message))}.`);
   return { id: found.map(({ id }) => id).join(), message: sentences.join(' ') };
+}
+
+/** The warning before an abort. Undefined if no world would go back. */
+export function warnAboutAbort(object: Commanded): string | undefined {
+  if (!isRelease(object)) return object.kind === 'Deployment' ? undefined : warnAboutReturn(object as GameWorkload);
+  const members = object.status?.membersWithWorlds;
+  return (
+    members &&
+    `This starts older versions on the worlds of ${members}. They may not read what newer ones have written there.`
+  );
 }
 
 function listVerdict({ status }: Commanded): KnownFailure[] {

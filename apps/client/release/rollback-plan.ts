@@ -3,6 +3,7 @@
 import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { equalTemplates } from '../../../core/pods/normalize-template.ts';
+import { warnAboutReturn } from '../../../core/pods/world-record.ts';
 import { clustersOf, inNameOrder, isInStage } from '../../../core/release/draft.ts';
 import { hashOfRevision } from '../../../core/release/member.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
@@ -44,6 +45,8 @@ export interface RollbackPlan extends VersionChoice {
   release: Release;
   /** In the order of the stages. */
   members: MemberReturn[];
+  /** Names the worlds that go back. It is among `warnings` too. */
+  worlds?: string;
   warnings: string[];
 }
 
@@ -103,7 +106,13 @@ export function planRollback(
       'ManagedByGitOps',
       `Flux or Argo CD manages ${truncateList(synced, MAX_NAMED)}, and would apply version ${choice.from} again. Nothing was written`,
     );
-  return { ...plan, warnings: listWarnings(plan, gone, exclude) };
+  const returns = members.flatMap(({ member, object, revision }) => {
+    const isGame = object.kind !== 'Deployment' && object.kind !== 'ComputeNode';
+    const cause = isGame && revision && warnAboutReturn(object as GameWorkload, revision);
+    return cause ? { id: member.id, cause } : [];
+  });
+  const worlds = returns.length === 0 ? undefined : `worlds go back:\n${formatProblems(returns)}`;
+  return { ...plan, worlds, warnings: [...(worlds ? [worlds] : []), ...listWarnings(plan, gone, exclude)] };
 }
 
 /** The user chooses the credentials for each cluster, and can mix them up. */

@@ -5,6 +5,8 @@
 
 import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
+import { warnAboutReturn } from '../../../core/pods/world-record.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -27,7 +29,7 @@ export interface RollbackOptions {
   reason?: string;
   dryRun: boolean;
   /** Sees what is about to be written, and can throw to prevent that. */
-  beforeWrite?: (planned: RollbackResult) => void;
+  beforeWrite?: (planned: RollbackResult) => void | Promise<void>;
 }
 
 export interface RollbackResult {
@@ -38,6 +40,8 @@ export interface RollbackResult {
   effects: string[];
   /** What happens to the ConfigMaps, `spec.players` and `spec.fleet`. */
   notes: string[];
+  /** Names the worlds that go back. It is among `effects` too. */
+  worlds?: string;
   /** Only for a dry run. */
   diff?: string;
   warnings: string[];
@@ -56,11 +60,12 @@ export async function rollBack(
   const target = chooseRollbackTarget(history, toRevision);
   const restoration = restoreRevision(history.workload, target, history);
   if (typeof restoration === 'string') throw refuse(restoration);
-  const effects = describeRollback(history, target);
+  const worlds = key.kind === 'Deployment' ? undefined : warnAboutReturn(history.workload as GameWorkload, target.name);
+  const effects = [...describeRollback(history, target), ...(worlds ? [worlds] : [])];
   const { operations, notes } = restoration;
   const comparison = { workload: history.workload, from: revisionTemplateOf(history.workload), to: target.template };
   const diff = dryRun ? await readTemplateDiff(client, comparison) : undefined;
-  beforeWrite?.({ history, target, effects, notes, diff, warnings: warnAboutTarget(history, target) });
+  await beforeWrite?.({ history, target, effects, worlds, notes, diff, warnings: warnAboutTarget(history, target) });
   const request = toRollbackAnnotation(
     await requestRollback(client, reason),
     history.workload,

@@ -6,7 +6,7 @@ import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { heldOrdinalsOf } from '../../pods/held-ordinals.ts';
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
-import { isAborted } from '../../reasons.ts';
+import { isAborted, isPausedByFailure } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { effectiveSplit, type PodSplit, partitionAt, splitOf } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
@@ -15,6 +15,7 @@ import { isPercent } from '../../util/int-or-percent.ts';
 import { getSpecPartition, resolvePartition, sizesCanary } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
 import { allowsSurge } from '../plan/volume-wait.ts';
+import { Worlds } from '../plan/worlds.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -39,7 +40,9 @@ export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Pl
     updateRevision,
     allowance: { revision: maxUpdated > 0 ? updateRevision : stableRevision, ...split, paused: false },
   });
-  return { ...result, moves: limitUpdatedPods(result.moves, { ...input, stableRevision, updateRevision }, maxUpdated) };
+  const known = { ...input, stableRevision, updateRevision };
+  const moves = limitUpdatedPods(result.moves, known, maxUpdated);
+  return { ...result, moves: new Worlds(known).apply(moves, result.resolved.partition) };
 }
 
 function recoverLimits(workload: GameWorkload): RolloutLimits {
@@ -49,7 +52,7 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
   const hasFailed =
     isAborted(status) ||
     reasonOf('Progressing') === 'InvalidTemplate' ||
-    pauses.some(({ reason }) => reason === 'PausedByStepBasedHook');
+    pauses.some(({ reason }) => isPausedByFailure(reason));
   // A member's status has no gate until its rollout has reported.
   const { gate = 'Waiting' } = status.release ?? {};
   const isMember = hasReleaseLabel(workload);

@@ -4,6 +4,7 @@ import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
+import { fleetOf } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { type PodSplit, partitionAt } from '../../rollout/allowance.ts';
 import { isPercent, resolveIntOrPercent } from '../../util/int-or-percent.ts';
@@ -79,3 +80,6 @@ export function resolveDeploymentLimits(spec: GameDeploymentSpec, partition: Int
     gracePeriodSeconds: strategy.inPlaceUpdateStrategy?.gracePeriodSeconds ?? 0,
   };
 }
+
+export const hasOneServer = (workload: GameWorkload): boolean =>
+  (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;

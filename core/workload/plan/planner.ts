@@ -42,6 +42,7 @@ import type { PodView } from './pod-view.ts';
 import { addPlannedStops } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { isBrokenSupersededPod } from './superseded-pods.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
@@ -93,7 +94,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const { input, blockers: specErrors } = checkHostPorts(observed);
   const snapshot = kind.buildSnapshot(input);
   const { hold } = snapshot;
-  const decision = decide(kind, snapshot);
+  const decision = keepWorlds(snapshot, decide(kind, snapshot));
   const saves = addPlannedStops(snapshot, decision.moves);
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
@@ -153,6 +154,15 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   return kind.finish?.(snapshot, plan) ?? plan;
 }
 
+/** In outage mode, the revisions are still changed after the plan. */
+function keepWorlds(snapshot: PlanSnapshot, decision: Decision): Decision {
+  const { input, worlds, limits, old, target } = snapshot;
+  if (input.isOutage) return decision;
+  const broken = old.filter((view) => worlds.keeps(view.name) && isBrokenSupersededPod(view, snapshot));
+  const repairs = new Map(broken.map(({ uid }) => [uid, target]));
+  return { ...decision, moves: worlds.apply(decision.moves, limits.partition, repairs) };
+}
+
 /** A GameStatefulSet reports its terminating pods itself. */
 const getSaveBlockers = ({ hold: { forSave } }: PlanSnapshot, { blockers }: Decision): Plan['blockers'] =>
   forSave && !blockers.some(({ reason }) => reason === forSave.reason) ? [forSave] : [];
@@ -172,7 +182,14 @@ function planFailedPods<W extends GameWorkload, S extends PlanSnapshot>(
   snapshot: S,
   terminal: PodView[],
 ): Replacements {
-  const replacements = planReplacements(snapshot, terminal, (failed) => kind.findRepeats(snapshot, failed));
+  const { worlds, stable, limits, isPaused, target } = snapshot;
+  const keepsRevision = ({ name, revision }: PodView): boolean =>
+    (isPaused || revision === target || limits.partition > 0) &&
+    revision !== stable &&
+    worlds.revisionFor(name, stable, limits.partition) === revision;
+  const replacements = planReplacements(snapshot, terminal, (failed) =>
+    new Set(failed.filter(keepsRevision)).union(kind.findRepeats(snapshot, failed)),
+  );
   return { ...replacements, moves: [...replacements.moves, ...(kind.planCleanup?.(snapshot) ?? [])] };
 }
 

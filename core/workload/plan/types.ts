@@ -13,6 +13,7 @@ import type { ReadyReader } from '../../pods/in-place/gate-need.ts';
 import type { Mark } from '../../pods/marks.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import type { IndexAssignment } from '../../pods/pod-index.ts';
+import type { WorldEntry } from '../../pods/world-record.ts';
 import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { Allowance } from '../../rollout/types.ts';
@@ -50,7 +51,12 @@ interface StopItem extends PodItem {
 /**
  * One planned write to one pod. `spends: true` identifies a disruptive move, the only kind that lowers availability.
  */
-export type Move =
+export type Move = PodMove & {
+  /** The entry of the pod's world that must be stored first, or null if it must be removed. See worlds.ts. */
+  world?: WorldEntry | null;
+};
+
+type PodMove =
   /** `claims` lists the missing PersistentVolumeClaims to create before the pod. For `insteadOfPorts`, see ordinal-ports.ts. */
   | ({
       act: 'create';
@@ -199,6 +205,8 @@ export interface PlannerState {
   createdInFull?: true;
   /** No pod of the workload has ever been ready. Absent if one has, or if that is unknown. */
   hasNeverServed?: true;
+  /** A failure has aborted the rollout, and not a person. */
+  isAbortAutomatic?: true;
   /** The plan is for the leader in outage mode, not for the workflow. See core/workload/outage. */
   isOutage?: true;
 }

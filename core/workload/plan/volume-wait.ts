@@ -4,8 +4,7 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { fleetOf } from '../../claims/claim.ts';
-import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
+import { isGameStatefulSet } from '../../kinds.ts';
 import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { isTerminal } from '../../pods/predicates.ts';
 import { mountsVolumeClaims, volumeClaimNames } from '../../pods/volume-claims.ts';
@@ -14,16 +13,13 @@ import { controllerOf, isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { resolveStatefulSetBudgets } from './game-stateful-set/limits.ts';
 import type { PartialPlan } from './kind-planner.ts';
-import { resolveBudgets } from './limits.ts';
+import { hasOneServer, resolveBudgets } from './limits.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
 /** Helm creates the new workload before it deletes the old one. */
 const TAKEOVER_MS = 30_000;
-
-export const hasOneServer = (workload: GameWorkload): boolean =>
-  (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;
 
 /** Several replicas share the volumes of their pod template on purpose. Those of a claim template belong to one ordinal. */
 const isExclusive = (workload: GameWorkload, pod: string, { name }: World): boolean =>

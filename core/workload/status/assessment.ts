@@ -11,7 +11,7 @@ import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
-import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
+import { boundCommand, formatWorldsHint, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import { isRollback } from '../../rollout/state.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
@@ -211,9 +211,10 @@ function describeRolloutPause(
   const { summary, cause } = readViewText(view);
   const text = { summary, cause: cause.replace(/[.\s]+$/, '') };
   if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return { ...text, hint: `resume with ${resumeHint}` };
+  const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
+  const [retry, skip, abort] = ['retry', 'skip', 'abort'].map((verb) => formatCommandHint(workload, verb, position));
+  if (reason === 'PausedForWorlds') return { ...text, hint: formatWorldsHint(retry!, abort!) };
   if (reason === 'PausedByStepBasedHook') {
-    const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
-    const [retry, skip] = ['retry', 'skip'].map((command) => formatCommandHint(workload, command, position));
     return { ...text, hint: `${describeRetry(view)} with ${retry}, or skip it with ${skip}` };
   }
   const subject = `Step ${stepIndex} is paused`;

@@ -9,7 +9,7 @@ import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import { INITIAL_CREATION, toSummary, type WaitDetails } from '../../outcome/waiting.ts';
-import { factsOf } from '../../reasons.ts';
+import { factsOf, isPausedByFailure } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
@@ -221,6 +221,7 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const blocker = blockers.find(({ reason }) => factsOf(reason).degrades);
   if (blocker !== undefined) return { status: 'True', ...blocker };
   if (pause?.reason === 'PausedByStepBasedHook') return { status: 'True', ...pause, reason: 'GateFailed' };
+  if (pause?.reason === 'PausedForWorlds') return { status: 'True', ...pause };
   // In the other conditions, an abort or a missed deadline would hide why the game is down.
   if (assessment.plan.trouble?.reason === 'WaitsForVolume') return { status: 'True', ...assessment.plan.trouble };
   if (assessment.failingNodes !== null) return { status: 'True', ...assessment.failingNodes };
@@ -236,7 +237,7 @@ function computeStalled(assessment: WorkloadAssessment): ConditionResult | null 
     assessment.invalid ??
     describeAbort(assessment) ??
     assessment.deadline ??
-    (pause?.reason === 'PausedByStepBasedHook' ? pause : null) ??
+    (isPausedByFailure(pause?.reason) ? pause : null) ??
     blockers.find(needsUserAction) ??
     null;
   return cause === null ? null : { status: 'True', ...cause };

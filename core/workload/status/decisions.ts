@@ -20,7 +20,16 @@ export const DEBOUNCE_MS = 1_500;
 const COUNTERS: ReadonlySet<string> = new Set<keyof Status>([
   ...(['replicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas', 'currentReplicas'] as const),
   ...(['updatedReplicas', 'updatedReadyReplicas', 'updatingReplicas', 'waitingReplicas', 'heldReplicas'] as const),
-  ...(['fleet', 'images', 'prewarm', 'movedHostPorts', 'updateStrategy', 'createdInFull', 'moving'] as const),
+  ...([
+    'fleet',
+    'images',
+    'prewarm',
+    'movedHostPorts',
+    'updateStrategy',
+    'createdInFull',
+    'moving',
+    'newerWorlds',
+  ] as const),
   ...(['preDeleteHookCondition', 'preInplaceHookCondition', 'postInplaceHookCondition'] as const),
 ]);
 /** These follow the pods. What stops a rollout is also in another condition, or in `waiting`. */

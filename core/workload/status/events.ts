@@ -96,6 +96,7 @@ const UNPLANNED_PAUSE_REASONS: ReadonlySet<string> = new Set([
   'PausedByStepBasedHook',
   'PausedByPrewarm',
   'PausedByLostRun',
+  'PausedForWorlds',
 ]);
 
 /** A rollout can go from one pause to the next, as after a `resume` or a `retry`, without a status write in between. */

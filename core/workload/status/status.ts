@@ -11,6 +11,7 @@ import { isGameStatefulSet } from '../../kinds.ts';
 import { listImages } from '../../pods/images.ts';
 import { listMovedPorts } from '../../pods/moved-ports.ts';
 import { isActive } from '../../pods/predicates.ts';
+import { toNewerWorlds } from '../../pods/world-record.ts';
 import { toReleaseStatus } from '../../rollout/release-gate.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
@@ -18,6 +19,7 @@ import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
+import { Worlds } from '../plan/worlds.ts';
 import { readStableHistory } from '../skip-steps.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
@@ -56,6 +58,7 @@ export function computeStatusWithoutLists(input: StatusInput): GameWorkloadStatu
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetFieldsOf(input),
+    newerWorlds: toNewerWorlds(new Worlds(input.planInput).record),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),

@@ -19,7 +19,7 @@ test("a fleet's pod is offered only with an address, which the allocator and the
   const spec = { replicas: 1, fleet: { maxPods: 1, agonesSdk: true, agonesHealth: { disabled: true } } };
   const serviceTemplate = sharedBalancer(7100, 7100);
   await cluster.apply(aManifest('GameDeployment', 'duel', { ...spec, serviceTemplate }, { restartPolicy: 'Never' }));
-  await expect.poll(() => cluster.holdfast('get', 'gd/duel')).toContain('waits for the address of its Service');
+  await expect.poll(() => cluster.holdfast('get', 'gd/duel')).toMatch(/waits for the address of its\s+Service/);
   const [{ metadata }] = (await allocators.listPods('duel')) as [Pod];
   const { sdk } = await attachSidecar(cluster, metadata.name);
   await using allocator = await allocators.start();

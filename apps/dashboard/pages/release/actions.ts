@@ -2,6 +2,7 @@
 
 import type { Release } from '../../../../crds/release/release.ts';
 import type { StatusWait } from '../../../../crds/waiting.ts';
+import { warnAboutAbort } from '../../../client/commands/known-failure.ts';
 import { isAbortFaster, judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
 import { warnDespiteTrouble } from '../despite-trouble.ts';
@@ -66,19 +67,21 @@ function listRemedies({ actions }: ReleaseOutcome, { reason, verbs = [] }: Statu
   });
 }
 
-function listEndings({ spec, status = {} }: Release): Action[] {
+function listEndings(release: Release): Action[] {
+  const { spec, status = {} } = release;
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
     consequence: `Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
+  const back = isAbortFaster(status)
+    ? 'All members return to the last completed version at once, regardless of maxConcurrent and a freeze.'
+    : `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`;
   const abort: Action = {
     verb: 'abort',
     label: 'Abort',
     emphasis: 'danger',
-    consequence: isAbortFaster(status)
-      ? 'All members return to the last completed version at once, regardless of maxConcurrent and a freeze.'
-      : `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`,
+    consequence: [back, warnAboutAbort(release)].filter(Boolean).join(' '),
   };
   return [promote, abort];
 }

@@ -4,6 +4,7 @@ import { NOT_OBSERVED } from '../../../../core/outcome/outcome.ts';
 import { factsOf } from '../../../../core/reasons.ts';
 import { targetsFormerStable } from '../../../../core/rollout/skip-steps.ts';
 import { exemptClaims } from '../../../client/claims/describe.ts';
+import { warnAboutAbort } from '../../../client/commands/known-failure.ts';
 import {
   findOutcomeWait,
   hasInvalidTemplate,
@@ -79,6 +80,10 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout,
         { verb: 'retry', label: 'Retry check', emphasis: 'primary' },
         skip('Skip check', 'The rollout continues although a hook has failed or a canary pod has crashed.'),
       ];
+    case 'PausedForWorlds':
+      return [
+        { verb: 'retry', label: 'Retry this version', consequence: 'The rollout starts again from its first step.' },
+      ];
     case 'PausedByRelease':
       return [skip('Skip the Release', "The rollout continues without the Release's order, windows and checks.")];
     case 'PausedByCanaryPauseStep':
@@ -112,8 +117,16 @@ function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed:
     verb: 'abort',
     label: 'Abort',
     emphasis: 'danger',
-    consequence: describe(`${back} The spec keeps the new template until you roll back.`),
+    consequence: describe(
+      [back, warnAboutAbort(workload), 'The spec keeps the new template until you roll back.']
+        .filter(Boolean)
+        .join(' '),
+    ),
   };
-  const hasStepsLeft = step !== undefined && step < steps.length && release?.gate !== 'Waiting';
+  const hasStepsLeft =
+    step !== undefined &&
+    step < steps.length &&
+    open.pause?.reason !== 'PausedForWorlds' &&
+    release?.gate !== 'Waiting';
   return [...(hasStepsLeft ? [promote] : []), ...(targetsFormerStable(workload.status) ? [] : [abort])];
 }

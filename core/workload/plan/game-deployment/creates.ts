@@ -166,9 +166,10 @@ export function reportIndexWait(snapshot: DeploymentSnapshot): Extras {
 
 /** Pausing also stops retries of creates at the target revision, unless new pods are split between the revisions. */
 function isRevisionWanted(
-  { target, stable, isPaused, splitsWhilePaused }: DeploymentSnapshot,
+  { target, stable, isPaused, splitsWhilePaused, worlds, limits }: DeploymentSnapshot,
   revision: string,
 ): boolean {
+  if (revision === worlds.revisionFor('', stable, limits.partition)) return true;
   return revision === stable || (revision === target && (!isPaused || splitsWhilePaused));
 }
 

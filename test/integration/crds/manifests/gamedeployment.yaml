@@ -27,6 +27,7 @@ spec:
     maxUnavailable: 25%
     maxSurge: 1
     paused: false
+    oldVersionsReadWorlds: true
     inPlaceUpdateStrategy:
       gracePeriodSeconds: 30
       policy: OrderedReady
@@ -131,6 +132,7 @@ status:
       message: Step 1 is paused.
       lastTransitionTime: "2026-01-02T03:04:05Z"
       observedGeneration: 3
+  newerWorlds: [{ revision: r2, ordinals: "0", unstarted: true }]
   pauseConditions:
     - { reason: PausedByCanaryPauseStep, startTime: "2026-01-02T03:04:05Z" }
   currentStepIndex: 1

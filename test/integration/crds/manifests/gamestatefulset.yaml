@@ -32,6 +32,7 @@ spec:
       maxUnavailable: 1
       maxSurge: 150%
     paused: true
+    oldVersionsReadWorlds: true
     heldOrdinals: [2]
     inPlaceUpdateStrategy:
       gracePeriodSeconds: 0
@@ -143,6 +144,7 @@ status:
       message: All pods are available.
       lastTransitionTime: "2026-01-02T03:04:05Z"
       observedGeneration: 1
+  newerWorlds: [{ revision: r2, ordinals: "1-2", unstarted: true }]
   pauseConditions:
     - { reason: PausedByStepBasedHook, startTime: "2026-01-02T03:04:05Z" }
   currentStepIndex: 2

@@ -79,6 +79,7 @@ status:
   leftOutCount: 1
   leftOut: [{ object: statefulset/chat, reason: UnsupportedKind, message: A StatefulSet cannot be a member }]
   resuming: [{ member: gamedeployment/test-1, revision: test-1-65bb57b6b5, step: 1 }]
+  membersWithWorlds: gamestatefulset/world
   knownHosts: [{ secret: eu, hosts: [eu.example] }]
   unavailableClusters: [{ name: eu, reason: ClusterUnreachable, message: It does not respond }]
   admitted:

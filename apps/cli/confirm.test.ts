@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
-import { confirmFailure } from './confirm-failure.ts';
+import { confirmFailure } from './confirm.ts';
 
 const start = () => new ReleaseScenario([stageOf('a', { maxConcurrent: 2 })], ['a-1', 'a-2']).settle();
 const halted = () => start().set('a-1', { state: 'Failed' }).settle();

@@ -1,4 +1,4 @@
-/** Asks before a command goes on past a failure. */
+/** Asks before a command goes on past a failure, or sends a world back. */
 import { createInterface } from 'node:readline';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -18,15 +18,23 @@ async function askInTerminal(question: string): Promise<string | undefined> {
   return value;
 }
 
+async function confirm(warning: string, question: string, action: string, ask: typeof askInTerminal): Promise<void> {
+  const answer = await ask(`${warning}\n${question} [y/N] `);
+  if (answer === undefined) throw new UserFacingError(`${warning}\nNothing was sent. To ${action}, add --yes`);
+  if (!/^y(es)?$/i.test(answer.trim())) throw new UserFacingError('Nothing was sent');
+}
+
+/** @throws UserFacingError unless there is no warning, or the user accepts it. */
+export async function confirmWorlds(warning: string | undefined, ask = askInTerminal): Promise<void> {
+  if (warning) await confirm(warning, 'Go back all the same?', 'go back all the same', ask);
+}
+
 /** @throws UserFacingError unless the command may be sent. */
 export async function confirmFailure(verb: string, read: () => Promise<Target>, ask = askInTerminal): Promise<void> {
   const shown = await read();
   const failure = shown && findKnownFailure(shown, verb);
   if (failure === undefined) return;
-  const answer = await ask(`${failure.message}\nGo on past this failure with ${verb}? [y/N] `);
-  if (answer === undefined)
-    throw new UserFacingError(`${failure.message}\nNothing was sent. To ${verb} despite this failure, add --yes`);
-  if (!/^y(es)?$/i.test(answer.trim())) throw new UserFacingError('Nothing was sent');
+  await confirm(failure.message, `Go on past this failure with ${verb}?`, `${verb} despite this failure`, ask);
   // The question may have been on screen for hours.
   if (identify(await read(), verb) !== identify(shown, verb))
     throw new UserFacingError(`The ${shown?.kind} has changed since the question, so nothing was sent`);

@@ -1,0 +1,162 @@
+/**
+ * No older version starts on a world unless a person has asked, because a game may convert its world when it loads it.
+ * A revision is older if it has a lower number. A revert of the template gives its revision the highest one.
+ *
+ * A pod shows what runs on its world. For the time without one, `status.newerWorlds` has each world that is ahead of the
+ * stable revision. A move stores its entry before it is sent, because Holdfast may be down for all of the new pod's life.
+ */
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../../kinds.ts';
+import { containerStatusOf } from '../../pods/containers.ts';
+import { heldOrdinalsOf } from '../../pods/held-ordinals.ts';
+import { imagePatchOf } from '../../pods/in-place/state.ts';
+import {
+  describeInitContainerFailure,
+  FAILURE_WAITING_REASONS,
+  isActive,
+  isTerminal,
+  isTerminating,
+  revisionOf,
+} from '../../pods/predicates.ts';
+import { equalGameTemplates } from '../../pods/variable-order.ts';
+import {
+  nameWorlds,
+  placeOf,
+  protectsWorlds,
+  readWorldRecord,
+  type WorldEntry,
+  type WorldRecord,
+} from '../../pods/world-record.ts';
+import { listWriters } from '../../pods/worlds.ts';
+import { isSameVersion } from '../../rollout/skip-steps.ts';
+import type { Safeguards } from '../../rollout/types.ts';
+import type { Move, PlanInput } from './types.ts';
+import { hasOneServer } from './limits.ts';
+
+type Input = PlanInput<GameWorkload>;
+
+/** A pod that is only starting is `unknown`, because its status lags behind its node. */
+function judgeStart(pod: Pod): 'started' | 'cannot-start' | 'unknown' {
+  const before = imagePatchOf(pod)?.lastContainerStatuses;
+  const names = before ? Object.keys(before) : listWriters(pod);
+  const isNew = (name: string): boolean => {
+    const id = containerStatusOf(pod, name)?.containerID;
+    return id !== undefined && id !== before?.[name]?.containerID;
+  };
+  if (names.length === 0 || names.some(isNew)) return 'started';
+  const isStuck = (name: string): boolean =>
+    FAILURE_WAITING_REASONS.has(containerStatusOf(pod, name)?.state?.waiting?.reason ?? '') &&
+    !before?.[name]?.replacesPatch;
+  const hasNoChance = !before && (!pod.spec.nodeName || isTerminal(pod) || describeInitContainerFailure(pod));
+  return hasNoChance || names.every(isStuck) ? 'cannot-start' : 'unknown';
+}
+
+export class Worlds {
+  /** What the status should have. */
+  readonly record: WorldRecord = new Map();
+  /** The places in `record` on which a newer revision may have run. */
+  readonly changed = new Set<number>();
+  readonly #input: Input;
+  readonly #numbers: ReadonlyMap<string, number>;
+  /** The revisions that are newer than the stable one, by more than a restart. */
+  readonly #newer: ReadonlySet<string>;
+  /** A person has aborted the rollout. */
+  readonly #isSentBack: boolean;
+
+  constructor(input: Input) {
+    const { workload, revisions, stableRevision, allowance, isAbortAutomatic, isOutage } = input;
+    this.#input = input;
+    this.#numbers = new Map(revisions.map(({ name, number }) => [name, number]));
+    this.#isSentBack = allowance?.revision === stableRevision && !isAbortAutomatic && !isOutage;
+    const stable = revisions.find(({ name }) => name === stableRevision);
+    const later = revisions.filter(({ number }) => stable && number > stable.number);
+    const history = {
+      templates: new Map(revisions.map(({ name, template }) => [name, template])),
+      isEqual: equalGameTemplates,
+    };
+    const newer = later.length > 0 && protectsWorlds(workload, stable?.template.spec) ? later : [];
+    this.#newer = new Set(newer.flatMap(({ name }) => (isSameVersion(history, stableRevision, name) ? [] : name)));
+    if (this.#newer.size === 0) return;
+    const stored = readWorldRecord(workload);
+    const pods = Map.groupBy(input.pods, ({ metadata }) => placeOf(workload, metadata.name));
+    const places = new Set([...stored.keys(), ...pods.keys()]).difference(new Set(heldOrdinalsOf(workload)));
+    for (const place of places) this.#read(place, pods.get(place) ?? [], stored.get(place));
+  }
+
+  /** A revision that somebody has deleted is taken for the newest. */
+  #numberOf = (revision: string): number => this.#numbers.get(revision) ?? Number.MAX_SAFE_INTEGER;
+
+  #read(place: number, pods: Pod[], stored: WorldEntry | undefined): void {
+    const { workload, unresolved, isOutage, updateRevision } = this.#input;
+    const newer = pods.filter((pod) => this.#newer.has(revisionOf(pod)));
+    if (newer.length === 0 && stored === undefined) return;
+    const writes = unresolved.filter(({ pod }) => placeOf(workload, pod) === place);
+    const isRefused = stored?.unstarted && writes.length > 0 && writes.every(({ outcome }) => outcome === 'refused');
+    // The pods tell more than the entry, unless they are leaving or a write to them may be under way.
+    const isNeeded = pods.every(isTerminating) || writes.length > 0 || isOutage;
+    const known = stored && (this.#numbers.has(stored.revision) ? stored.revision : updateRevision);
+    const kept = known && this.#newer.has(known) && isNeeded && !isRefused && !this.#isSentBack ? [known] : [];
+    const [revision] = [...kept, ...newer.map(revisionOf)].sort((a, b) => this.#numberOf(b) - this.#numberOf(a));
+    if (revision === undefined) return;
+    const starts = newer.map(judgeStart);
+    const unstarted = (stored === undefined || stored.unstarted === true) && !starts.includes('started');
+    const isUntouched = unstarted && starts.length > 0 && !starts.includes('unknown');
+    if (isUntouched && newer.every(isTerminating)) return;
+    this.record.set(place, unstarted ? { revision, unstarted } : { revision });
+    if (!isUntouched) this.changed.add(place);
+  }
+
+  /** Whether the stable revision must not replace this pod. */
+  keeps(pod: string): boolean {
+    return !this.#isSentBack && this.changed.has(placeOf(this.#input.workload, pod));
+  }
+
+  /** The revision that this new pod gets instead of `planned`. */
+  revisionFor(pod: string, planned: string, partition: number): string {
+    const { workload, pods } = this.#input;
+    const last = this.keeps(pod) ? this.record.get(placeOf(workload, pod))!.revision : planned;
+    if (this.#numberOf(planned) >= this.#numberOf(last)) return planned;
+    // Replicas that share their volumes run both revisions on them by design.
+    const isShared = !isGameStatefulSet(workload) && !hasOneServer(workload);
+    return isShared && (partition > 0 || pods.some((each) => isActive(each) && revisionOf(each) === planned))
+      ? planned
+      : last;
+  }
+
+  /** Corrects the revisions of new pods, and adds what each move must store. `repairs` has the next revision of deleted pods, by UID. */
+  apply(moves: Move[], partition: number, repairs: ReadonlyMap<string, string> = new Map()): Move[] {
+    if (this.#newer.size === 0) return moves;
+    const { workload, pods } = this.#input;
+    const podsByName = new Map(pods.map((pod) => [pod.metadata.name, pod]));
+    const held = new Set(heldOrdinalsOf(workload));
+    return moves.map((planned) => {
+      const place = placeOf(workload, planned.pod);
+      if (held.has(place)) return planned;
+      const move =
+        planned.act === 'create'
+          ? { ...planned, revision: this.revisionFor(planned.pod, planned.revision, partition) }
+          : planned;
+      const isChanged = this.changed.has(place);
+      // Otherwise the missing pod would count as one that has run.
+      if (move.act === 'delete' && this.record.has(place) && !isChanged) return { ...move, world: null };
+      const revision = move.act === 'delete' ? repairs.get(move.uid) : 'revision' in move ? move.revision : undefined;
+      const pod = podsByName.get(move.pod);
+      if (revision === undefined || !this.#newer.has(revision) || (pod && revisionOf(pod) === revision)) return move;
+      return { ...move, world: isChanged ? { revision } : { revision, unstarted: true } };
+    });
+  }
+}
+
+/**
+ * An automatic abort pauses while the rollout has this setting. It is withdrawn only after such an abort, and only on the
+ * evidence of the pods, so a late signal cannot send a world back.
+ */
+export function withWorldSafeguard(safeguards: Safeguards | undefined, input: Input): Safeguards | undefined {
+  const { workload, revisions, stableRevision, isAbortAutomatic } = input;
+  const spec = revisions.find(({ name }) => name === stableRevision)?.template.spec;
+  if (!protectsWorlds(workload, spec)) return safeguards;
+  if (!isAbortAutomatic) return { ...safeguards, keepsWorlds: {} };
+  const names = nameWorlds(workload, new Worlds(input).changed, spec);
+  return names === '' ? safeguards : { ...safeguards, keepsWorlds: { names } };
+}

@@ -1,0 +1,23 @@
+/** The fields that keep an older version from starting on a world. See docs/guides/worlds.md. */
+import { z } from 'zod';
+
+export const oldVersionsReadWorlds = z
+  .boolean()
+  .optional()
+  .describe(
+    'Declares that an older version can read what a newer one has written to its volumes. Aborts and replaced ' +
+      'pods then treat them like any other pod. Defaults to false.',
+  );
+
+const worldGroup = z.object({
+  revision: z.string().max(253).describe('The revision that they were given last.'),
+  ordinals: z.string().optional().describe('Such as `0-3,7`. Absent in a GameDeployment.'),
+  unstarted: z.boolean().optional().describe('No newer revision has been seen to start on them.'),
+});
+
+export const newerWorlds = z
+  .array(worldGroup)
+  .optional()
+  .describe('The worlds that have a newer revision than `currentRevision`. Only a person sends them back.');
+
+export type WorldGroup = z.infer<typeof worldGroup>;
