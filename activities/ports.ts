@@ -20,6 +20,7 @@ import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Turns } from './fairness/turns.ts';
 import type { QueryPlayers } from './players/types.ts';
 import type { AgonesSdk } from './pods/agones-sdk.ts';
+import type { EndedPods } from './pods/ended-pods.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
 import type { RolloutKey } from './rollout/types.ts';
@@ -115,6 +116,8 @@ export interface Ports {
   served?: { has(namespace: string | undefined): boolean; list(): string[] };
   /** Without them, every restart in place closes the readiness gate. */
   readers?: ReaderStores;
+  /** Without it, a plan can miss a failed save. `rollout` is the workload's update revision. */
+  endedPods?: Pick<EndedPods, 'list'>;
   /** Used in the commands that messages suggest. Defaults to `default`. */
   temporalNamespace?: string;
   /** The image that provides a shell to loader sidecars and pull pods. Defaults to DEFAULT_BUSYBOX_IMAGE. */

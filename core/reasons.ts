@@ -59,8 +59,9 @@ export const BLOCKER_REASONS = {
   GateWaiting: { ...WAIT, isRoutine: true, stopsClock: true },
   GateFailed: POD_HOOK,
   PostInplaceHookFailed: POD_HOOK,
-  /** `skip` ends it as it ends the failure of a hook. */
+  /** `skip` ends these two as it ends the failure of a hook. */
   KilledAfterGracePeriod: { ...POD_HOOK, verbs: ['skip'], label: 'Save killed' },
+  SaveFailed: { ...POD_HOOK, verbs: ['skip'] },
   HookTemplateMissing: { ...DEGRADED, stopsClock: true },
   HookArgumentUnresolved: { ...DEGRADED, stopsClock: true },
   /** Only with `fallback: Fail`. Otherwise the pods are recreated, and the blocker is a notice. */

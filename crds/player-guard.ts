@@ -86,6 +86,21 @@ const serverSchema = z.object({
   waiting: waitSchema.optional().describe('Absent if nothing waits to stop the server.'),
 });
 
+const templateHash = z.string().max(16).describe("A hash of the template of the pod's workload.");
+
+const stoppingSchema = z.object({
+  pod: objectName.describe('Name of the pod.'),
+  uid: z.string().max(64).describe('UID of the pod.'),
+  until: timestamp.describe('End of its grace period.'),
+  template: templateHash,
+});
+
+const lostSaveSchema = z.object({
+  reason: z.string().max(64).describe('`KilledAfterGracePeriod` or `SaveFailed`.'),
+  message: z.string().max(4096).describe('What has happened, and to which pod.'),
+  template: templateHash,
+});
+
 const statusSchema = z.object({
   observedGeneration,
   conditions: listByKey(conditionSchema, 'type')
@@ -100,6 +115,14 @@ const statusSchema = z.object({
     .max(MAX_GUARD_SERVERS)
     .optional()
     .describe(`The first ${MAX_GUARD_SERVERS} servers. Those with a wait come first.`),
+  stopping: z
+    .array(stoppingSchema)
+    .max(MAX_GUARD_SERVERS)
+    .optional()
+    .describe('The worlds that may be saving. Updates wait for them.'),
+  lostSave: lostSaveSchema
+    .optional()
+    .describe('A world that may not have saved. Updates wait until its workload has a new template.'),
 });
 
 export type GuardWait = z.infer<typeof waitSchema>;

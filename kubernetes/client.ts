@@ -105,6 +105,8 @@ interface LogOptions extends CallOptions {
   limitBytes: number;
   /** The log of the run before the last restart. */
   previous?: boolean;
+  /** Returns only at `limitBytes`, or once the container has exited. */
+  follow?: boolean;
 }
 
 export interface WatchOptions extends Selection {
@@ -310,9 +312,17 @@ class HttpKubernetesClient implements KubernetesClient {
     return response.kind === 'Status' ? undefined : response;
   }
 
-  readLog(pod: ObjectRef, { container, tailLines, limitBytes, previous, ...options }: LogOptions): Promise<string> {
+  readLog(
+    pod: ObjectRef,
+    { container, tailLines, limitBytes, previous, follow, ...options }: LogOptions,
+  ): Promise<string> {
     const limits = { tailLines: String(tailLines), limitBytes: String(limitBytes) };
-    const query = new URLSearchParams({ container, ...limits, ...(previous && { previous: 'true' }) });
+    const query = new URLSearchParams({
+      container,
+      ...limits,
+      ...(previous && { previous: 'true' }),
+      ...(follow && { follow: 'true' }),
+    });
     return this.#restClient.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
   }
 

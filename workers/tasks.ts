@@ -40,7 +40,8 @@ export const TASKS = {
   servers: {
     runsOn: 'leader',
     file: 'servers/loop.ts',
-    writes: "a server's countdown, its labels such as `held`, and its hook and deletion if nobody repeats the request",
+    writes:
+      "a server's countdown, its labels such as `held`, and its hook and deletion if nobody repeats the request; takes a stopping one out of its Services",
   },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
   'secret-copies': {
@@ -195,7 +196,7 @@ export const TASKS = {
     file: 'canary-crashes.ts',
     writes: 'signals a rollout that one of its canary pods has crashed',
   },
-  'killed-server-warnings': { runsOn: 'leader', file: 'workload/killed-servers.ts' },
+  'lost-save-warnings': { runsOn: 'leader', file: 'servers/lost-saves.ts' },
   'early-removal-warnings': { runsOn: 'leader', file: 'players/early-removals.ts' },
   'unanswered-hook-warnings': { runsOn: 'leader', file: 'hooks/unanswered.ts' },
   'unanswered-claim-warnings': { runsOn: 'leader', file: 'claims/unanswered.ts' },

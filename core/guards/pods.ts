@@ -37,6 +37,7 @@ import { hasStarted } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
+import { holdsUpdates } from './saves.ts';
 import { asWorkload, DEPENDENCY } from './select.ts';
 import { hasWorldLock, needsWorldLock } from './shared-volume.ts';
 import { forPlayersOnly } from './stop.ts';
@@ -170,7 +171,7 @@ function toPatch(pod: Pod, labels: Changes, annotations: Changes): object | unde
 
 /**
  * A controller retries a refused deletion with a backoff of up to 1,000 s, but at once if any of its pods changes. So the
- * value changes with the time, with each result, at the deadline, and when a replacement starts.
+ * value changes with the time, with each result, at the deadline, when a replacement starts, and when another save has ended.
  */
 function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): string | undefined {
   const isWanted = ({ pod, owner }: GuardedPod): boolean => owner !== undefined && Boolean(findOwnerWish(pod, owner));
@@ -182,5 +183,13 @@ function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): stri
   const overdue = server.runs.map(
     (run) => guard && hasWaitedTooLong(server.pod, asWorkload(guard), waitingSinceMsOf(run), nowMs),
   );
-  return shortHash([Math.floor(nowMs / WAKE_INTERVAL_MS), started, ...overdue, ...results].join());
+  return shortHash(
+    [
+      Math.floor(nowMs / WAKE_INTERVAL_MS),
+      started,
+      ...overdue,
+      ...results,
+      ...(guard && holdsUpdates(guard) ? ['held'] : []),
+    ].join(),
+  );
 }

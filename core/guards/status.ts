@@ -1,7 +1,7 @@
 /** The status of a PlayerGuard. docs/guides/helm-charts.md explains the common reasons. */
 
 import { MAX_GUARD_SERVERS } from '../../crds/api.ts';
-import type { Condition } from '../../crds/kubernetes.ts';
+import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import type { GuardedServer, GuardWait, PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
 import { hookOutcomeBefore, removalRunName } from '../admission/removal-run.ts';
@@ -18,6 +18,7 @@ import { waitingSinceOf } from '../players/deadline.ts';
 import { SILENT_AFTER_MS } from '../players/label.ts';
 import { describeUnseen, hasUnseenPlayers, mayHideGame } from '../players/unseen.ts';
 import { classifyContainers, startedAtMs } from '../pods/game-containers.ts';
+import { findSlowStop } from '../pods/game-end.ts';
 import { isOccupiedOrSilent, isUnanswered, playerStateOf, playersSinceMs } from '../pods/player-state.ts';
 import { forceCommand } from '../pods/stop-commands.ts';
 import { stampConditions } from '../util/conditions.ts';
@@ -25,6 +26,7 @@ import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
+import { describeHalt, type GuardSaves } from './saves.ts';
 import { asWorkload } from './select.ts';
 import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts';
 import { forPlayersOnly, toGuardedStop } from './stop.ts';
@@ -43,6 +45,8 @@ export interface GuardSurroundings {
   hasHookTemplate: boolean;
   /** The index of an entry of `spec.dependencies` that selects neither a pod nor a template. */
   missingDependency?: number;
+  saves?: GuardSaves;
+  terminating?: readonly Pod[];
 }
 
 type Finding = Cause & { leavesUnprotected?: boolean };
@@ -52,7 +56,9 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   const servers = state.servers
     .map((server) => describeServer(state, server))
     .sort((a, b) => Number(Boolean(b.waiting)) - Number(Boolean(a.waiting)) || a.pod.localeCompare(b.pod));
-  const findings = [...listGaps(state, around), ...listStalls(state, around, servers)];
+  const { lostSave } = around.saves ?? {};
+  const halts = lostSave ? [{ reason: lostSave.reason, message: describeHalt(guard, lostSave.message) }] : [];
+  const findings = [...listGaps(state, around), ...halts, ...listStalls(state, around, servers)];
   const [first] = findings;
   const attention = first && { ...first, message: findings.map(({ message }) => message).join(' ') };
   const counts = servers.flatMap(({ players }) => players ?? []);
@@ -66,6 +72,7 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
     players: counts.length === 0 ? undefined : counts.reduce((sum, count) => sum + count, 0),
     waiting: [...new Set(servers.flatMap(({ waiting }) => waiting?.cause ?? []))].sort().join() || undefined,
     servers: servers.slice(0, MAX_GUARD_SERVERS),
+    ...around.saves,
   };
 }
 
@@ -116,7 +123,11 @@ function findUnprotected({ guard, servers, dependencies = [], nowMs }: GuardStat
   return unready && describe(unready, 'ServerNotReady', 'it gives no count, and its game or its node is not ready');
 }
 
-function describeProtection(findings: Finding[], state: GuardState, { replicas }: GuardSurroundings): Condition {
+function describeProtection(
+  findings: Finding[],
+  state: GuardState,
+  { replicas, terminating = [] }: GuardSurroundings,
+): Condition {
   const gap = findings.find(({ leavesUnprotected }) => leavesUnprotected) ?? findUnprotected(state);
   if (gap !== undefined)
     return { type: PROTECTED, status: 'False', reason: gap.reason, message: formatStatusMessage(gap.message) };
@@ -127,7 +138,14 @@ function describeProtection(findings: Finding[], state: GuardState, { replicas }
       : wanted > 0
         ? [NO_SERVER, `No server runs, although the workload wants ${wanted}. The next one will be protected.`]
         : ['ScaledToZero', 'No server runs. The next one will be protected.'];
-  return { type: PROTECTED, status: 'True', reason, message };
+  // It is no finding, because a long save looks the same.
+  const slow = terminating.map(findSlowStop).find((each) => each && each.fromMs <= state.nowMs);
+  return {
+    type: PROTECTED,
+    status: 'True',
+    reason,
+    message: slow ? formatStatusMessage(`${message} ${slow.message}`) : message,
+  };
 }
 
 /** What lets a stop cut players off. */

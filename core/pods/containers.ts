@@ -27,7 +27,7 @@ export function listStartsMs({ status }: Pod): number[] | undefined {
   return starts?.length && starts.every(Boolean) ? starts.map(parseTimestampMs) : undefined;
 }
 
-const DEFAULT_TERMINATION_GRACE_SECONDS = 30;
+export const DEFAULT_TERMINATION_GRACE_SECONDS = 30;
 
 /** How long the kubelet waits for a container to stop. */
 export const terminationGraceSecondsOf = (spec: PodSpec): number =>

@@ -15,10 +15,10 @@ export interface Crash {
   endedAtMs: number;
 }
 
-type ContainerExit = NonNullable<ContainerState['terminated']>;
+export type ContainerExit = NonNullable<ContainerState['terminated']>;
 
 /** The kubelet has lost track of the container, as after a reboot of its node. */
-const UNKNOWN_EXIT_REASONS: readonly (string | undefined)[] = ['Unknown', 'ContainerStatusUnknown'];
+export const UNKNOWN_EXIT_REASONS: readonly (string | undefined)[] = ['Unknown', 'ContainerStatusUnknown'];
 
 /** What a pod did before an in-place update says nothing about its new image. */
 export const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;

@@ -1,7 +1,14 @@
 /** The time that a server with a world gets to save. Kubernetes' 30 s are too short for a large world. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodSpec } from '../../crds/kubernetes.ts';
-import { terminationGraceSecondsOf } from './containers.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import {
+  containerStatusOf,
+  DEFAULT_TERMINATION_GRACE_SECONDS,
+  runningContainers,
+  terminationGraceSecondsOf,
+} from './containers.ts';
+import { isStillStopping, listJudgedContainers } from './game-end.ts';
 import { hasWorld } from './worlds.ts';
 
 export const SAVE_GRACE_SECONDS = 600;
@@ -17,4 +24,30 @@ export function withSaveGrace({ spec: { template } }: GameWorkload, spec: PodSpe
 export function findLongerGrace({ spec: { template } }: GameWorkload, pod: Pod): number | undefined {
   const seconds = Number(template.spec.terminationGracePeriodSeconds ?? SAVE_GRACE_SECONDS);
   return hasWorld(pod) && seconds > terminationGraceSecondsOf(pod.spec) ? seconds : undefined;
+}
+
+/**
+ * The same for a guarded pod whose game runs. The API server fills in 30 s, in a pod and in a deletion, so any other period
+ * is somebody's choice, and that one is not.
+ */
+export function findGuardedGrace(pod: Pod, requested = DEFAULT_TERMINATION_GRACE_SECONDS): number | undefined {
+  const isDefault = [requested, terminationGraceSecondsOf(pod.spec)].every(
+    (each) => each === DEFAULT_TERMINATION_GRACE_SECONDS,
+  );
+  return isDefault && hasWorld(pod) && isStillStopping(pod, SAVE_GRACE_SECONDS) ? SAVE_GRACE_SECONDS : undefined;
+}
+
+/**
+ * The containers of a terminating world that cannot write to it, if the pod may be deleted without them. None if it has
+ * ports of its node, which it would keep from the next server, or if it has no longer than a pod without a world.
+ */
+export function listLeavableSidecars(pod: Pod): string[] {
+  const { metadata, spec } = pod;
+  if ((metadata.deletionGracePeriodSeconds ?? 0) <= DEFAULT_TERMINATION_GRACE_SECONDS || !hasWorld(pod)) return [];
+  const [all, writers] = [runningContainers(spec), listJudgedContainers(pod)];
+  const hasHostPort = all.some(({ ports }) => itemsOf(ports).some((port) => fieldsOf(port).hostPort));
+  if (hasHostPort || spec.hostNetwork || writers.length === 0) return [];
+  return all.flatMap(({ name }) =>
+    !writers.includes(name) && containerStatusOf(pod, name)?.state?.running ? name : [],
+  );
 }

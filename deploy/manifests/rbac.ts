@@ -93,6 +93,8 @@ export const RULES: PolicyRule[] = [
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['pods/status', 'pods/resize'], ['patch']),
+  // For the hook provider `job`, and because only the end of its log shows that a terminating world's game has exited.
+  rule('', ['pods/log'], ['get']),
   // The controller never deletes a claim. It patches only its size, and the annotations that keep Argo CD from pruning one.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
   // For `spec.config`. The controller writes only its own copies, but RBAC cannot select by label.
@@ -139,10 +141,7 @@ export const RULES: PolicyRule[] = [
 ];
 
 /** For the hook provider `job`. */
-export const JOB_HOOK_RULES: PolicyRule[] = [
-  rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
-  rule('', ['pods/log'], ['get']),
-];
+export const JOB_HOOK_RULES: PolicyRule[] = [rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete'])];
 
 /** For `fleet.agonesSdk`. Without `bind`, the API server accepts only a role that exists and grants no more than the controller has. */
 export const AGONES_SDK_RULES: PolicyRule[] = [

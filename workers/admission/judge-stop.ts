@@ -280,7 +280,11 @@ async function isWithoutTemporal({ client, ownNamespace }: PodRemovalPorts, sign
 }
 
 /** Covers a namespace controller with a nonstandard user name. That is rare, so a failed read must not fail open. */
-async function isNamespaceTerminating(ports: PodRemovalPorts, name: string, signal: AbortSignal): Promise<boolean> {
+export async function isNamespaceTerminating(
+  ports: PodRemovalPorts,
+  name: string,
+  signal: AbortSignal,
+): Promise<boolean> {
   try {
     return isTerminating(await ports.client.get(namespaces, { name }, { signal }));
   } catch (error) {

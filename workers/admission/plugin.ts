@@ -15,6 +15,7 @@ export const admissionRequestSchema = z.object({
   userInfo: z.object({ username: z.string().optional() }).optional(),
   object: z.looseObject({}).nullish(),
   oldObject: z.looseObject({}).nullish(),
+  options: z.object({ gracePeriodSeconds: z.number().optional() }).nullish(),
 });
 
 export type AdmissionRequest = z.infer<typeof admissionRequestSchema>;
@@ -47,6 +48,7 @@ const targetSchema = z.object({
   deleteOptions: z
     .object({
       dryRun: z.array(z.string()).optional(),
+      gracePeriodSeconds: z.number().optional(),
       preconditions: z.object({ uid: z.string().optional() }).optional(),
     })
     .optional(),
@@ -58,6 +60,7 @@ export interface Target {
   name: string;
   uid?: string;
   isDryRun: boolean;
+  gracePeriodSeconds?: number;
 }
 
 /** @throws if the request names no pod. */
@@ -65,7 +68,9 @@ export function readTarget(request: AdmissionRequest): Target {
   const { metadata, deleteOptions } = targetSchema.parse(isEviction(request) ? request.object : request.oldObject);
   // `kubectl drain --dry-run=server` sets only deleteOptions. It would retry a refusal forever.
   const isDryRun = request.dryRun === true || (deleteOptions?.dryRun ?? []).length > 0;
-  return { namespace: request.namespace ?? '', name: metadata.name, uid: deleteOptions?.preconditions?.uid, isDryRun };
+  const { gracePeriodSeconds } = (isEviction(request) ? deleteOptions : request.options) ?? {};
+  const { uid } = deleteOptions?.preconditions ?? {};
+  return { namespace: request.namespace ?? '', name: metadata.name, uid, isDryRun, gracePeriodSeconds };
 }
 
 export function isDoctorProbe(request: AdmissionRequest): boolean {

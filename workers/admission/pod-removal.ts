@@ -3,23 +3,26 @@
  * deploy/chart/templates/admission-webhooks.yaml say which requests arrive here. The leader runs it too, for stored requests.
  */
 
-import { readGuards, readNativeOwner } from '../../activities/guards/read.ts';
+import { readDeployment, readGuards, readNativeOwner } from '../../activities/guards/read.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { isDraining } from '../../core/admission/drains.ts';
 import { toEviction } from '../../core/admission/protection.ts';
 import { findStoredRequest, REQUEST_CAUSES } from '../../core/admission/requests.ts';
+import type { Stop } from '../../core/game-stop/types.ts';
 import { findOwnerWish } from '../../core/guards/owner.ts';
 import { isQueried } from '../../core/guards/pods.ts';
+import { findUpdateHold } from '../../core/guards/saves.ts';
 import { findGuard, listDependents } from '../../core/guards/select.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
+import { findGuardedGrace } from '../../core/pods/grace-period.ts';
 import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { leaveBudget } from './budget.ts';
 import { judgeDependency } from './dependency.ts';
 import { readDrainDeadline } from './drain-clock.ts';
-import { judgeStop, type PodRemovalPorts } from './judge-stop.ts';
+import { judgeStop, type PodRemovalPorts, type Review } from './judge-stop.ts';
 import {
   type AdmissionPlugin,
   type AdmissionRequest,
@@ -30,6 +33,7 @@ import {
   readTarget,
   type Target,
 } from './plugin.ts';
+import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
 
 const RETIRE_ATTEMPTS = 5;
@@ -52,6 +56,8 @@ interface Verdict {
   response: AdmissionResponse;
   /** The version that was judged. Absent if the pod is gone, or the leader finds no request. */
   pod?: Pod;
+  /** The removal is allowed, but would leave a guarded world too little time. */
+  longer?: LongerStop;
 }
 
 const kindOf = (request: AdmissionRequest): Removal['kind'] =>
@@ -61,10 +67,12 @@ export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
     const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
-    const { response, pod } = await reviewRemoval(ports, removal, signal);
-    if (response.allowed && pod && removal.kind === 'eviction' && !removal.isDryRun)
-      await leaveBudget(ports, pod, signal);
-    return response;
+    const { response, pod, longer } = await reviewRemoval(ports, removal, signal);
+    if (!response.allowed || pod === undefined || removal.isDryRun) return response;
+    if (removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
+    if (longer === undefined) return response;
+    const outcome = await removeWithGrace(ports, pod, longer, { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined }, signal);
+    return outcome.allowed ? response : outcome;
   };
 
 /**
@@ -81,7 +89,7 @@ export async function reviewRemoval(
   const { client, clocks, trustsRequests } = ports;
   const { kind, isDryRun } = removal;
   const { pod, node } = await readPodAndNode(ports, removal, signal);
-  if (pod === undefined || !isActive(pod)) return { response: ALLOWED };
+  if (pod === undefined || !isActive(pod)) return { response: refuseShortening(pod, removal.gracePeriodSeconds) ?? ALLOWED };
   const free = { response: ALLOWED, ...(kind !== 'stored' && { pod }) };
   // An update on a cordoned node is no part of its drain.
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');
@@ -113,6 +121,9 @@ export async function reviewRemoval(
     const message = `${owner.kind} ${owner.metadata.name} does not show that this pod must go.`;
     return { response: { allowed: false, message }, pod };
   }
+  const hold = own && isByOwner && !stored && !stop.isForced ? findUpdateHold(own, pod) : undefined;
+  if (hold && owner && findOwnerWish(pod, owner, await readDeployment(client, owner, signal)) === 'Update')
+    return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
@@ -125,6 +136,14 @@ export async function reviewRemoval(
   const response =
     asDependency.allowed && isServer ? await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS) : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
-  if (response.allowed || deadline === undefined) return { response, pod: stop.pod };
+  if (response.allowed) return { response, pod: stop.pod, longer: own && findLongerStop(stop, removal, requester) };
+  if (deadline === undefined) return { response, pod: stop.pod };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod };
+}
+
+/** An override must work whatever else fails, and a lost node runs no save. */
+function findLongerStop(stop: Stop, removal: Removal, requester: Review['requester']): LongerStop | undefined {
+  const gracePeriodSeconds = findGuardedGrace(stop.pod, removal.gracePeriodSeconds);
+  if (gracePeriodSeconds === undefined || stop.isOverridden || !stop.isNodeReady) return undefined;
+  return { gracePeriodSeconds, isRequested: requester !== undefined || stop.isForced === true };
 }

@@ -1,5 +1,6 @@
 /** What a reconcile of a PlayerGuard reads, and the writes that protecting and releasing a pod share. */
 
+import type { EndedPods } from '../../activities/pods/ended-pods.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { LINGER_MS } from '../../core/deletion/finalizer.ts';
 import type { GuardState } from '../../core/guards/pods.ts';
@@ -19,6 +20,7 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   players: Pick<ServerRecords, 'playersOf'>;
   /** Undefined until the namespace has been listed, and once it has no guard. */
   watched: NamespaceStores | undefined;
+  endedPods: Pick<EndedPods, 'list'>;
   /** Since when this leader has watched the guard's current selector. */
   selectsSinceMs(guard: PlayerGuard): number;
   /** Gets the patterns for the pods of the workloads that the guard selects or depends on. */

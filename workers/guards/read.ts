@@ -3,8 +3,10 @@
 import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { GuardedPod } from '../../core/guards/pods.ts';
-import { dependsOn, nativeOwnerOf, selects } from '../../core/guards/select.ts';
-import { isActive } from '../../core/pods/predicates.ts';
+import { followSaves } from '../../core/guards/saves.ts';
+import { dependsOn, guardNameOf, nativeOwnerOf, selects } from '../../core/guards/select.ts';
+import type { GuardSurroundings } from '../../core/guards/status.ts';
+import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { podNamesOf } from '../../core/protection/pod-names.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -12,7 +14,7 @@ import type { LabelSelector, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { listRemovalRuns } from '../players/servers.ts';
+import { listLabeled, listRemovalRuns } from '../players/servers.ts';
 import type { GuardPorts } from './ports.ts';
 import type { NamespaceStores } from './watches.ts';
 
@@ -23,10 +25,42 @@ export const listSelected = (watched: NamespaceStores, selector: LabelSelector):
   watched.pods.list().filter((pod) => matchesLabelSelector(selector, pod.metadata.labels) && nativeOwnerOf(pod));
 
 /** The replicas of each selected Deployment and StatefulSet. They tell a workload without pods from a wrong selector. */
-export const listReplicas = ({ deployments, statefulSets }: NamespaceStores, selector: LabelSelector): number[] =>
-  [...deployments.list(), ...statefulSets.list()].flatMap(({ spec }) =>
+export const listReplicas = (watched: NamespaceStores, selector: LabelSelector): number[] =>
+  listWorkloads(watched).flatMap(({ spec }) =>
     matchesLabelSelector(selector, spec.template.metadata?.labels) ? (spec.replicas ?? 1) : [],
   );
+
+const listWorkloads = ({ deployments, statefulSets }: NamespaceStores) => [
+  ...deployments.list(),
+  ...statefulSets.list(),
+];
+
+/** The hash of the template that the pod's Deployment or StatefulSet has now. */
+export function findTemplate(watched: NamespaceStores, pod: Pod): string | undefined {
+  const { uid } = nativeOwnerOf(pod) ?? {};
+  const set = watched.replicaSets.in(pod.metadata.namespace).getByUid(uid);
+  return listWorkloads(watched).find(({ metadata }) => metadata.uid === (set ? controllerOf(set)?.uid : uid))
+    ?.templateHash;
+}
+
+export function readSaves(
+  { guardStores, stores, endedPods, nowMs }: GuardPorts,
+  watched: NamespaceStores,
+  guard: PlayerGuard,
+): Pick<GuardSurroundings, 'saves' | 'terminating'> {
+  const { namespace, name } = guard.metadata;
+  const terminating = listLabeled(guardStores, guard.metadata).filter(isTerminating);
+  const stops = {
+    terminating: terminating.map((pod) => ({
+      pod,
+      node: stores.nodes.get({ name: pod.spec.nodeName ?? '' }),
+      template: findTemplate(watched, pod),
+    })),
+    ended: endedPods.list(namespace).filter(({ pod }) => guardNameOf(pod) === name),
+    templates: new Set(listWorkloads(watched).map(({ templateHash }) => templateHash)),
+  };
+  return { saves: followSaves(guard, stops, nowMs()), terminating };
+}
 
 /** Also for a workload that has no pod now, because it may get one while Holdfast is down. */
 export function listPodNames(

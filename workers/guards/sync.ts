@@ -22,7 +22,7 @@ import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
-import { listPodNames, listReplicas, listSelected, readOwners, readWhole } from './read.ts';
+import { listPodNames, listReplicas, listSelected, readOwners, readSaves, readWhole } from './read.ts';
 import { unguardPods } from './unguard.ts';
 import type { NamespaceStores } from './watches.ts';
 import { syncWorlds } from './worlds.ts';
@@ -85,7 +85,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   if (isEnforced || locked.length > 0) await syncWorlds(ports, state.all, sets, signal);
   if (own.some((pod) => unselected.includes(pod)))
     return { afterMs: lingersMs(ports, guard) > 0 ? lingersMs(ports, guard) : WAITING_INTERVAL_MS };
-  const isWaiting = state.servers.some((server) => server.runs.length > 0);
+  const isWaiting = guard.status?.stopping !== undefined || state.servers.some((server) => server.runs.length > 0);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
 }
 
@@ -113,6 +113,7 @@ async function writeStatus(
   );
   const status = buildGuardStatus(state, {
     ...ports.checkPaths(guard),
+    ...readSaves(ports, watched, guard),
     conflict,
     replicas: state.servers.length === 0 ? listReplicas(watched, guard.spec.selector) : [],
     hasHookTemplate: !hook || stores.hookTemplates.get({ namespace, name: hook.templateName }) !== undefined,

@@ -1,9 +1,12 @@
 /** The leader reconciles the PlayerGuards, each when something that it selects changes. It needs no Temporal. */
+import { type EndedPods, rememberEndedPods } from '../../activities/pods/ended-pods.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { isRestartRequested } from '../../core/admission/requests.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { holdsUpdates } from '../../core/guards/saves.ts';
 import { DEPENDENCY, dependsOn, guardNameOf, listGuards, nativeOwnerOf, selects } from '../../core/guards/select.ts';
 import { isActive } from '../../core/pods/predicates.ts';
+import { hasWorld } from '../../core/pods/worlds.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -14,7 +17,7 @@ import { hasChanged } from '../dispatch/predicates.ts';
 import type { ServerRecords } from '../players/server-records.ts';
 import { type Key, type Queue, startLoop } from '../reconcile-loop.ts';
 import type { GuardPorts } from './ports.ts';
-import { listSelected } from './read.ts';
+import { findTemplate, listSelected } from './read.ts';
 import { syncGuard } from './sync.ts';
 import { NamespaceWatches } from './watches.ts';
 import { wakeSuccessor } from './worlds.ts';
@@ -26,7 +29,7 @@ const CONCURRENT_GUARDS = 8;
 /** Starts the reconciles once the guards have been listed, and after a standby has become active. */
 const RESYNC_MS = 1_000;
 
-type TaskPorts = Omit<GuardPorts, 'watched' | 'selectsSinceMs'> & {
+type TaskPorts = Omit<GuardPorts, 'watched' | 'selectsSinceMs' | 'endedPods'> & {
   players: Pick<ServerRecords, 'onCount'>;
   log: Pick<Logger, 'warn'>;
   isStandby(): boolean;
@@ -50,6 +53,7 @@ export function runGuards(ports: TaskPorts): () => void {
   const { guardStores, log } = ports;
   const selectors = new Map<string | undefined, { text: string; sinceMs: number }>();
   let watches: NamespaceWatches;
+  let endedPods: EndedPods;
   return startLoop({
     log,
     failureMessage: 'failed to reconcile a PlayerGuard; retrying',
@@ -60,7 +64,12 @@ export function runGuards(ports: TaskPorts): () => void {
     list: () => [...guardStores.guards.list().flatMap(keysOf), ...guardStores.pods.list().flatMap(namedBy)],
     watch(queue) {
       watches = watchNamespaces(ports, queue);
+      endedPods = rememberEndedPods(guardStores.pods, (pod) => {
+        const watched = watches.find(pod.metadata.namespace);
+        return watched && findTemplate(watched, pod);
+      });
       return [
+        endedPods.stop,
         () => watches.stopAll(),
         guardStores.guards.onChange(({ kind, object }) => kind === 'deleted' && selectors.delete(object.metadata.uid)),
         ...watchStores(ports, watches, queue),
@@ -78,7 +87,7 @@ export function runGuards(ports: TaskPorts): () => void {
       if (text !== undefined && selectors.get(guard?.metadata.uid)?.text !== text)
         selectors.set(guard?.metadata.uid, { text, sinceMs: ports.nowMs() });
       const selectsSinceMs = ({ metadata }: PlayerGuard): number => selectors.get(metadata.uid)?.sinceMs ?? 0;
-      const requeue = await syncGuard({ ...ports, watched, selectsSinceMs }, key, signal);
+      const requeue = await syncGuard({ ...ports, watched, selectsSinceMs, endedPods }, key, signal);
       return hasGuards && watched === undefined ? { afterMs: FIRST_LIST_MS } : requeue;
     },
   });
@@ -105,6 +114,8 @@ function watchStores(ports: TaskPorts, watches: NamespaceWatches, queue: Queue):
   const { stores, guardStores, log } = ports;
   return [
     guardStores.guards.onChange((change) => {
+      // The owners must try their deletions again.
+      if (change.kind === 'modified' && hasChanged(change, holdsUpdates)) queue.add(keyOf(change.object));
       if (!hasChanged(change, ({ metadata }) => `${metadata.generation} ${metadata.deletionTimestamp}`)) return;
       const { namespace } = change.object.metadata;
       const guards = guardStores.guards.in(namespace).list();
@@ -130,7 +141,9 @@ function watchStores(ports: TaskPorts, watches: NamespaceWatches, queue: Queue):
         if (guard.spec.preDeleteHook?.templateName === metadata.name) queue.add(keyOf(guard));
     }),
     guardStores.pods.onChange(({ kind, object }) => {
-      for (const key of namedBy(object)) queue.addAfter(key, POD_DELAY_MS);
+      // The status must hold the next update before this world's replacement is ready.
+      if (!isActive(object) && hasWorld(object)) namedBy(object).forEach(queue.add);
+      else for (const key of namedBy(object)) queue.addAfter(key, POD_DELAY_MS);
       if (kind === 'deleted' && isRestartRequested(object))
         wakeSuccessor(ports.client, object).catch((error: unknown) =>
           log.warn({ problem: formatErrorLine(error) }, 'failed to wake a StatefulSet'),

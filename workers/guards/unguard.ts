@@ -6,6 +6,7 @@ import { isRestartRequested } from '../../core/admission/requests.ts';
 import { planDisowned, planUnguard } from '../../core/guards/pods.ts';
 import { DEPENDENCY, guardNameOf, listDependents, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
 import { deploymentNameOf, hasWorldLock } from '../../core/guards/shared-volume.ts';
+import { findGuardedGrace } from '../../core/pods/grace-period.ts';
 import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -42,7 +43,12 @@ export async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSign
       isActive(pod) &&
       (isRestartRequested(pod) || findTaintEvictionMs(pod, node) <= ports.nowMs())
     )
-      return void (await ports.client.delete(pods, pod.metadata, { uid, resourceVersion, signal }));
+      return void (await ports.client.delete(pods, pod.metadata, {
+        uid,
+        resourceVersion,
+        gracePeriodSeconds: findGuardedGrace(pod),
+        signal,
+      }));
     const patch = nativeOwnerOf(pod) ? planUnguard(pod, isNeeded) : planDisowned(pod, guard !== undefined);
     await patchPod(ports, pod, patch, signal);
     if (!hasWorldLock(pod) || !nativeOwnerOf(pod)) return;

@@ -4,6 +4,8 @@
  */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { shortHash } from '../../core/util/hash.ts';
 import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -15,12 +17,15 @@ import { trimToIdentity } from '../trim.ts';
 
 type NativeWorkload = Deployment | ReplicaSet | StatefulSet;
 
+/** The hash is that of the whole template. */
+type Hashed<T> = T & { templateHash?: string };
+
 export interface NamespaceStores {
   /** With only their identity, owners, labels and phase. */
   pods: StoreReader<Pod>;
   replicaSets: StoreReader<ReplicaSet>;
-  deployments: StoreReader<Deployment>;
-  statefulSets: StoreReader<StatefulSet>;
+  deployments: StoreReader<Hashed<Deployment>>;
+  statefulSets: StoreReader<Hashed<StatefulSet>>;
 }
 
 interface Listeners {
@@ -33,8 +38,9 @@ function trimPod(pod: Pod): Pod {
   return { metadata: { ...metadata, labels: pod.metadata.labels }, spec, status: { phase: pod.status?.phase } };
 }
 
-const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
+const withoutPodSpec = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
   ...workload,
+  templateHash: workload.templateHash ?? shortHash(canonicalJson([workload.metadata.name, workload.spec.template])),
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 

@@ -22,7 +22,10 @@ import { WebhookReach } from '../protection/reach.ts';
 import { announceStops } from '../servers/countdown.ts';
 import { keepLabels } from '../servers/labels.ts';
 import { watchServers } from '../servers/loop.ts';
+import { reportLostSaves } from '../servers/lost-saves.ts';
 import { finishRemovals } from '../servers/removal.ts';
+import { leaveSidecars } from '../servers/sidecars.ts';
+import { closeStoppingServers } from '../servers/stopping.ts';
 import { onLeader } from '../tasks.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
@@ -53,6 +56,8 @@ export function setUpPlayers(context: FeatureContext): Feature {
   const duties = [
     finishRemovals({ ...ports, resultValidMs, trustsRequests: false }),
     announceStops(ports),
+    closeStoppingServers(ports),
+    leaveSidecars(ports),
     // Only the admission server takes a pod out of the budget before its eviction.
     keepLabels({ ...ports, resultValidMs, hasBudget: (workload) => hasBudget && isEnforced(workload) }),
   ];
@@ -60,6 +65,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
   // The Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
+    onLeader('lost-save-warnings', () => reportLostSaves(ports)),
     onLeader('player-labels', () => poller.lead()),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),

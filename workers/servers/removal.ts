@@ -6,7 +6,7 @@
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { isDeletedWithPods, isRestartRequested } from '../../core/admission/requests.ts';
 import { isGuarded } from '../../core/guards/select.ts';
-import { findLongerGrace } from '../../core/pods/grace-period.ts';
+import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
 import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { holdsUpDrains } from '../../core/pods/protected.ts';
@@ -59,7 +59,8 @@ async function remove(
   const record = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
     recordEvent(ports.recorder, { ...pod, apiVersion: 'v1', kind: 'Pod' }, 'Stop', { type, reason, message });
   if (!response.allowed) return record('Normal', 'RemovalWaiting', response.message);
-  const gracePeriodSeconds = workload?.kind === 'PlayerGuard' ? undefined : workload && findLongerGrace(workload, pod);
+  const gracePeriodSeconds =
+    workload?.kind === 'PlayerGuard' ? findGuardedGrace(pod) : workload && findLongerGrace(workload, pod);
   const options = { uid, resourceVersion: pod.metadata.resourceVersion, gracePeriodSeconds, signal };
   const failure = await ports.client.delete(pods, pod.metadata, options).then(
     () => undefined,

@@ -3,11 +3,12 @@
 import type { InjectedSinks } from '@temporalio/worker';
 import type { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
+import { rememberEndedPods } from '../../activities/pods/ended-pods.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createChangeReader, templatesOfRevisions } from '../../activities/rollout/read-change.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
-import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { getCachedController, listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import { CLAIM_POLICY } from '../../crds/api.ts';
@@ -33,7 +34,6 @@ import { onEveryReplica, onLeader } from '../tasks.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
 import { createWorkloadController, isFleet } from './controller.ts';
-import { reportKilledServers } from './killed-servers.ts';
 import { openLeftoverGates } from './readiness-gates.ts';
 import { restoreSdkAccounts } from './sdk-accounts.ts';
 import { watchStaleWorkloadStatuses } from './stale-statuses.ts';
@@ -47,6 +47,10 @@ export function setUpWorkloads(context: FeatureContext): Feature {
   const { config, ports, caches, temporalHealth, isFallbackDue, isStandby } = context;
   const readers = watchReadyReaders(caches, ports);
   const services = watchServerServices(caches);
+  const endedPods = rememberEndedPods(
+    ports.stores.pods,
+    (pod) => getCachedController(ports.stores, pod)?.status?.updateRevision,
+  );
   const outageMode = new OutageMode(ports, temporalHealth, isFallbackDue);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const isTemporalUnavailable = (): boolean => isFallbackDue('gates');
@@ -54,6 +58,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
   const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
     ...withRejectedStatusEvents(ports),
     readers,
+    endedPods,
     temporalNamespace: namespace,
     isClaimPolicyMissing: () => claimPolicy.isMissing,
     onBehind: createBehindHandler({ ...ports, temporal: client }),
@@ -70,7 +75,6 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments)),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets)),
       onLeader('change-causes', () => copyChangeCauses(ports)),
-      onLeader('killed-server-warnings', () => reportKilledServers(ports)),
       onLeader('canary-crashes', () => reportCrashes(ports, () => connected?.client, watchGamePods(ports))),
       onLeader('volume-protection', () => protectVolumeClaims(ports)),
       onLeader('sdk-accounts', () => restoreSdkAccounts(ports)),

@@ -6,8 +6,8 @@ import { ADMISSION_PODS, explainWebhookFailure } from '../../../core/paths/findi
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import type { Webhook, WebhookConfiguration } from '../../../crds/kubernetes.ts';
-import { tryEviction } from '../../../kubernetes/dry-run-eviction.ts';
 import type { ApiError } from '../../../kubernetes/errors.ts';
+import { tryEviction } from '../../../kubernetes/eviction.ts';
 import { namespaces, pods } from '../../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, problem, skipped } from './findings.ts';

@@ -3,12 +3,13 @@
 import { mayGoAtOnce, toEviction } from '../../../core/admission/protection.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isInStep } from '../../../core/game-stop/hook-step.ts';
-import { asWorkload, findGuard } from '../../../core/guards/select.ts';
+import { asWorkload, findGuard, isGuarded } from '../../../core/guards/select.ts';
 import { isWaitRun } from '../../../core/hooks/names.ts';
 import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { isHookRunUnattended } from '../../../core/hooks/schedule.ts';
 import { waitEndOf } from '../../../core/players/deadline.ts';
+import { findGuardedGrace } from '../../../core/pods/grace-period.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import {
   ALLOW_REMOVAL_ANNOTATION,
@@ -61,7 +62,8 @@ const annotate = (client: KubernetesClient, { metadata }: Pod, annotations: obje
 async function deleteNow(client: KubernetesClient, pod: Pod, dryRun: boolean): Promise<string[]> {
   try {
     await annotate(client, pod, { [ALLOW_REMOVAL_ANNOTATION]: 'true', [WITHOUT_HOOK_ANNOTATION]: 'true' }, dryRun);
-    await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, dryRun });
+    const gracePeriodSeconds = isGuarded(pod) ? findGuardedGrace(pod) : undefined;
+    await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, gracePeriodSeconds, dryRun });
   } catch (error) {
     // Whoever waited for the pod may have removed it first.
     if (!isApiError(error, 'notFound', 'conflict', 'invalid') || (await findStaying(client, pod))) throw error;

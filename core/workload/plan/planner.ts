@@ -39,7 +39,7 @@ import { getNextDeadlineMs } from './next-deadline.ts';
 import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
-import { addPlannedStops } from './saves.ts';
+import { addPlannedStops, listSlowStops, nameSlowStop } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { findTrouble } from './trouble.ts';
@@ -146,11 +146,12 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...decision.extras.deadlinesMs,
       ...deadlinesMs,
       ...failingNodes.deadlinesMs,
+      ...listSlowStops(snapshot).map(({ fromMs }) => fromMs),
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
     ]),
   };
-  return kind.finish?.(snapshot, plan) ?? plan;
+  return nameSlowStop(snapshot, kind.finish?.(snapshot, plan) ?? plan);
 }
 
 /** A GameStatefulSet reports its terminating pods itself. */

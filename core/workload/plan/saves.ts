@@ -1,38 +1,53 @@
 /**
- * Keeps a rollout from killing one save after another: it waits while an old server with a volume stops, and halts if one
- * was killed. A deleted pod takes the evidence with it, so the plan remembers each stop until it has seen how that ended.
+ * Keeps a rollout from losing one save after another: it waits while an old server with a world stops, and halts if one was
+ * killed or has failed. A deleted pod takes the evidence with it, so the plan remembers each stop until it has seen how that ended.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { terminationGraceSecondsOf } from '../../pods/containers.ts';
+import { findLostSave, findSlowStop, isStillStopping } from '../../pods/game-end.ts';
 import { findLongerGrace } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
-import { findKill, isStillStopping } from '../../pods/killed.ts';
+import { revisionOf } from '../../pods/predicates.ts';
 import { hasWorld } from '../../pods/worlds.ts';
+import { factsOf } from '../../reasons.ts';
+import { isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { Saves } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import type { RolloutHold } from './rollout-hold.ts';
-import type { Move, PlanInput } from './types.ts';
+import type { Blocker, Move, Plan, PlanInput } from './types.ts';
+
+type Observed = { input: PlanInput<GameWorkload>; views: readonly PodView[] };
 
 /** Bounds the workflow's state. */
 const MAX_STOPPING = 20;
 
 /** Returns what to remember. A new template starts afresh. */
 export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodView[]): Saves | undefined {
-  const { updateRevision: revision, stableRevision, startFailures, gates, nowMs } = input;
+  const { updateRevision: revision, stableRevision, startFailures, gates, workload, nowMs } = input;
   if (revision === stableRevision) return undefined;
   const known = startFailures?.saves?.revision === revision ? startFailures.saves : undefined;
   const deleted = views.filter(({ isTerminating, pod }) => isTerminating && pod.metadata.deletionGracePeriodSeconds);
   const stopped = [
     ...deleted.filter((view) => view.revision !== revision),
-    ...views.filter((view) => view.hasSigkillExit && view.isActive && view.revision === revision),
+    ...views.filter((view) => view.hasUncleanExit && view.isActive && view.revision === revision),
   ].filter(({ pod, isActive }) => hasWorld(pod) && (!isActive || imagePatchOf(pod)?.revision === revision));
-  const [seen] = stopped.flatMap(({ pod }) => findKill(pod) ?? []);
+  const ended = (input.listEndedPods?.() ?? []).flatMap(({ pod, rollout }) => {
+    const isOfRollout = rollout === revision || known?.stopping.some(({ uid }) => uid === pod.metadata.uid);
+    return isOfRollout && isControlledBy(pod, workload.metadata) && revisionOf(pod) !== revision ? pod : [];
+  });
+  const [lost] = [...stopped.map(({ pod }) => pod), ...ended].flatMap((pod) => findLostSave(pod) ?? []);
+  const seen = lost && {
+    pod: lost.pod,
+    atMs: lost.atMs,
+    ...(lost.verdict === 'failed' && { exitCode: lost.exitCode }),
+  };
   // A planned delete may never have been sent.
-  const isGone = (uid: string): boolean =>
-    !views.some((view) => view.uid === uid && (!view.isTerminating || deleted.includes(view)));
-  const unseen = known?.stopping.find(({ uid, atMs }) => atMs <= nowMs && isGone(uid));
-  const kill = known?.kill ?? (seen ? { pod: seen.pod, atMs: seen.atMs } : unseen && { ...unseen, isUnseen: true });
+  const isUnseen = (uid: string): boolean =>
+    !views.some((view) => view.uid === uid && (!view.isTerminating || deleted.includes(view))) &&
+    !ended.some(({ metadata }) => metadata.uid === uid);
+  const unseen = known?.stopping.find(({ uid, atMs }) => atMs <= nowMs && isUnseen(uid));
+  const kill = known?.kill ?? seen ?? (unseen && { ...unseen, isUnseen: true });
   if (kill !== undefined) {
     const isSkipped =
       known?.isSkipped || [gates, gates.pods?.[kill.pod]].some((each) => (each?.skippedAtMs ?? 0) >= kill.atMs);
@@ -48,7 +63,7 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
 
 /** Adds the stops that `moves` begin. If the controller goes down right after them, it never sees these pods terminate. */
 export function addPlannedStops(
-  { input, views, saves }: { input: PlanInput<GameWorkload>; views: readonly PodView[]; saves: Saves | undefined },
+  { input, views, saves }: Observed & { saves: Saves | undefined },
   moves: readonly Move[],
 ): Saves | undefined {
   const { updateRevision: revision, stableRevision, workload, nowMs } = input;
@@ -76,9 +91,31 @@ export function holdForSaves(hold: RolloutHold, saves: Saves | undefined, old: P
     const deadlinesMs = [...hold.deadlinesMs, ...stopping.map(({ atMs }) => atMs - TIMESTAMP_RESOLUTION_MS)];
     return { ...hold, isHolding: true, deadlinesMs, forSave: { reason: 'PodTerminating', message, pod } };
   }
+  return { ...hold, isHolding: true, isFailing: true, isLasting: true, forSave: describeHalt(kill) };
+}
+
+function describeHalt({ pod, isUnseen, exitCode }: NonNullable<Saves['kill']>): Blocker {
+  if (exitCode !== undefined) {
+    const message =
+      `Pod ${pod} exited with code ${exitCode} when it was stopped and may not have saved, so no further server is updated. ` +
+      'Correct the cause, such as a full volume, and send skip to update the other servers.';
+    return { reason: 'SaveFailed', message, pod };
+  }
   const message =
-    `Pod ${kill.pod} ${kill.isUnseen ? 'was not seen to stop before' : 'was killed at'} the end of its grace period and may not have saved, so no further server is updated. ` +
+    `Pod ${pod} ${isUnseen ? 'was not seen to stop before' : 'was killed at'} the end of its grace period and may not have saved, so no further server is updated. ` +
     'Raise terminationGracePeriodSeconds in the template, or send skip to update the other servers even if they are killed.';
-  const forSave = { reason: 'KilledAfterGracePeriod', message, pod: kill.pod } as const;
-  return { ...hold, isHolding: true, isFailing: true, isLasting: true, forSave };
+  return { reason: 'KilledAfterGracePeriod', message, pod };
+}
+
+export const listSlowStops = ({ views }: Observed): { fromMs: number; message: string }[] =>
+  views.flatMap(({ pod, isNodeReady, isTerminating, stage }) =>
+    isNodeReady && (isTerminating || stage.stage === 'restarting') ? (findSlowStop(pod) ?? []) : [],
+  );
+
+/** A slow stop shows as one of several routine waits, such as that for its pod, its volume or its readiness. */
+export function nameSlowStop(observed: Observed, plan: Plan): Plan {
+  const [first, ...rest] = plan.blockers;
+  if (first === undefined || !factsOf(first.reason).isRoutine || !factsOf(first.reason).isRetried) return plan;
+  const slow = listSlowStops(observed).find(({ fromMs }) => fromMs <= observed.input.nowMs);
+  return slow ? { ...plan, blockers: [{ ...first, message: `${first.message} ${slow.message}` }, ...rest] } : plan;
 }

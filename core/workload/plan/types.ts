@@ -8,6 +8,7 @@ import type { ControllerRevision, Pod, Taint } from '../../../crds/kubernetes.ts
 import type { Cause } from '../../cause.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
+import type { EndedPod } from '../../pods/game-end.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
 import type { ReadyReader } from '../../pods/in-place/gate-need.ts';
 import type { Mark } from '../../pods/marks.ts';
@@ -239,6 +240,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   findDeparture?: (pod: Pod, services: readonly string[]) => Departure | undefined;
   /** For a pod that has become unready in a delivery: a time at which it was so already. Without it, the wait is fixed. */
   findUnreadySinceMs?: (pod: Pod) => number;
+  /** The recently deleted worlds of the namespace, as far as this process has seen them end. */
+  listEndedPods?: () => readonly EndedPod[];
   hookRuns: HookRun[];
   /** The HookRuns that evictions and deletions have started. Their pod owns them. */
   listRemovalRuns?: (pod: Pod) => readonly HookRun[];

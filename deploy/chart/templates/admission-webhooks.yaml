@@ -58,7 +58,7 @@ webhooks:
   {{- if contains "pod-removal" $plugins }}
   {{- $common := include "holdfast.webhook" (dict "root" . "path" "pod-removal" "caBundle" $caBundle) }}
   {{- /* Not all of kube-system, where node autoscalers run. The leader finishes for the garbage collector and for taint eviction. */}}
-  {{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) "system:kube-scheduler" }}
+  {{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) (printf "system:serviceaccount:%s:holdfast-admission" .Release.Namespace) "system:kube-scheduler" }}
   {{- range list "namespace-controller" "pod-garbage-collector" "device-taint-eviction-controller" }}
     {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
   {{- end }}

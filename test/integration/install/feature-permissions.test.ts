@@ -11,7 +11,7 @@ import { checkOut } from '../upgrade/release.ts';
 import { IMAGE, renderChart } from './render-chart.ts';
 
 const SYSTEM = '--namespace=holdfast-system';
-const JOBS = ['create jobs', 'get pods/log'];
+const JOBS = ['create jobs'];
 const SDK = ['create serviceaccounts', 'create rolebindings'];
 const WITH_SDK = { agonesSdk: { enabled: true } };
 const NO_SDK = { agonesSdk: { enabled: false } };

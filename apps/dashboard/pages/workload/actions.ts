@@ -55,8 +55,8 @@ function listRepairs(rollout: Rollout): Action[] {
   // With a step, `retry` would not reach failed image pulls.
   if (reason === 'PrewarmFailed')
     return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary', step: undefined }];
-  if (reason === 'KilledAfterGracePeriod') {
-    const consequence = 'The other servers are updated, even if they are killed before they have saved.';
+  if (reason === 'KilledAfterGracePeriod' || reason === 'SaveFailed') {
+    const consequence = 'The other servers are updated, even if they lose their last save.';
     return [{ verb: 'skip', label: 'Update anyway', emphasis: 'danger', consequence }];
   }
   if (!factsOf(reason).isPodHookFailure) return [];

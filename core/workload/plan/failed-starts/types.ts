@@ -35,8 +35,11 @@ export interface Saves {
   revision: string;
   /** `atMs` is the end of the grace period. */
   stopping: { pod: string; uid: string; atMs: number }[];
-  /** The first one. With `isUnseen`, the pod was gone when it was next observed, after its grace period. */
-  kill?: { pod: string; atMs: number; isUnseen?: boolean };
+  /**
+   * The first lost save. With `exitCode`, it has failed and was not killed. With `isUnseen`, the pod was gone when it was
+   * next observed, after its grace period.
+   */
+  kill?: { pod: string; atMs: number; exitCode?: number; isUnseen?: boolean };
   isSkipped?: boolean;
 }
 

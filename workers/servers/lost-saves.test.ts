@@ -7,7 +7,7 @@ import { IN_PLACE_STATE_ANNOTATION } from '../../core/well-known-keys.ts';
 import { backOff, enter, MatchFixture, type PodChange } from '../../test/support/fixtures/matches.ts';
 import { aPod, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
-import { reportKilledServers } from './killed-servers.ts';
+import { reportLostSaves } from './lost-saves.ts';
 
 useTestClock('manual');
 
@@ -43,7 +43,7 @@ const start: PodChange = (pod) => {
 
 function lead(hasHelper = false): MatchFixture {
   const fixture = new MatchFixture({ hasHelper });
-  onTestFinished(reportKilledServers(fixture.ports));
+  onTestFinished(reportLostSaves(fixture.ports));
   return fixture;
 }
 
