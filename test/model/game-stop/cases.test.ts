@@ -7,7 +7,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { withCondition } from '../api-server.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
-import { isUp } from './world.ts';
+import { isUp } from './containers.ts';
 
 it("a hook's time limit does not apply to the wait, and the hook saves again after it", async () => {
   const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2');

@@ -5,7 +5,7 @@ import { getMoveMark, getPostUpdateMark } from '../../../core/pods/marks.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { Draw, Fault } from './draw.ts';
 import { Script } from './script.ts';
-import { isUp } from './world.ts';
+import { isUp } from './containers.ts';
 
 async function breakSidecar(fault: Fault, isAborted: boolean, features: Partial<Draw> = {}) {
   const script = new Script({

@@ -1,8 +1,14 @@
 /** The product's planner, writes, poller, offers and admission plugin, wired to the world. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { trackSyncTimes } from '../../../activities/config-maps/sync-times.ts';
 import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
+import { type EndedPods, rememberEndedPods } from '../../../activities/pods/ended-pods.ts';
+import type { MoveRequest } from '../../../activities/pods/types.ts';
+import { recordWorlds } from '../../../activities/pods/world-record.ts';
+import { toNewerWorlds } from '../../../core/pods/world-record.ts';
+import { Worlds } from '../../../core/workload/plan/worlds.ts';
 import { listControlled } from '../../../activities/ports.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
@@ -14,6 +20,7 @@ import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { holdsUpDrains } from '../../../core/pods/protected.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
+import type { Allowance } from '../../../core/rollout/types.ts';
 import { controllerReferenceTo, isControlledBy } from '../../../core/util/ownership.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
@@ -38,6 +45,7 @@ import { performDuty } from '../../../workers/servers/loop.ts';
 import { finishRemovals, type RemovalPorts } from '../../../workers/servers/removal.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
 import { aStoreStub } from '../../support/fixtures/store-stub.ts';
+import { AutomaticAbort } from './automatic-abort.ts';
 import { Connection, LOST, WORKLOAD_PODS } from './connection.ts';
 import { advanceRun } from './hooks.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
@@ -60,8 +68,6 @@ export class Holdfast {
   readonly commands: Required<Pick<HookCommandState, 'pods'>> = { pods: {} };
   workload!: GameWorkload;
   target = 'r1';
-  /** No person has asked for the current abort. */
-  isAbortAutomatic = false;
   partition = 0;
   isPaused = false;
   plan?: Plan;
@@ -88,6 +94,9 @@ export class Holdfast {
   readonly surroundings: Surroundings;
   #protocol: WriteProtocol;
   #isAborted = false;
+  #automaticAbort?: AutomaticAbort;
+  #input?: PlanInput;
+  #endedPods?: EndedPods;
   #wasOutage = false;
   /** What the workflow remembers about the servers that its rollout has stopped. */
   #saves?: Saves;
@@ -142,17 +151,28 @@ export class Holdfast {
   }
 
   get isAborted(): boolean {
-    return this.#isAborted;
+    return this.#isAborted || this.#automaticAbort?.allowance.revision === this.#world.stable;
   }
 
   /** A person's abort or retry. */
   set isAborted(isAborted: boolean) {
-    [this.#isAborted, this.isAbortAutomatic] = [isAborted, false];
+    [this.#isAborted, this.#automaticAbort] = [isAborted, undefined];
+  }
+
+  /** A hook has ended the rollout, which either returns or pauses, and no person has answered. */
+  get isAbortAutomatic(): boolean {
+    return this.#automaticAbort !== undefined;
+  }
+
+  get allowance(): Allowance {
+    return this.#automaticAbort?.allowance ?? { revision: this.wanted, partition: this.partition, paused: this.isPaused };
   }
 
   /** A background hook with `onFailure: abort` has failed. */
   abortAutomatically(): void {
-    [this.#isAborted, this.isAbortAutomatic] = [true, true];
+    const input = this.#input;
+    const isRolling = input?.allowance?.revision === this.target && this.target !== this.#world.stable;
+    if (isRolling && !input.isAbortAutomatic && !this.isAborted) this.#automaticAbort ??= new AutomaticAbort(input);
   }
 
   /** A person deletes the workload, and applies its last template again. The caller deals with its pods. */
@@ -171,6 +191,7 @@ export class Holdfast {
       else api.objects.delete(each.metadata.name);
     }
     Object.assign(this, { isAborted: false, isPaused: false, partition: 0, plan: undefined });
+    this.#input = undefined;
     [this.#world.stable, this.#saves, this.commands.pods] = [this.target, undefined, {}];
     this.#protocol = new WriteProtocol(api, this.connection);
   }
@@ -208,9 +229,12 @@ export class Holdfast {
       metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
     });
     if (isDown) {
-      this.#poller = undefined;
+      this.#endedPods?.stop();
+      [this.#poller, this.#endedPods] = [undefined, undefined];
       return;
     }
+    if (world.draw.volume)
+      this.#endedPods ??= rememberEndedPods(this.connection.pods.store, () => this.workload.status?.updateRevision);
     await this.#lead(node);
     for (const run of world.api.list<HookRun>('HookRun')) {
       const pod = world.api.pods.find(({ metadata }) => metadata.uid === run.metadata.labels?.[POD_UID_LABEL]);
@@ -321,7 +345,7 @@ export class Holdfast {
 
   async #applyWave(isOutage: boolean): Promise<void> {
     const { api, draw, stable } = this.#world;
-    this.#recordTarget();
+    if (!(draw.volume && isOutage)) this.#recordTarget();
     // The outage mode and the workflow know nothing of each other's writes.
     if (draw.volume && isOutage !== this.#wasOutage) this.#protocol = new WriteProtocol(api, this.connection);
     this.#wasOutage = isOutage;
@@ -330,7 +354,7 @@ export class Holdfast {
     const leavingTaints = this.workload.spec.players?.leaveServices
       ? [{ key: 'cordon', effect: 'NoSchedule' }]
       : undefined;
-    const allowance = { revision: this.wanted, partition: this.partition, paused: this.isPaused };
+    const { allowance } = this;
     const own = planInput({
       workload: this.workload as GameDeployment,
       revisions: this.revisions,
@@ -348,6 +372,8 @@ export class Holdfast {
       listReadyReaders: () => this.#listReadyReaders(),
       findDeparture: this.#world.proxy.endpoints.findDeparture,
       findUnreadySinceMs: this.#findUnreadySinceMs,
+      listEndedPods: () => this.#endedPods?.list('default') ?? [],
+      ...(this.isAbortAutomatic && !isOutage && { isAbortAutomatic: true }),
       gates: this.commands,
       seed: String(api.nowMs),
       ...(isOutage
@@ -358,13 +384,33 @@ export class Holdfast {
     this.#world.staleInPlan = this.#listStale(observed.pods);
     this.plan = planByKind(input);
     if (!isOutage) this.#saves = this.plan.startFailures?.saves;
+    if (draw.volume && !isDeepStrictEqual(input.allowance, this.#input?.allowance))
+      this.#world.log(`the allowance is ${JSON.stringify(input.allowance)}, for ${this.target} over ${stable}`);
+    this.#input = input;
+    if (draw.volume && !isOutage) this.#report(input, this.plan);
     this.onWave(input, this.plan);
     this.connection.setInWave(true);
     await this.#send(this.plan, input);
     this.connection.setInWave(false);
-    if (!this.plan.reached || this.partition > 0 || this.isPaused || input.allowance === null) return;
-    this.#world.stable = this.wanted;
-    this.workload = api.update(this.workload, { status: { currentRevision: this.wanted } });
+    if (input.isAbortAutomatic && this.#world.volumes.random.chance(0.5)) this.#automaticAbort?.follow(input);
+    if (!this.plan.reached || allowance.partition !== 0 || allowance.paused || input.allowance === null) return;
+    this.#world.stable = allowance.revision;
+    this.workload = api.update(this.workload, { status: { currentRevision: allowance.revision } });
+  }
+
+  /** The part of the status that the outage mode and later plans read. A busy workflow skips some status writes. */
+  #report(input: PlanInput, { counts, resolved }: Plan): void {
+    const { api, volumes } = this.#world;
+    if (volumes.random.chance(0.3)) return;
+    const reason = this.isAbortAutomatic ? 'PausedForWorlds' : 'PausedByUser';
+    const status = {
+      ...this.workload.status,
+      newerWorlds: toNewerWorlds(new Worlds(input).record),
+      updatedReplicas: counts.updated,
+      updateStrategy: { partition: resolved.partition },
+      pauseConditions: input.allowance?.paused ? [{ reason }] : [],
+    };
+    this.workload = api.update({ ...this.workload, status } as GameWorkload);
   }
 
   async #send(plan: Plan, input: PlanInput): Promise<void> {
@@ -383,7 +429,13 @@ export class Holdfast {
       copyIds: new Map(),
       canAdopt: async () => true,
     } as unknown as MoveContext;
-    for (const move of plan.moves) {
+    const { kind, metadata } = this.workload;
+    const request = { key: { kind, namespace: 'default', name: metadata.name }, uid: metadata.uid } as MoveRequest;
+    const unrecorded = await recordWorlds(context.ports, request, plan.moves, results);
+    if (plan.moves.some(({ world }) => world !== undefined))
+      this.workload = this.#world.api.objects.get(metadata.name) as GameWorkload;
+    for (const move of unrecorded) results.add(move, { result: 'moved', isUnsent: true });
+    for (const move of plan.moves.filter((each) => !unrecorded.includes(each))) {
       this.#begin(move);
       const before = this.connection.pods.latestVersion;
       const isDeferred = isUnsafeWhenStale(move) && fence.isPlanStale();

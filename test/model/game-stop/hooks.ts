@@ -21,7 +21,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { BLOCKING_MS } from './hook-steps.ts';
-import { actualStatusOf, type World } from './world.ts';
+import { actualStatusOf } from './containers.ts';
+import type { World } from './world.ts';
 
 export const hookKeyOf = (run: HookRun) =>
   `${isRemovalRun(run) ? run.metadata.name : 'workload'}/${getLifecycleHookType(run)}`;

@@ -19,7 +19,8 @@ import {
 import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady } from './readiness.ts';
 import { VolumeJudge } from './volume-judge.ts';
-import { actualStatusOf, isUp, type World } from './world.ts';
+import { actualStatusOf, isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 /** The kubelet counts a restart only after its back-off, when the game has long been gone. */
 function describeProcess(pod: Pod): string {

@@ -10,7 +10,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { excuses } from './excuses.ts';
 import type { Holdfast } from './holdfast.ts';
 import { BATCH_SIZE, minReadyOf } from './manifests.ts';
-import { isUp, type World } from './world.ts';
+import { isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */
 function isBehindFirstBatch({ api }: World, updated: Pod[], unproven: Pod[]): boolean {

@@ -8,7 +8,8 @@ import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
 import { excuses } from './excuses.ts';
 import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isAnnotated, skipsHook } from './webhooks.ts';
-import { isUp, type World } from './world.ts';
+import { isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 /** A write that stops a running game, or a running container that its players depend on. */
 export interface Stop {

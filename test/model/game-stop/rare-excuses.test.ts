@@ -4,7 +4,7 @@ import { isClaimedForPlayers } from '../../../core/claims/claim.ts';
 import { excuses } from './excuses.ts';
 import { findBrokenPromises } from './promises.ts';
 import { Script } from './script.ts';
-import { isUp } from './world.ts';
+import { isUp } from './containers.ts';
 
 /** Judges each later restart of a running game. Returns the promises that it broke, and all excuses that held. */
 function judgeRestarts({ world }: Script): string[] {

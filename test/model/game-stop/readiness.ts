@@ -8,7 +8,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { excuses } from './excuses.ts';
 import { minReadyOf } from './manifests.ts';
 import { countWithStale } from './progress.ts';
-import { actualStatusOf, isUp, type World } from './world.ts';
+import { actualStatusOf, isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';
 

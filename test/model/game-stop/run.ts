@@ -34,7 +34,8 @@ import { checkRefusal } from './promises.ts';
 import { forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
 import { VolumeEvents } from './volume-events.ts';
-import { isUp, World } from './world.ts';
+import { isUp } from './containers.ts';
+import { World } from './world.ts';
 
 const BUSY_STEPS = 70;
 const MAX_QUIET_STEPS = 200;

@@ -5,7 +5,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
 import type { Draw, Fault } from './draw.ts';
 import { Holdfast } from './holdfast.ts';
-import { isUp, World } from './world.ts';
+import { isUp } from './containers.ts';
+import { World } from './world.ts';
 
 export const PLAIN: Draw = {
   kind: 'GameDeployment',

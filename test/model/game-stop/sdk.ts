@@ -2,7 +2,8 @@
 import { Game } from '../../../apps/agones-sdk/game.ts';
 import { retiredBy } from '../../../core/claims/claim.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isUp, type World } from './world.ts';
+import { isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 /** The field is valid only with this strategy. */
 export const hasSdk = ({ draw }: World): boolean =>

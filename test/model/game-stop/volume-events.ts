@@ -10,7 +10,8 @@ import { buildWorkload, GRACE_SECONDS } from './manifests.ts';
 import { isHalt } from './volume-judge.ts';
 import { BACKUP } from './volume-promises.ts';
 import { LOST_NODE } from './volumes.ts';
-import { isUp, type World } from './world.ts';
+import { isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 const ROLLOUT_EVENTS = ['pause', 'resume', 'failHook', 'deletePod'] as const;
 /** With `takeovers`. */
@@ -55,6 +56,7 @@ export class VolumeEvents {
     this.#letPlayersLeave();
     if (workload.metadata.deletionTimestamp) return;
     this.#answerHalt(0.05);
+    this.#answerPause(0.03);
     if (random.chance(0.15)) this.strike(random.pick(ROLLOUT_EVENTS)!);
     if (this.#world.draw.takeovers && random.chance(0.08)) this.strike(random.pick(TAKEOVERS)!);
   }
@@ -66,6 +68,7 @@ export class VolumeEvents {
     if (workload.spec.replicas === 0) this.strike('scaleToZero');
     this.#letPlayersLeave();
     this.#answerHalt(0.5);
+    this.#answerPause(0.3);
     if (plan?.trouble === undefined) return;
     const words = `${plan.trouble.message} ${plan.blockers[0]?.message}`.split(/[\s`:,;]+/);
     for (const pod of api.allPods.filter(({ metadata }) => words.includes(metadata.name))) {
@@ -85,7 +88,7 @@ export class VolumeEvents {
     const actions: Record<Event, () => unknown> = {
       pause: () => Object.assign(holdfast, { isPaused: isRolling }),
       resume: () => Object.assign(holdfast, { isPaused: false, partition: 0 }),
-      failHook: () => isRolling && holdfast.abortAutomatically(),
+      failHook: () => holdfast.abortAutomatically(),
       deletePod: () => pod && this.#delete(pod),
       failPod: () => pod && this.#fail(pod),
       relabelPod: () => pod && this.#estrange(pod, { metadata: { labels: { app: null } } }),
@@ -110,6 +113,14 @@ export class VolumeEvents {
     if (!this.#random.chance(chance)) return;
     this.#world.log(`a person skips the save of ${pod}`);
     this.#holdfast.commands.pods[pod] = { skippedAtMs: this.#world.api.nowMs };
+  }
+
+  /** A person aborts or retries. */
+  #answerPause(chance: number): void {
+    const holdfast = this.#holdfast;
+    if (!holdfast.isAbortAutomatic) return;
+    this.#world.seen.add(holdfast.isAborted ? 'an automatic abort' : 'a pause for an abort');
+    if (!holdfast.isAborted && this.#random.chance(chance)) holdfast.isAborted = this.#random.chance(0.5);
   }
 
   #letPlayersLeave(): void {

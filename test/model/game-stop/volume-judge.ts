@@ -7,10 +7,11 @@ import type { Fault } from './draw.ts';
 import type { Holdfast } from './holdfast.ts';
 import { hasOneServer } from './manifests.ts';
 import { BACKUP, VolumePromises } from './volume-promises.ts';
-import { findVolume, hasEnded, LOST_NODE, type Process } from './volumes.ts';
-import { isUp, type World } from './world.ts';
+import { findVolume, LOST_NODE, type Process } from './volumes.ts';
+import { hasEnded, isUp } from './containers.ts';
+import type { World } from './world.ts';
 
-export const isHalt = ({ reason }: Blocker): boolean => reason === 'KilledAfterGracePeriod';
+export const isHalt = ({ reason }: Blocker): boolean => reason === 'KilledAfterGracePeriod' || reason === 'SaveFailed';
 
 /** After these, Holdfast may not have seen how a server ended. */
 const BLINDING: Fault[] = ['controllerOutage', 'temporalOutage', 'kubeletOutage', 'laggingCache', 'lostWrites'];
@@ -47,14 +48,12 @@ export class VolumeJudge {
   }
 
   checkWave({ blockers }: Plan): void {
-    const { api, draw, stable } = this.#world;
+    const { api, stable } = this.#world;
     const { target, workload, isAborted, isAbortAutomatic } = this.#holdfast;
     const promises = this.#promises;
     const template = `${workload.metadata.uid} ${target}`;
     if (template !== this.#template) [this.#template, this.#isSkipped, this.#halt] = [template, false, undefined];
     promises.noteRequest(isAborted && !isAbortAutomatic ? stable : target);
-    if (isAbortAutomatic && !draw.oldVersionsReadWorlds && promises.hasRun(target) && !promises.isExclusive)
-      this.#report(`an older revision runs on a world: an automatic abort returns it from ${target}`);
     const { pod = '', sinceMs = 0 } = this.#halt ?? {};
     const skips = [pod, promises.unanswered ?? ''].map((name) => this.#holdfast.commands.pods[name]?.skippedAtMs ?? -1);
     this.#isSkipped ||= skips.some((atMs) => atMs >= Math.max(sinceMs, api.nowMs - 600_000));
@@ -66,11 +65,16 @@ export class VolumeJudge {
   }
 
   checkWrite(pod: Pod, after?: Pod): void {
-    const { acting, wanted } = this.#holdfast;
+    const { acting, wanted, target, isAbortAutomatic } = this.#holdfast;
     const isStop = isUp(pod, 'game') && !(after && isUp(after, 'game'));
     if (!isStop || typeof acting !== 'object' || (acting.act === 'delete' && acting.cause !== 'update')) return;
     const cutShort = this.#promises.noteUpdate(pod);
-    if (this.#isSkipped || wanted === this.#world.stable) return;
+    const { draw, stable, volumes } = this.#world;
+    // On a shared world, both revisions run anyway.
+    const isReturn = isAbortAutomatic && wanted === stable && volumes.processes.get(pod.metadata.uid)?.revision === target;
+    if (isReturn && !draw.oldVersionsReadWorlds && draw.volume === 'shared')
+      this.#report(`an older revision runs on a world: an automatic abort stops ${pod.metadata.name}`);
+    if (this.#isSkipped || wanted === stable) return;
     const { name } = pod.metadata;
     if (cutShort) this.#report(`a save was cut short without a halt: ${name} is updated after ${cutShort}`);
     const saving = this.#saving.find((each) => this.#isDeleted(each));

@@ -65,10 +65,6 @@ export class VolumePromises {
     return [...this.#world.volumes.processes.values()].filter((process) => this.#stopped.has(process));
   }
 
-  hasRun(revision: string): boolean {
-    return [...this.#volumes.values()].some((each) => each.revision === revision);
-  }
-
   /** `to` was applied before `from`, and nobody has asked for it since `from` was last asked for. */
   #goesBack(from = '', to: string): boolean {
     const asked = this.#asked;

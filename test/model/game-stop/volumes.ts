@@ -4,7 +4,8 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import type { Random } from '../random.ts';
 import { runsImageOf } from './manifests.ts';
-import { actualStatusOf, isUp, type World } from './world.ts';
+import { actualStatusOf, hasEnded, isUp } from './containers.ts';
+import type { World } from './world.ts';
 
 export const LOST_NODE = 'node-lost';
 
@@ -41,8 +42,6 @@ export function findVolume({ spec }: Pod): Pick<Process, 'volume' | 'canWrite'> 
     canWrite: mounts.some(({ name, readOnly }) => name === source.name && !readOnly),
   };
 }
-
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 export class Volumes {
   /** By the UID of the pod. Those of a lost node run on. */
@@ -103,7 +102,9 @@ export class Volumes {
     for (const pod of api.allPods) {
       if (!pod.metadata.deletionTimestamp) {
         if (this.hasSignaled(pod) && isUp(pod, 'game')) this.#keepStopping(pod);
-      } else if (pod.spec.nodeName !== LOST_NODE && !this.#world.has('kubeletOutage')) this.#terminate(pod);
+      } else if (pod.spec.nodeName === LOST_NODE || this.#world.has('kubeletOutage')) continue;
+      else if (hasEnded(pod)) api.objects.delete(pod.metadata.name);
+      else this.#terminate(pod);
     }
   }
 
@@ -168,7 +169,6 @@ export class Volumes {
   #terminate(pod: Pod): void {
     const { api, draw } = this.#world;
     const { name, uid, deletionGracePeriodSeconds: seconds = 0 } = pod.metadata;
-    if (hasEnded(pod)) return api.objects.delete(name);
     const process = this.processes.get(uid);
     if (process) this.#signal(process, seconds);
     const sidecarMs = draw.slowSidecar && isUp(pod, 'side') ? LONG_SAVE_MS : 0;
@@ -180,7 +180,8 @@ export class Volumes {
     if (process !== undefined || api.nowMs < sidecar.endsAtMs) return;
     const end = (status: ContainerStatus) => {
       const own = { exitCode: status.name === 'side' ? sidecar.exitCode : 0, finishedAt: iso(sidecar.endsAtMs) };
-      const terminated = status.name === 'game' ? this.exitOf(pod) : { ...own, containerID: status.containerID };
+      const exit = status.name === 'game' ? this.exitOf(pod) : own;
+ const terminated = { containerID: status.containerID, ...status.state?.running, ...exit };
       return status.state?.running ? { ...status, ready: false, state: { terminated } } : status;
     };
     const containerStatuses = pod.spec.containers.flatMap((each) => actualStatusOf(pod, each.name) ?? []).map(end);

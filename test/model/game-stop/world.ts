@@ -13,11 +13,12 @@ import { conditionAt, withCondition } from '../api-server.ts';
 import { inject, PROXY } from '../injector.ts';
 import { Random } from '../random.ts';
 import { MemoryApi } from './api.ts';
+import { actualStatusOf, hasEnded, isUp, type NodePod } from './containers.ts';
 import type { Draw, Fault } from './draw.ts';
 import { filterUnderWay, type HookStep } from './hook-steps.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
 import { ServiceProxy } from './service-proxy.ts';
-import { hasEnded, Volumes } from './volumes.ts';
+import { Volumes } from './volumes.ts';
 import { ALLOWANCES } from './webhooks.ts';
 
 export interface Server {
@@ -79,23 +80,10 @@ export interface Server {
   isUnlucky: boolean;
 }
 
-/** `unreported` is what the kubelet knows, and the API server does not. No code of the product reads it. */
-type NodePod = Pod & { unreported?: ContainerStatus[] };
-
-export const actualStatusOf = (pod: NodePod, name: string) =>
-  (pod.unreported ?? pod.status?.containerStatuses)?.find((each) => each.name === name);
-
 /** Within the margin that the manual gives a kubelet. */
 const MAX_REPORT_DELAY_MS = 16_000;
 
 const MAX_IDLE_SYNCS = 4;
-
-/** A process whose image has been replaced is as good as stopped. */
-export function isUp(pod: Pod, name: string): boolean {
-  const status = actualStatusOf(pod, name);
-  const image = pod.spec.containers.find((each) => each.name === name)?.image;
-  return status?.state?.running !== undefined && status.image === image;
-}
 
 export class World {
   readonly api = new MemoryApi();

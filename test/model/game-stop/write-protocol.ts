@@ -16,7 +16,7 @@ import { aStoreStub } from '../../support/fixtures/store-stub.ts';
 import type { MemoryApi } from './api.ts';
 import type { Connection } from './connection.ts';
 
-const CURRENT = aStoreStub({ isWatching: () => true });
+const CURRENT = aStoreStub({ isWatching: () => true, hasReached: () => true });
 
 export class WriteProtocol {
   readonly #state = newWorkloadState();

@@ -7,7 +7,8 @@ import { versionOf } from '../../model/game-stop/guards/native.ts';
 import { startCluster } from '../../model/game-stop/guards/start.ts';
 import type { Holdfast } from '../../model/game-stop/holdfast.ts';
 import { PLAIN, Script } from '../../model/game-stop/script.ts';
-import { isUp, type World } from '../../model/game-stop/world.ts';
+import { isUp } from '../../model/game-stop/containers.ts';
+import type { World } from '../../model/game-stop/world.ts';
 import { Random } from '../../model/random.ts';
 
 /** How the model differs from its plain case. With `guarded`, a StatefulSet has the pods. */

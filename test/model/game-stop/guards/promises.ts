@@ -10,7 +10,7 @@ import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { findBrokenPromises, isOverdue } from '../promises.ts';
 import { isAnnotated } from '../webhooks.ts';
-import { isUp } from '../world.ts';
+import { isUp } from '../containers.ts';
 import { hasWorldLabel } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
 import { CountdownPromises } from './countdown-promises.ts';
