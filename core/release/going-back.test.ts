@@ -163,3 +163,12 @@ describe('a member that rolls back in a version that takes others forward', () =
     expect(listAborts(release)).toEqual(['abort a-1', 'abort a-2']);
   });
 });
+
+test('an automatic abort halts instead if a member has worlds, until a person aborts', () => {
+  const release = new ReleaseScenario([stageOf('a', { onFailure: 'abort', maxConcurrent: 2 })], ['a-1', 'a-2']);
+  release.set('a-1', { hasWorlds: 'any' }).settle().set('a-2', { state: 'Failed', cause: 'HookFailed' }).settle();
+  expect(release.status).toMatchObject({ phase: 'Halted', membersWithWorlds: expect.stringContaining('a-1') });
+  expect(release.message).toMatch(/not aborted, because worlds of \S*a-1 could go back/);
+  release.send('abort');
+  expect(release.sent.filter((command) => command.startsWith('abort'))).toEqual(['abort a-1', 'abort a-2']);
+});

@@ -1199,6 +1199,9 @@ spec:
                         skipStepsOnRestart:
                           description: Skips the steps if the template differs from the stable revision only in the annotation `kubectl.kubernetes.io/restartedAt`. Defaults to false.
                           type: boolean
+                    oldVersionsReadWorlds:
+                      description: Declares that an older version can read what a newer one has written to its volumes. Aborts and replaced pods then treat them like any other pod. Defaults to false.
+                      type: boolean
                 preDeleteUpdateStrategy:
                   description: Lifecycle hook that must succeed before the controller deletes a running pod for a scale-in or an update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. With the admission server, it also runs for a drain, and optionally for all evictions and deletions.
                   type: object
@@ -1672,6 +1675,24 @@ spec:
                       description: The name of a Release's current stage, for a Command's `spec.stage`.
                       type: string
                       maxLength: 64
+                newerWorlds:
+                  description: The worlds that have a newer revision than `currentRevision`. Only a person sends them back.
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - revision
+                    properties:
+                      revision:
+                        type: string
+                        maxLength: 253
+                        description: The revision that they were given last.
+                      ordinals:
+                        description: Such as `0-3,7`. Absent in a GameDeployment.
+                        type: string
+                      unstarted:
+                        description: No newer revision has been seen to start on them.
+                        type: boolean
                 pauseConditions:
                   description: Reason and start time of the rollout's current pause. Absent if no rollout is paused.
                   maxItems: 16
@@ -1690,7 +1711,8 @@ spec:
                           - PausedByPrewarm
                           - PausedByLostRun
                           - PausedByRelease
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
+                          - PausedForWorlds
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`), a Release (`PausedByRelease`) or an automatic abort that would send a world back (`PausedForWorlds`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string

@@ -708,6 +708,9 @@ spec:
                         type: string
                         maxLength: 4096
                         description: Why it cannot be used.
+                membersWithWorlds:
+                  description: The first members whose worlds an abort could send back.
+                  type: string
                 knownHosts:
                   description: The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.
                   maxItems: 32

@@ -232,7 +232,7 @@ export const CANARIES: Scenario[] = [
   }),
   statefulSet({
     name: 'gsts-canary-superseded',
-    title: 'A superseded canary below the partition runs until its step, or is recreated as stable if deleted',
+    title: 'A superseded canary without a world runs until its step, or is recreated as stable if deleted',
     spec: { replicas: 4, updateStrategy: { canary: { steps: TWO_PAUSES } } as never },
     script: [
       template('r2'),
