@@ -94,7 +94,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a guarded server', () => {
     const second = await untilServer('empty', first.metadata.name);
     expect(await readLog()).toEqual(['1 loaded', '1 saved', '2 loaded']);
 
-    await user.kubectl('delete', 'pod', second.metadata.name);
+    await user.kubectl('delete', 'pod', second.metadata.name, '--grace-period=600');
     await untilServer('empty', second.metadata.name);
     expect((await readLog()).slice(3)).toEqual(['2 saved', '2 loaded']);
   });

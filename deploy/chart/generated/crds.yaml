@@ -14364,3 +14364,53 @@ spec:
                             minLength: 1
                             maxLength: 253
                             description: The HookRun of this wait.
+                stopping:
+                  description: The worlds that may be saving. Updates wait for them.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - pod
+                      - uid
+                      - until
+                      - template
+                    properties:
+                      pod:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: Name of the pod.
+                      uid:
+                        type: string
+                        maxLength: 64
+                        description: UID of the pod.
+                      until:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: End of its grace period.
+                      template:
+                        type: string
+                        maxLength: 16
+                        description: A hash of the template of the pod's workload.
+                lostSave:
+                  description: A world that may not have saved. Updates wait until its workload has a new template.
+                  type: object
+                  required:
+                    - reason
+                    - message
+                    - template
+                  properties:
+                    reason:
+                      type: string
+                      maxLength: 64
+                      description: "`KilledAfterGracePeriod` or `SaveFailed`."
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: What has happened, and to which pod.
+                    template:
+                      type: string
+                      maxLength: 16
+                      description: A hash of the template of the pod's workload.

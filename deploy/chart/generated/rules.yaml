@@ -60,6 +60,12 @@ controller:
   - apiGroups:
       - ""
     resources:
+      - pods/log
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
       - persistentvolumeclaims
     verbs:
       - get
@@ -374,12 +380,6 @@ jobHooks:
       - create
       - patch
       - delete
-  - apiGroups:
-      - ""
-    resources:
-      - pods/log
-    verbs:
-      - get
 agonesSdk:
   - apiGroups:
       - ""
