@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
-import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
+import { aPod, aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.ts';
+import { exited } from '../../../test/support/fixtures/stopping-worlds.ts';
+import { controllerReferenceTo } from '../../util/ownership.ts';
 import { IN_PLACE_STATE_ANNOTATION } from '../../well-known-keys.ts';
 import { newWorkloadState } from '../state.ts';
 import { resetBackoffs, withMovesInFlight } from '../state-updates.ts';
@@ -51,6 +53,13 @@ describe('after an update in place', () => {
     });
   });
 
+  it('so does a failed save, with its exit code', () => {
+    expect(planWith(updated(1))).toMatchObject({
+      moves: [],
+      blockers: [{ reason: 'SaveFailed', message: expect.stringMatching(/lobby-a exited with code 1 .*skip/) }],
+    });
+  });
+
   it('the halt outlasts the evidence on the pod', () => {
     const { startFailures } = planWith(updated(137));
     expect(planWith(updated(0), { startFailures }).moves).toEqual([]);
@@ -95,6 +104,33 @@ describe('while a deleted server stops', () => {
       moves: [],
       blockers: [{ reason: 'PodTerminating', pod: 'lobby-a' }],
       lookAgainAtMs: NOW + 59_000,
+    });
+  });
+
+  it('the wait names a game that may ignore SIGTERM', () => {
+    expect(planOn({ ready: true }).blockers[0]!.message).toMatch(/container game ignores SIGTERM.*"exec"/);
+  });
+
+  describe('a pod that has ended and gone between two plans', () => {
+    const planAfter = (exitCode: number, rollout: string, changes: Changes = {}) => {
+      const pod = structuredClone(stopping);
+      pod.metadata.ownerReferences = [controllerReferenceTo(aWorkload())];
+      exited(exitCode, 0)(pod);
+      return planWith(stopping, { pods: others, listEndedPods: () => [{ pod, rollout }], ...changes });
+    };
+    const FAILED = [{ reason: 'SaveFailed', pod: 'lobby-a' }];
+
+    it('halts the rollout in which it has failed, and no later one', () => {
+      expect([planAfter(1, 'r2').blockers, planAfter(1, 'r1').blockers]).toMatchObject([FAILED, []]);
+    });
+
+    it('halts the rollout that has stopped it, even if the status lagged', () => {
+      expect(planAfter(1, 'r1', { startFailures: planOn({ ready: true }).startFailures }).blockers).toMatchObject(FAILED);
+    });
+
+    it('halts nothing if it has saved, although a sidecar has used up the period', () => {
+      const { startFailures } = planOn({ ready: true });
+      expect(planAfter(0, 'r2', { startFailures, nowMs: NOW + 61_000 }).blockers).toEqual([]);
     });
   });
 

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
+import { NOW } from '../../test/support/fixtures/pods.ts';
+import { aWorldPod, deleted, exited } from '../../test/support/fixtures/stopping-worlds.ts';
+import { findUpdateHold, followSaves, type GuardSaves } from './saves.ts';
+
+const aGuard = (status: GuardSaves = {}) => ({ metadata: { name: 'world', namespace: 'games' }, status }) as PlayerGuard;
+const aNode = (status: string) => ({ status: { conditions: [{ type: 'Ready', status }] } }) as Node;
+
+interface Seen {
+  terminating?: Pod;
+  ended?: Pod;
+  template?: string;
+  node?: Node;
+  afterMs?: number;
+}
+
+function follow(known: GuardSaves, { terminating, ended, template = 't1', node = aNode('True'), afterMs = 0 }: Seen) {
+  const stops = {
+    terminating: terminating ? [{ pod: terminating, node, template }] : [],
+    ended: ended ? [{ pod: ended, rollout: 't1' }] : [],
+    templates: new Set([template]),
+  };
+  return followSaves(aGuard(known), stops, NOW + afterMs);
+}
+
+const holdOf = (saves: GuardSaves, pod = aWorldPod()) => findUpdateHold(aGuard(saves), pod);
+const SAVING = follow({}, { terminating: aWorldPod(deleted()) });
+const FAILED = follow({}, { ended: aWorldPod(deleted(), exited(1, 0)) });
+
+test('an update waits for a world that is saving, unless its node is lost', () => {
+  expect(holdOf(SAVING)).toContain('lobby-a may still be saving');
+  expect(holdOf(follow(SAVING, { terminating: aWorldPod(deleted()), node: aNode('Unknown') }))).toBeUndefined();
+});
+
+test.each<[string, Seen, string | undefined]>([
+  ['has saved', { ended: aWorldPod(deleted(), exited(0, 599)), afterMs: 601_000 }, undefined],
+  ['has failed', { ended: aWorldPod(deleted(), exited(1, 0)) }, 'SaveFailed'],
+  ['was killed', { ended: aWorldPod(deleted(), exited(137, 600)) }, 'KilledAfterGracePeriod'],
+  ['is found gone in time', { afterMs: 599_000 }, undefined],
+  ['is found gone after its period', { afterMs: 601_000 }, 'KilledAfterGracePeriod'],
+])('a world that %s', (_, seen, reason) => {
+  const { lostSave, stopping } = follow(SAVING, seen);
+  expect([lostSave?.reason, stopping]).toEqual([reason, undefined]);
+});
+
+test('a halt needs only the status, and names the way on', () => {
+  expect(holdOf(follow(FAILED, {}))).toMatch(/exited with code 1.*new template.*holdfast restart --pod lobby-a -n games/);
+});
+
+test('a new template ends a halt, although the end is still remembered', () => {
+  expect(holdOf(follow(FAILED, { ended: aWorldPod(deleted(), exited(1, 0)), template: 't2' }))).toBeUndefined();
+});
+
+test('a server that is down, or has no world, is not held', () => {
+  const withoutWorld = aWorldPod(({ spec }) => spec.volumes?.pop());
+  expect([holdOf(FAILED, aWorldPod(exited(1, -9))), holdOf(FAILED, withoutWorld)]).toEqual([undefined, undefined]);
+});
