@@ -13,7 +13,8 @@ import { closeStoppingServers } from './stopping.ts';
 function setUp(label: string) {
   const client = new FakeCluster();
   const workload = client.put('gamedeployments', aWorkload({ players: { protocol: 'A2S', port: 27015 } }));
-  const pod = aWorldPod(deleted(), ({ metadata, status }) => {
+  const pod = aWorldPod(deleted(), ({ metadata, spec, status }) => {
+    spec.containers[0]!.ports = [{ containerPort: 27015, protocol: 'UDP' }];
     metadata.ownerReferences = [controllerReferenceTo(workload)];
     Object.assign(metadata.labels!, { [POD_NAME_LABEL]: 'lobby-a', [PLAYERS_LABEL]: label });
     status!.podIP = '10.0.0.1';
