@@ -41,7 +41,7 @@ export class MemoryApi implements PodHistory {
       const { name, deletionTimestamp } = object.metadata;
       if (event === 'DELETED') this.#byName.delete(name);
       else this.#byName.set(name, object);
-      const pod = event === 'DELETED' || this.strangers.has(object.metadata.uid) ? undefined : (object as Pod);
+      const pod = event === 'DELETED' || !this.isServer(object as Pod) ? undefined : (object as Pod);
       if (object.kind === 'Pod') this.history.push({ version: this.version, name, pod });
       const isDue = event !== 'DELETED' && deletionTimestamp !== undefined && !object.metadata.finalizers?.length;
       if (isDue && !(object.kind === 'Pod' && this.lingers(object as Pod))) this.objects.delete(name);
@@ -61,7 +61,7 @@ export class MemoryApi implements PodHistory {
     return this.allPods.filter((pod) => this.isServer(pod));
   }
 
-  /** Also those that are terminating, and the strangers of the namespace. */
+  /** Also those that are terminating, the orphans, and the strangers of the namespace. */
   get allPods(): Pod[] {
     return this.list<Pod>('Pod').filter(
       ({ metadata }) => metadata.labels?.app !== 'router' && metadata.namespace !== 'other-team',
@@ -69,7 +69,7 @@ export class MemoryApi implements PodHistory {
   }
 
   isServer({ metadata }: Pod): boolean {
-    return metadata.deletionTimestamp === undefined && !this.strangers.has(metadata.uid);
+    return !metadata.deletionTimestamp && metadata.ownerReferences !== undefined && !this.strangers.has(metadata.uid);
   }
 
   /** Stores the object, with no precondition and no report. */

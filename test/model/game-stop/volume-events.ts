@@ -74,7 +74,7 @@ export class VolumeEvents {
     for (const pod of api.allPods.filter(({ metadata }) => words.includes(metadata.name))) {
       if (pod.spec.nodeName === LOST_NODE && (plan.trouble.reason !== 'WaitsForVolume' || words.includes('--force')))
         api.objects.delete(pod.metadata.name);
-      else if (api.strangers.has(pod.metadata.uid)) this.#delete(pod);
+      else if (!api.isServer(pod)) this.#delete(pod);
     }
   }
 
@@ -141,9 +141,9 @@ export class VolumeEvents {
   }
 
   /** No webhook is asked, as in a preemption. */
-  #delete(pod: Pod, gracePeriodSeconds?: number): void {
-    if (!pod.metadata.deletionTimestamp || gracePeriodSeconds)
-      this.#world.api.server.delete(podType, this.#estrange(pod).metadata, { gracePeriodSeconds });
+  #delete(pod: Pod): void {
+    if (!pod.metadata.deletionTimestamp)
+      this.#world.api.server.delete(podType, this.#estrange(pod).metadata);
   }
 
   #fail(pod: Pod): void {
@@ -158,8 +158,10 @@ export class VolumeEvents {
     const { api } = this.#world;
     const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] };
     api.update({ kind: 'Node', metadata: { name: LOST_NODE, uid: LOST_NODE } }, { status });
+    // Their grace periods have passed, or a run would spend ten minutes on them.
+    const metadata = { deletionTimestamp: iso(api.nowMs), deletionGracePeriodSeconds: GRACE_SECONDS };
     for (const pod of api.allPods.filter(({ spec }) => spec.nodeName === 'node-1'))
-      this.#delete(this.#estrange(pod, { spec: { nodeName: LOST_NODE } }), GRACE_SECONDS);
+      this.#estrange(pod, { metadata, spec: { nodeName: LOST_NODE } });
   }
 
   /** Another team has the same names in its own namespace. */

@@ -1,11 +1,12 @@
 /** Applies the invariants about worlds to a game workload, and checks that it neither waits nor halts without need. */
+import { isDeepStrictEqual } from 'node:util';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
 import type { Blocker, Plan } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Fault } from './draw.ts';
 import type { Holdfast } from './holdfast.ts';
-import { hasOneServer } from './manifests.ts';
+import { hasOneServer, runsImageOf } from './manifests.ts';
 import { BACKUP, VolumePromises } from './volume-promises.ts';
 import { findVolume, LOST_NODE, type Process } from './volumes.ts';
 import { hasEnded, isUp } from './containers.ts';
@@ -26,6 +27,7 @@ export class VolumeJudge {
   /** As of the start of the current wave. */
   #saving: Process[] = [];
   #template = '';
+  #request = '';
   /** A skip holds for all further saves of a template. */
   #isSkipped = false;
   #halt?: { pod: string; sinceMs: number };
@@ -39,11 +41,13 @@ export class VolumeJudge {
     this.#promises.isExclusive = draw.volume === 'templates' || (hasOneServer(draw) && draw.surge === 0);
     this.#promises.onSecondWriter = report;
     if (!draw.oldVersionsReadWorlds) this.#promises.onOlderRevision = report;
+    this.#promises.onTooLittleTime = report;
+    world.volumes.revisionOf = (pod) => (runsImageOf(pod) ? this.#identify(revisionOf(pod)) : undefined);
     api.server.listeners.push((plural, _, object) => {
       const [pod, { uid }] = [object as Pod, object.metadata];
       if (plural !== 'pods' || this.#written.get(uid) === revisionOf(pod)) return;
       this.#written.set(uid, revisionOf(pod));
-      this.#promises.noteRevision(pod, revisionOf(pod));
+      this.#promises.noteRevision(pod, this.#identify(revisionOf(pod)));
     });
   }
 
@@ -53,7 +57,9 @@ export class VolumeJudge {
     const promises = this.#promises;
     const template = `${workload.metadata.uid} ${target}`;
     if (template !== this.#template) [this.#template, this.#isSkipped, this.#halt] = [template, false, undefined];
-    promises.noteRequest(isAborted && !isAbortAutomatic ? stable : target);
+    const asked = isAborted && !isAbortAutomatic ? stable : target;
+    if (`${template} ${asked}` !== this.#request) promises.noteRequest(this.#identify(asked));
+    this.#request = `${template} ${asked}`;
     const { pod = '', sinceMs = 0 } = this.#halt ?? {};
     const skips = [pod, promises.unanswered ?? ''].map((name) => this.#holdfast.commands.pods[name]?.skippedAtMs ?? -1);
     this.#isSkipped ||= skips.some((atMs) => atMs >= Math.max(sinceMs, api.nowMs - 600_000));
@@ -71,7 +77,7 @@ export class VolumeJudge {
     const cutShort = this.#promises.noteUpdate(pod);
     const { draw, stable, volumes } = this.#world;
     // On a shared world, both revisions run anyway.
-    const isReturn = isAbortAutomatic && wanted === stable && volumes.processes.get(pod.metadata.uid)?.revision === target;
+    const isReturn = isAbortAutomatic && wanted === stable && volumes.processes.get(pod.metadata.uid)?.revision === this.#identify(target);
     if (isReturn && !draw.oldVersionsReadWorlds && draw.volume === 'shared')
       this.#report(`an older revision runs on a world: an automatic abort stops ${pod.metadata.name}`);
     if (this.#isSkipped || wanted === stable) return;
@@ -79,6 +85,13 @@ export class VolumeJudge {
     if (cutShort) this.#report(`a save was cut short without a halt: ${name} is updated after ${cutShort}`);
     const saving = this.#saving.find((each) => this.#isDeleted(each));
     if (saving) this.#report(`a server is updated while another saves: ${name} beside ${saving.pod}`);
+  }
+
+  /** In a draw without a sidecar or configuration, some revisions have the same template. */
+  #identify(revision: string): string {
+    const { revisions } = this.#holdfast;
+    const own = revisions.find(({ name }) => name === revision)?.template;
+    return revisions.find(({ template }) => isDeepStrictEqual(template, own))?.name ?? revision;
   }
 
   #isDeleted({ uid }: Process): boolean {

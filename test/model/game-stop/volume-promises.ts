@@ -11,6 +11,7 @@ export class VolumePromises {
   isExclusive = true;
   onOlderRevision = (_message: string, _process: Process): void => {};
   onSecondWriter = (_message: string, _process: Process): void => {};
+  onTooLittleTime = (_message: string, _process: Process): void => {};
   /** The names of all pods with a save that was killed or has failed. */
   readonly cutShort = new Set<string>();
   /** The first such save of this rollout that nobody has answered. */
@@ -29,13 +30,13 @@ export class VolumePromises {
     world.volumes.onRevision = (process) => this.#checkRevision(process);
     world.volumes.onCutShort = (process) => {
       this.cutShort.add(process.pod);
+      if (world.draw.sigterm === 'slow') this.onTooLittleTime(`a world got too little time to save: ${process.pod}`, process);
       if (this.#stopped.has(process)) this.unanswered ??= process.pod;
     };
   }
 
   /** A person applies or reverts the template, aborts, or rolls back. That begins another rollout. */
   noteRequest(revision: string): void {
-    if (this.#asked.at(-1) === revision) return;
     this.#asked.push(revision);
     this.noteAnswer();
   }

@@ -1,9 +1,7 @@
 /** What is true of the volumes: which process of which revision has each one, and how its save ends. */
-import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import type { Random } from '../random.ts';
-import { runsImageOf } from './manifests.ts';
 import { actualStatusOf, hasEnded, isUp } from './containers.ts';
 import type { World } from './world.ts';
 
@@ -47,7 +45,8 @@ export class Volumes {
   /** By the UID of the pod. Those of a lost node run on. */
   readonly processes = new Map<string | undefined, Process>();
   readonly random: Random;
-  revisionOf = (pod: Pod): string | undefined => (runsImageOf(pod) ? revisionOf(pod) : undefined);
+  /** Undefined while the pod's game does not have the image of its revision. */
+  revisionOf = (_pod: Pod): string | undefined => undefined;
   /** Whether the next save is as slow or as faulty as the draw says. */
   isBadSave = (): boolean => this.random.chance(0.4);
   onStart = (_process: Process): void => {};

@@ -4,6 +4,7 @@ import { isReady } from '../../../../core/pods/predicates.ts';
 import type { planBudget } from '../../../../core/protection/budget.ts';
 import { matchesLabelSelector } from '../../../../core/util/label-selector.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
+import { hasEnded } from '../containers.ts';
 
 type Budget = ReturnType<typeof planBudget>;
 
@@ -17,8 +18,8 @@ export function isRefusedByBudget(pod: Pod, pods: Pod[], budget: Budget): boolea
   return isReady(pod) ? spare < 1 : spare < 0 || budget.minAvailable === 0;
 }
 
-/** The policy of deploy/manifests/world-policy.ts. The model has one Deployment, and its pods go as soon as they are deleted. */
-export const isRefusedByWorldPolicy = (pods: Pod[]): boolean => pods.some(hasWorldLabel);
+/** The policy of deploy/manifests/world-policy.ts. The model has one Deployment, and loses no node. */
+export const isRefusedByWorldPolicy = (pods: Pod[]): boolean => pods.some((pod) => hasWorldLabel(pod) && !hasEnded(pod));
 
 export const hasWorldLabel = ({ metadata }: Pod): boolean =>
   metadata.labels?.['holdfast.dev/shared-volume'] !== undefined;

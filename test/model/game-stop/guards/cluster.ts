@@ -52,6 +52,8 @@ export class Cluster {
   readonly requested = new Set<string | undefined>();
   /** The pod that a request of somebody else is deleting. */
   removing?: string;
+  /** The request that the admission server has, and may carry out by itself with a longer grace period. */
+  reviewing?: { name: string; by: Removal['by'] };
   #steps = 0;
   /** The step at which the repeated drains began. */
   #firstAttempt?: number;
@@ -103,6 +105,7 @@ export class Cluster {
     const { queryWhen, maxWait, preDelete } = this.draw;
     this.world.log(`the guard ${name} is ${JSON.stringify(edit) ?? 'deleted'}`);
     this.promises.noteGuardEdit();
+    const before = this.guardName;
     if (edit === undefined) {
       this.guards.delete(name);
       this.world.api.objects.delete(name);
@@ -110,6 +113,7 @@ export class Cluster {
       this.guards.set(name, { queryWhen, maxWait, preDelete, selects: true, ...this.guards.get(name), ...edit });
       this.#writeGuard(name);
     }
+    if (this.guardName !== before) this.promises.worlds.noteOtherGuard();
     // The promises of the game model read these.
     const settings = this.guards.get(this.guardName ?? '');
     if (settings) Object.assign(this.world.draw, { maxWait: settings.maxWait, preDelete: settings.preDelete });
@@ -132,6 +136,7 @@ export class Cluster {
 
   apply(edit: Partial<Pick<NativeControllers, 'version' | 'replicas'>>): void {
     this.world.log(`the workload gets ${JSON.stringify(edit)}`);
+    if (edit.version !== undefined && edit.version !== this.native.version) this.promises.worlds.noteVersion(edit.version);
     Object.assign(this.native, edit);
   }
 
@@ -187,7 +192,9 @@ export class Cluster {
     if (this.isAdmissionDown) return;
     const before = this.runsOf(pod);
     this.promises.noteRequest(pod, by);
+    this.reviewing = { name: pod.metadata.name, by };
     const response = await this.holdfast.review(pod, by === 'owner' ? this.native.user : undefined);
+    this.reviewing = undefined;
     this.world.log(`a forged review of ${pod.metadata.name} by the ${by}: ${JSON.stringify(response)}`);
     const isNew = ({ metadata }: HookRun): boolean => !before.some((run) => run.metadata.uid === metadata.uid);
     if (this.runsOf(pod).some(isNew)) this.promises.checkForgedRun(pod, by);
@@ -251,28 +258,31 @@ export class Cluster {
     const { removal } = this.draw;
     const { uid, annotations = {} } = pod.metadata;
     const isFirst = !this.requested.has(uid);
-    const store = (next: Pod, patch?: object): Pod => {
-      this.requested.add(uid);
-      this.promises.noteRequest(pod, 'drain', false);
-      return api.update(next, patch);
-    };
-    const restart = () =>
-      store(api.objects.get(pod.metadata.name) as Pod, {
-        metadata: { annotations: { [RESTART_REQUESTED_ANNOTATION]: uid } },
-      });
     if (removal === 'drain') await this.#remove(pod, 'drain');
     else if (removal === 'prune') {
       if (isFirst || guardNameOf(pod) === undefined)
-        await this.#remove(isFirst ? store(pod) : pod, 'drain', 'collector');
+        await this.#remove(isFirst ? this.#store(pod) : pod, 'drain', 'collector');
     } else if (removal === 'taint') {
       const condition = { ...conditionAt('DisruptionTarget', 'True', api.nowMs), reason: 'DeletionByTaintManager' };
-      if (isFirst) await this.#remove(store(withCondition(pod, condition)), 'drain', 'node-controller');
+      if (isFirst) await this.#remove(this.#store(withCondition(pod, condition)), 'drain', 'node-controller');
     } else if (RESTART_REQUESTED_ANNOTATION in annotations) return;
-    else if (removal === 'restart' && guardNameOf(pod) !== undefined) restart();
+    else if (removal === 'restart' && guardNameOf(pod) !== undefined) this.restart(pod);
     else {
       const response = await this.#remove(pod, 'drain', removal === 'eviction' ? undefined : 'person');
-      if (!response.allowed && response.message.includes('holdfast restart --pod') && guardNameOf(pod)) restart();
+      if (!response.allowed && response.message.includes('holdfast restart --pod') && guardNameOf(pod)) this.restart(pod);
     }
+  }
+
+  /** `holdfast restart --pod`. */
+  restart({ metadata: { name, uid } }: Pod): void {
+    const annotations = { [RESTART_REQUESTED_ANNOTATION]: uid };
+    this.#store(this.world.api.objects.get(name) as Pod, { metadata: { annotations } });
+  }
+
+  #store(pod: Pod, patch?: object): Pod {
+    this.requested.add(pod.metadata.uid);
+    this.promises.noteRequest(pod, 'drain', false);
+    return this.world.api.update(pod, patch);
   }
 
   /** With a user, it is a deletion. */
@@ -282,9 +292,16 @@ export class Cluster {
     const pod = read();
     this.promises.noteRequest(pod, by);
     world.serverOf(pod).lastCheck = undefined;
+    this.reviewing = { name: metadata.name, by };
     let { response, isReviewed } = await this.#admit(pod, user);
-    // The leader was first.
+    this.reviewing = undefined;
+    // Holdfast was first.
     if (read()?.metadata.uid !== metadata.uid) return ALLOWED;
+    if (read().metadata.deletionTimestamp) {
+      // A deletion names the pod's own period.
+      if (response.allowed && user) world.api.server.delete(podType, metadata);
+      return response;
+    }
     const isHeld = response.allowed && !user && isRefusedByBudget(read(), this.pods, this.#budget);
     if (isHeld) response = { allowed: false, message: 'the budget allows no disruption' };
     world.log(`the ${user ?? by} removes ${metadata.name}: ${JSON.stringify(response)}`);

@@ -1,7 +1,7 @@
 /** What a seed draws for a PlayerGuard. Its seeds are its own, so those of the game workloads keep their runs. */
 import { INJECTIONS } from '../../injector.ts';
 import type { Random } from '../../random.ts';
-import type { Draw } from '../draw.ts';
+import { type Draw, WORLD_FEATURES } from '../draw.ts';
 import { PLAIN } from '../script.ts';
 
 /** Those that mean the same for a game workload. */
@@ -51,7 +51,7 @@ const FAULTS = [...GAME_FAULTS, 'admissionOutage', 'totalOutage', 'hookMissing',
 
 type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
 export type GuardFault = (typeof FAULTS)[number];
-export type GuardDraw = Values<typeof FEATURES & typeof GAME_FEATURES> & { faults: GuardFault[] };
+export type GuardDraw = Values<typeof FEATURES & typeof GAME_FEATURES> & Pick<Draw, 'volume' | 'sigterm' | 'slowSidecar'> & { faults: GuardFault[] };
 
 export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[number] =>
   GAME_FAULTS.some((each) => each === fault);
@@ -90,6 +90,18 @@ const OUTAGES: readonly GuardFault[] = ['controllerOutage', 'admissionOutage', '
 /** Each kind of removal, with each outage. */
 export const REMOVALS_IN_OUTAGES: Partial<GuardDraw>[] = GAME_FEATURES.removal.flatMap((removal) =>
   OUTAGES.map((outage) => ({ removal, faults: [outage] })),
+);
+
+const WORLD_OWNERS = [
+  { owner: 'SharedVolume', replicas: 1, volume: 'claim' },
+  { owner: 'Recreate', replicas: 1, volume: 'hostPath' },
+  { owner: 'OrderedReady', replicas: 3, volume: 'templates' },
+  { owner: 'Parallel', replicas: 3, volume: 'templates', slowSidecar: true },
+] as const;
+
+/** Each owner of worlds, with each way in which a game ends. In the other runs, a deleted pod goes at once. */
+export const WORLDS: Partial<GuardDraw>[] = WORLD_OWNERS.flatMap((owner) =>
+  WORLD_FEATURES.sigterm.map((sigterm) => ({ ...owner, sigterm })),
 );
 
 export const isHookFault = (fault: GuardFault): boolean => fault === 'hookFailure' || fault === 'hookMissing';

@@ -84,6 +84,14 @@ export class Holdfast {
       this.onRequest(request);
       return send(request, handle);
     };
+    const create = client.create.bind(client);
+    // The admission server's own eviction has passed its review, and its pod has left the budget.
+    client.create = async (type, object, options) => {
+      const { deleteOptions } = object as { deleteOptions?: { preconditions: object; gracePeriodSeconds: number } };
+      if (deleteOptions === undefined) return await create(type, object, options);
+      await client.delete(pods, object.metadata, { ...deleteOptions, ...deleteOptions.preconditions });
+      return object;
+    };
     const labeled = anEmptyStore();
     this.#connection.pods.store.onChange(({ kind, object }) => {
       if (kind !== 'deleted' && object.metadata.labels?.[GUARD_LABEL]) labeled.apply('MODIFIED', object);

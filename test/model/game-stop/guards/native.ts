@@ -8,6 +8,7 @@ import type { KubernetesObject, Pod, PodTemplateSpec } from '../../../../crds/ku
 import { pods as podType } from '../../../../kubernetes/resource-types.ts';
 import { iso } from '../../../support/fixtures/pods.ts';
 import { merge } from '../../../support/strategic-merge.ts';
+import { hasEnded } from '../containers.ts';
 import { buildRevisions } from '../manifests.ts';
 import type { World } from '../world.ts';
 import { isRefusedByWorldPolicy } from './api-server.ts';
@@ -114,6 +115,12 @@ export class NativeControllers {
     );
   }
 
+  /** Whether its owner would delete the pod for its version, and not for the number of replicas. */
+  isUpdate(pod: Pod): boolean {
+    const isKept = this.isStatefulSet ? ordinalOf(pod) < this.replicas : this.replicas > 0;
+    return isKept && !this.isPruned && versionOf(pod) !== this.version;
+  }
+
   /** The pods that a sync would delete now. */
   listDoomed(): Pod[] {
     return this.#owners.flatMap((owner) => this.#chooseDoomed(owner));
@@ -146,8 +153,9 @@ export class NativeControllers {
     for (const pod of this.#chooseDoomed(owner)) if (!(await remove(pod))) hasFailed = true;
     for (let index = 0; index < owner.spec.replicas; index += 1) {
       const pod = this.isStatefulSet ? pods.find((each) => ordinalOf(each) === index) : pods[index];
-      if (pod === undefined && isRefusedByWorldPolicy(this.#world.api.pods)) hasFailed = true;
-      else if (pod === undefined)
+      const isMissing = pod === undefined && !(this.isStatefulSet && this.#world.api.objects.has(`${name}-${index}`));
+      if (isMissing && isRefusedByWorldPolicy(this.#world.api.allPods)) hasFailed = true;
+      else if (isMissing)
         this.#create(owner, this.isStatefulSet ? `${name}-${index}` : generateName(name, this.#created++));
       if (this.#draw.owner === 'OrderedReady' && !(pod && isReady(pod))) break;
     }
@@ -179,10 +187,11 @@ export class NativeControllers {
   #create(owner: Owner, name: string): void {
     const { metadata, spec } = owner.spec.template;
     const ownerReferences = [controllerReferenceTo(owner)];
+    const claim = { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } };
     this.onCreate(name);
     this.#world.api.server.create(podType, {
       metadata: { ...metadata, name, namespace: 'default', ownerReferences },
-      spec,
+      spec: this.#draw.volume === 'templates' ? { ...spec, volumes: [claim] } : spec,
     } as Pod);
     this.#world.log(`${name} is created with version ${metadata?.labels?.['pod-template-hash'] ?? this.version}`);
   }
@@ -196,7 +205,7 @@ export class NativeControllers {
     const spec = { ...this.#buildSpec(), strategy };
     const deployment = this.#write('Deployment', 'world', { spec });
     if (isRecreate || this.replicas === 0) for (const each of old) this.#scale(each, 0);
-    const isWaiting = isRecreate && old.some((each) => this.#podsOf(each).length > 0);
+    const isWaiting = isRecreate && api.allPods.some((pod) => controllerOf(pod)?.name !== name && !hasEnded(pod));
     if (isWaiting && !api.objects.has(name)) return;
     if (api.objects.get(name)?.metadata.annotations?.[REVISION] !== String(this.#revision)) {
       const annotations = { [REVISION]: String(++this.#revision) };
@@ -252,7 +261,7 @@ export class NativeControllers {
 
   #buildPodSpec(): PodTemplateSpec['spec'] {
     const { spec } = this.#revisions[this.version % this.#revisions.length]!.template;
-    if (!hasOneWorld(this.#draw)) return spec;
+    if (this.#draw.volume || !hasOneWorld(this.#draw)) return spec;
     return { ...spec, volumes: [{ name: 'settings', persistentVolumeClaim: { claimName: 'world' } }] };
   }
 

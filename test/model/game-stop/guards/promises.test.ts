@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { useTestClock } from '../../../support/test-clock.ts';
 import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../../support/tier.ts';
 import { Random } from '../../random.ts';
-import { drawGuard, type GuardDraw, listPossibleValues, listValues, NIGHTS, REMOVALS_IN_OUTAGES } from './draw.ts';
+import { drawGuard, type GuardDraw, listPossibleValues, listValues, NIGHTS, REMOVALS_IN_OUTAGES, WORLDS } from './draw.ts';
 import { guardExcuses } from './excuses.ts';
 import { Run } from './run.ts';
 import { startCluster } from './start.ts';
@@ -34,6 +34,12 @@ test.each(REMOVALS_IN_OUTAGES)('and with the removal $removal in $faults', async
 
 test.each(NIGHTS)('and in a night with $night, $faults and maxWait $maxWait', async (fixed) => {
   for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed, fixed);
+});
+
+// Each case has other seeds, so that together they meet more faults.
+test.each(WORLDS)('and for a world on $volume under $owner whose save is $sigterm', async (fixed) => {
+  const offset = HAS_CHOSEN_SEEDS ? 0 : 21 * WORLDS.indexOf(fixed);
+  for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed + offset, fixed);
 });
 
 test('the seeds draw each feature and each fault', () => {

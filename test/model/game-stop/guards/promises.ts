@@ -10,7 +10,7 @@ import { excuses } from '../excuses.ts';
 import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { findBrokenPromises, isOverdue } from '../promises.ts';
 import { isAnnotated } from '../webhooks.ts';
-import { isUp } from '../containers.ts';
+import { hasEnded, isUp } from '../containers.ts';
 import { hasWorldLabel } from './api-server.ts';
 import type { Cluster } from './cluster.ts';
 import { CountdownPromises } from './countdown-promises.ts';
@@ -19,6 +19,7 @@ import { guardExcuses } from './excuses.ts';
 import { Ledger, LIMITS, listMarks } from './ledger.ts';
 import { hasOneWorld, versionOf } from './native.ts';
 import { RouterPromises } from './router-promises.ts';
+import { WorldPromises } from './world-promises.ts';
 
 export interface Removal {
   pod: Pod;
@@ -34,6 +35,7 @@ const DRAIN_GAP_MS = 600_000;
 
 export class Promises {
   readonly router: RouterPromises;
+  readonly worlds: WorldPromises;
   readonly #cluster: Cluster;
   readonly #ledger: Ledger;
   readonly #countdown: CountdownPromises;
@@ -55,6 +57,7 @@ export class Promises {
     this.#ledger = new Ledger(cluster);
     this.#countdown = new CountdownPromises(cluster, this.#ledger);
     this.router = new RouterPromises(cluster, this.#ledger);
+    this.worlds = new WorldPromises(cluster, this.#ledger);
     holdfast.onRequest = (request) => this.#checkRequest(request);
     cluster.native.onCreate = (name) => this.#noteCreation(name);
     holdfast.onEvent = ({ reason, note }) => reason === 'StopCountdown' && this.#countdown.checkAnnouncement(note);
@@ -71,10 +74,17 @@ export class Promises {
         const server = world.serverOf(before);
         Object.assign(server, { hadPlayers: false, players: server.players.map(() => ({ isCounted: false })) });
       }
-      const isByLeader = after === undefined && cluster.removing !== before.metadata.name && this.isRequested(before);
-      if (isByLeader) world.serverOf(before).lastCheck = holdfast.lastChecks.leader.get(before.metadata.uid);
-      if (isByLeader) this.checkRemoval({ pod: before, by: 'drain', response: { allowed: true }, isReviewed: true });
+      if (after === undefined && cluster.removing !== before.metadata.name && !before.metadata.deletionTimestamp)
+        this.#checkOwnDeletion(before);
     };
+  }
+
+  #checkOwnDeletion(pod: Pod): void {
+    const { reviewing, holdfast, world, draw } = this.#cluster;
+    const by = draw.sigterm === 'slow' && reviewing?.name === pod.metadata.name ? reviewing.by : undefined;
+    if (by === undefined && !this.isRequested(pod)) return;
+    world.serverOf(pod).lastCheck = holdfast.lastChecks[by ? 'review' : 'leader'].get(pod.metadata.uid);
+    this.checkRemoval({ pod, by: by ?? 'drain', response: { allowed: true }, isReviewed: true });
   }
 
   get violations(): string[] {
@@ -127,8 +137,10 @@ export class Promises {
     const { pod, by, response } = removal;
     if (response.allowed && response.warning?.includes('cuts off')) this.#countdown.checkAnnouncedTime(pod);
     if (!response.allowed) this.#checkRefusal(removal);
-    else if (this.#cluster.guard !== undefined && isUp(pod, 'game'))
+    else if (this.#cluster.guard !== undefined && isUp(pod, 'game')) {
       for (const broken of this.findBroken(removal)) this.#ledger.report(`${by}: ${broken}`, pod);
+      this.worlds.checkRemoval(removal);
+    }
   }
 
   checkNeighbor(pod: Pod, response: AdmissionResponse): void {
@@ -145,7 +157,8 @@ export class Promises {
     const isDue = this.#ledger.lasts(`settled ${this.#guardEdits}`, true, LIMITS.leader + (guardName ? 0 : 5));
     this.#isSettled ||= isDue;
     this.#isKnown = guardName !== undefined && (this.#isKnown || this.#isSettled);
-    const doomed = native.listDoomed();
+    const doomed = native.listDoomed().filter((pod) => !(this.worlds.isHolding && native.isUpdate(pod)));
+    this.worlds.checkStep();
     for (const pod of pods) {
       this.#checkLabels(pod);
       this.#checkEndOfWait(pod);
@@ -159,16 +172,19 @@ export class Promises {
 
   #noteCreation(name: string): void {
     const isUnlabeled = (pod: Pod): boolean => !hasWorldLabel(pod) && !this.#ledger.factsOf(pod).mustBeLabeled;
-    if (this.#cluster.pods.every(isUnlabeled) && this.#cluster.pods.length > 0) this.#earlyPods.add(name);
+    const pods = this.#cluster.world.api.allPods.filter((pod) => !hasEnded(pod));
+    if (pods.every(isUnlabeled) && pods.length > 0) this.#earlyPods.add(name);
   }
 
   #checkWorld(): void {
-    const { pods, native, guard } = this.#cluster;
+    const { pods, native, guard, world } = this.#cluster;
+    const { allPods } = world.api;
+    const writers = allPods.filter(({ metadata }) => world.volumes.processes.has(metadata.uid));
+    const worldNotLocked = writers.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
+    if (guard !== undefined && writers.length > 1 && !guardExcuses.apply({ worldNotLocked }))
+      this.#ledger.report('two servers run on one world', writers[1]);
     const running = pods.filter((pod) => isUp(pod, 'game'));
     const isShared = guard !== undefined && running.length > 1;
-    const worldNotLocked = running.slice(1).every(({ metadata }) => this.#earlyPods.has(metadata.name));
-    if (isShared && !guardExcuses.apply({ worldNotLocked }))
-      this.#ledger.report('two servers run on one world', running[1]);
     const isHidden = isShared && !readAttention(guard.status?.conditions)?.message.includes('A second server runs');
     if (this.#ledger.lasts('hidden', isHidden, LIMITS.leader))
       this.#ledger.report('the status hides a second server', running[1]);
@@ -176,7 +192,7 @@ export class Promises {
     const isOutdated = (pod: Pod): boolean => versionOf(pod) !== native.version && !native.isAtRisk(pod);
     if (this.#ledger.lasts('update', guard !== undefined && pods.some(isOutdated), LIMITS.leader))
       this.#ledger.report('an update does not begin');
-    const isDown = pods.length === 0 && native.replicas > 0 && !native.isPruned;
+    const isDown = allPods.length === 0 && native.replicas > 0 && !native.isPruned;
     if (this.#ledger.lasts('down', isDown && guard !== undefined, LIMITS.leader))
       this.#ledger.report('a world waits for a backoff');
     // Unlike the limits above, this one also holds during every fault.
@@ -229,7 +245,8 @@ export class Promises {
     const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
     const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
     const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.isRequested(pod));
-    if (isWrite(request) && !isOwn && !isForWorld && !isRequested)
+    const isForGrace = `${verb} ${plural}` === 'delete pods' && this.#cluster.draw.sigterm === 'slow' && this.#cluster.reviewing?.name === request.name;
+    if (isWrite(request) && !isOwn && !isForWorld && !isRequested && !isForGrace)
       this.#ledger.report(`Holdfast sent ${verb} ${plural}`);
   }
 

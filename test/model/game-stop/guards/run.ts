@@ -35,14 +35,14 @@ export class Run {
     for (const fault of cluster.draw.faults) cluster.setFault(fault, false);
     cluster.apply({ version: ++this.#versions });
     world.isBadVersion = (pod) => versionOf(pod) !== native.version;
-    await this.#run(LAST_MATCH_SECONDS, () => this.#helpStatefulSet());
+    await this.#run(LAST_MATCH_SECONDS, () => this.#help());
     for (const pod of cluster.pods) world.serverOf(pod).players = [];
     const isDone = () =>
       native.isDone &&
       !cluster.router?.isOutdated &&
       !cluster.router?.isEvicted &&
       !cluster.pods.some(({ metadata }) => cluster.evicting.has(metadata.uid));
-    await this.#run(MAX_QUIET_SECONDS, () => this.#helpStatefulSet(), isDone);
+    await this.#run(MAX_QUIET_SECONDS, () => this.#help(), isDone);
     if (!isDone() && promises.violations.length === 0) promises.violations.push('the update or the drain does not end');
     for (const name of cluster.guards.keys()) cluster.setGuard(name, undefined);
     await this.#run(10);
@@ -65,6 +65,19 @@ export class Run {
       await act();
       await this.#cluster.step();
     }
+  }
+
+  #help(): void {
+    this.#helpStatefulSet();
+    this.#answerHalt(0.2);
+  }
+
+  /** As the guard's status advises. */
+  #answerHalt(chance: number): void {
+    const cluster = this.#cluster;
+    if (cluster.guard?.status?.lostSave === undefined || !cluster.world.volumes.random.chance(chance)) return;
+    cluster.world.seen.add('a halt');
+    for (const pod of cluster.native.listDoomed()) if (!cluster.requested.has(pod.metadata.uid)) cluster.restart(pod);
   }
 
   /** Even without a guard, a StatefulSet waits for a broken pod that is not next in its order, until somebody deletes that. */
@@ -93,6 +106,7 @@ export class Run {
       cluster.world.annotate(pod, 'force');
     if (pod && random.chance(0.03)) await cluster.forgeReview(pod, random.pick(['owner', 'drain'] as const)!);
     if (router && random.chance(0.04)) router.apply(random.pick([undefined, router.podVersion]));
+    this.#answerHalt(0.02);
     if (draw.editsGuards && random.chance(0.03)) this.#editGuard();
   }
 
