@@ -1,4 +1,4 @@
-/** Updates that would cut off a save or a player with Kubernetes' defaults. test/model/worlds has the variants. */
+/** Updates that would cut off a save or a player with Kubernetes' defaults. test/model/game-stop has the variants. */
 import { expect, test } from 'vitest';
 import { findCondition } from '../../core/util/conditions.ts';
 import { API_VERSION } from '../../crds/api.ts';

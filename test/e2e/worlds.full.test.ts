@@ -1,4 +1,4 @@
-/** One world on one volume, with a game that saves slowly. test/model/worlds has the variants. */
+/** One world on one volume, with a game that saves slowly. test/model/game-stop has the variants. */
 import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The takeover from a pod that no store has. test/model/worlds has the variants, and test/e2e a real save. */
+/** The takeover from a pod that no store has. test/model/game-stop has the variants, and test/e2e a real save. */
 import { expect, test } from 'vitest';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { API_VERSION } from '../../../crds/api.ts';

@@ -128,8 +128,24 @@ export function drawFor(seed: number, random: Random, scope: Scope): Draw {
 export const isInScope = (draw: Draw, scope: Scope): boolean =>
   Object.entries<readonly unknown[]>(scope).every(([name, values]) => values.includes(draw[name as keyof Features]));
 
-export const listPairs = ({ faults, ...features }: Draw): string[] =>
-  pairsOf([...Object.entries(features).map((entry) => entry.map(String).join('=')), ...faults]).map(String);
+const listValues = ({ faults, ...features }: Draw): string[] => [
+  ...Object.entries(features).map((entry) => entry.map(String).join('=')),
+  ...faults,
+];
+
+export const listPairs = (draw: Draw): string[] => pairsOf(listValues(draw)).map(String);
+
+const isOfWorlds = (value: string): boolean => value.split('=')[0]! in WORLD_FEATURES;
+
+/** Those that have a feature of worlds. The other runs cover the rest. */
+export function listWorldPairs(draw: Draw): string[] {
+  const values = listValues(draw);
+  return values.flatMap((own, index) => {
+    if (!isOfWorlds(own)) return [];
+    const later = values.slice(index + 1).filter((each) => !isOfWorlds(each));
+    return [...values.slice(0, index).map((each) => `${each},${own}`), ...later.map((each) => `${own},${each}`)];
+  });
+}
 
 export function listPossiblePairs(scope: Scope): string[] {
   const groups = [
@@ -138,9 +154,10 @@ export function listPossiblePairs(scope: Scope): string[] {
   ];
   return pairsOf(groups)
     .flatMap(([first, second]) => first!.flatMap((a) => second!.map((b) => `${a},${b}`)))
-    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && !/^players=none,(silence|version)/.test(pair))
-    .filter((pair) => !/^kind=(GameDeployment|fleet),volume=templates/.test(pair));
+    .filter((pair) => !pair.startsWith('sidecar=none,sidecar') && !/^players=none,(silence|version)/.test(pair));
 }
 
-export const hasWorldFeature = (pair: string): boolean =>
-  pair.split(',').some((each) => each.split('=')[0]! in WORLD_FEATURES);
+export const listPossibleWorldPairs = (): string[] =>
+  listPossiblePairs(WORLD_FEATURES)
+    .filter((pair) => pair.split(',').some(isOfWorlds))
+    .filter((pair) => !/^kind=(GameDeployment|fleet),volume=templates/.test(pair));

@@ -1,17 +1,13 @@
 import { afterAll, expect, it } from 'vitest';
 import { listSeeds } from '../../support/sampling.ts';
-import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS, IS_FULL } from '../../support/tier.ts';
+import { freshSeeds, HAS_CHOSEN_SEEDS, IS_FULL } from '../../support/tier.ts';
 import { Random } from '../random.ts';
 import { type Draw, drawFor, isInScope, listPairs, listPossiblePairs, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
+import { expectNoViolation } from './expect-run.ts';
 import { Run } from './run.ts';
 
 const SEEDS = 2_000;
-
-function expectNoViolation(seed: number, { violations, world: { draw, trace } }: Run): void {
-  if (violations.length > 0)
-    expect.fail([`${describeSeed(seed)}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
-}
 
 afterAll(() => void process.stdout.write(`Excuses of the game model:\n${excuses.describeCounts()}\n`));
 

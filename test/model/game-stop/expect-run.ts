@@ -1,0 +1,8 @@
+import { expect } from 'vitest';
+import { describeSeed } from '../../support/tier.ts';
+import type { Run } from './run.ts';
+
+export function expectNoViolation(seed: number, { violations, world: { draw, trace } }: Run): void {
+  if (violations.length > 0)
+    expect.fail([`${describeSeed(seed)}: ${violations.join('; ')}`, JSON.stringify(draw), ...trace].join('\n'));
+}
