@@ -510,3 +510,45 @@ test('a guard with only a hook runs it for a game whose sidecar cannot start', a
   await run(cluster, 60);
   expect([listVersions(cluster), attentionOf(cluster)?.reason]).toEqual([[0], 'HookFailed']);
 });
+
+const SHARDS = { owner: 'Parallel', replicas: 3, volume: 'templates', preDelete: 'none' } as const;
+
+/** Returns once the first of three worlds has had its SIGTERM. */
+async function beginUpdate(features: Partial<GuardDraw>): Promise<Cluster> {
+  const cluster = create({ ...SHARDS, ...features });
+  cluster.world.volumes.isBadSave = () => true;
+  await run(cluster, 20);
+  cluster.apply({ version: 1 });
+  for (let second = 0; second < 60 && cluster.pods.length === 3; second += 1) await run(cluster, 1);
+  return cluster;
+}
+
+test('each world gets the time for a save that takes longer than the default period', async () => {
+  const cluster = await beginUpdate({ sigterm: 'slow' });
+  await run(cluster, 180);
+  expect(listVersions(cluster)).toEqual([1, 1, 1]);
+});
+
+test.each(['tooSlow', 'failing', 'ignored'] as const)('a save that is %s halts the update', async (sigterm) => {
+  const cluster = await beginUpdate({ sigterm });
+  await run(cluster, 60);
+  expect(listVersions(cluster)).toEqual([0, 0, 1]);
+  // The planted fault: the halt is lost.
+  cluster.holdfast.stop();
+  cluster.world.api.update(cluster.guard!, { status: { lostSave: null } });
+  await run(cluster, 60);
+  expect(cluster.promises.violations.splice(0)).toEqual([
+    'a save was cut short without a halt: world-1 is updated after world-2',
+  ]);
+});
+
+test.each(['before', 'after'])('a kill halts the update if the leader is down from just %s SIGTERM', async (when) => {
+  const cluster = create({ ...SHARDS, sigterm: 'ignored' });
+  await run(cluster, 20);
+  cluster.setFault('controllerOutage', when === 'before');
+  cluster.apply({ version: 1 });
+  await run(cluster, 5);
+  cluster.setFault('controllerOutage', true);
+  await run(cluster, 90);
+  expect(listVersions(cluster).filter(Boolean).length).toBeLessThan(2);
+});
