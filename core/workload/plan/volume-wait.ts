@@ -1,6 +1,6 @@
 /**
  * Holds back a new pod while another server may still write to its world. ReadWriteOnce does not do that,
- * because the pods of one node can share a claim. See docs/reference/workloads.md#one-server-per-volume.
+ * because the pods of one node can share a claim. See docs/guides/worlds.md#one-server-per-volume.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
