@@ -20,6 +20,11 @@ const MAX_NAMED = 3;
 export const placeOf = (workload: GameWorkload, pod: string): number =>
   (isGameStatefulSet(workload) ? ordinalOf(workload.metadata.name, pod) : undefined) ?? SHARED;
 
+export const listPlaces = (workload: GameWorkload): number[] =>
+  isGameStatefulSet(workload)
+    ? firstOrdinals(resolveReplicas(workload.spec), new Set(workload.spec.reserveOrders))
+    : [SHARED];
+
 /** Whether the workload has a world that older versions must stay away from. */
 export const protectsWorlds = (workload: GameWorkload, spec: PodSpec = workload.spec.template.spec): boolean =>
   workload.spec.updateStrategy?.oldVersionsReadWorlds !== true && listWorldsFor(workload, '', spec).length > 0;
@@ -75,12 +80,10 @@ export function warnAboutReturn(
 ): string | undefined {
   if (!protectsWorlds(workload)) return undefined;
   const record = readWorldRecord(workload);
-  const all = isGameStatefulSet(workload)
-    ? firstOrdinals(resolveReplicas(workload.spec), new Set(workload.spec.reserveOrders))
-    : [SHARED];
-  const places = [...record.keys(), ...(revision === workload.status?.currentRevision ? [] : all)].filter(
-    (place) => record.get(place)?.revision !== revision && !heldOrdinalsOf(workload).includes(place),
-  );
+  const places = [
+    ...record.keys(),
+    ...(revision === workload.status?.currentRevision ? [] : listPlaces(workload)),
+  ].filter((place) => record.get(place)?.revision !== revision && !heldOrdinalsOf(workload).includes(place));
   const names = nameWorlds(workload, places);
   return names
     ? `This starts ${revision} on ${names}. It may not read what a newer version has written there.`

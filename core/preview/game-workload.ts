@@ -15,7 +15,6 @@ import type { ReadyReader } from '../pods/in-place/gate-need.ts';
 import { REMOVE_POST_UPDATE_MARK } from '../pods/marks.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
-import { warnAboutReturn } from '../pods/world-record.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
 import {
   findEqualRevision,
@@ -42,6 +41,7 @@ import { SIMULATED_NODE, withAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
 import { type Finding, type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
 import { warnAboutVolumes } from './volumes.ts';
+import { warnAboutWorlds } from './worlds.ts';
 
 export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisits'> {
   /** Absent for a new object. */
@@ -132,24 +132,12 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),
       ...warnAboutVolumes(live, workload),
-      ...warnAboutRevert(live, state.controllerRevisions, rollout),
+      ...warnAboutWorlds(live, workload, state.controllerRevisions, rollout),
       ...warnAboutPlayers(workload, state.pods),
       ...warnAboutClaims(live, observed, plan!),
       ...warnAboutHostPorts(live, workload, simulation.countKeptPods()),
     ],
   };
-}
-
-/** A template that has been recorded before is an older version, even if it was never stable. */
-function warnAboutRevert(
-  live: GameWorkload | undefined,
-  recorded: ControllerRevision[],
-  rollout: WorkloadPreview['rollout'],
-): string[] {
-  if (live === undefined || rollout === undefined || rollout.toRevision === live.status?.updateRevision) return [];
-  const isOlder =
-    rollout.skipReason === 'rollback' || recorded.some(({ metadata }) => metadata.name === rollout.toRevision);
-  return isOlder ? [warnAboutReturn(live, rollout.toRevision) ?? []].flat() : [];
 }
 
 const listConfigBlockers = ({ status }: GameWorkload): Finding[] =>

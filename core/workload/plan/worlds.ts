@@ -31,8 +31,8 @@ import {
 import { listWriters } from '../../pods/worlds.ts';
 import { isSameVersion } from '../../rollout/skip-steps.ts';
 import type { Safeguards } from '../../rollout/types.ts';
-import type { Move, PlanInput } from './types.ts';
 import { hasOneServer } from './limits.ts';
+import type { Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -109,7 +109,7 @@ export class Worlds {
 
   /** Whether the stable revision must not replace this pod. */
   keeps(pod: string): boolean {
-    return !this.#isSentBack && this.changed.has(placeOf(this.#input.workload, pod));
+    return this.changed.size > 0 && !this.#isSentBack && this.changed.has(placeOf(this.#input.workload, pod));
   }
 
   /** The revision that this new pod gets instead of `planned`. */
