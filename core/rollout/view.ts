@@ -124,7 +124,7 @@ function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
   if (isAbortWithheld(state))
     return {
-      summary: describeWithheldAbort(state),
+      summary: describeWithheldAbort(state.fromRevision, state.safeguards?.keepsWorlds?.names, state.aborted?.because),
       hint: formatWorldsHint(rolloutCommand(state, 'retry'), rolloutCommand(state, 'abort')),
     };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
@@ -161,11 +161,8 @@ function describeAborted(state: RolloutState): string {
   return `Aborted${because === undefined ? '' : ` because ${withoutPeriod(because)}`}: ${back}`;
 }
 
-function describeWithheldAbort(state: RolloutState): string {
-  const { aborted, safeguards, fromRevision } = state;
-  const worlds = safeguards?.keepsWorlds?.names ?? 'a world';
-  return `Paused and not aborted, because ${fromRevision} may not read what a newer revision wrote to ${worlds}. The failure: ${withoutPeriod(aborted?.because ?? '')}`;
-}
+export const describeWithheldAbort = (stable: string, worlds = 'a world', failure = ''): string =>
+  `Paused and not aborted, because ${stable} may not read what a newer revision wrote to ${worlds}. The failure: ${withoutPeriod(failure)}`;
 
 function describeHold(state: RolloutState): string {
   const { startedAtMs, by, reason, isLoss } = state.hold!;

@@ -49,7 +49,13 @@ async function start(developer: Commands): Promise<string> {
   const spec = { selector: { app: 'world' }, ports: [{ port: 8080 }] };
   await developer.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'errors' }, spec });
   const url = `http://${(await developer.get('service/errors')).spec.clusterIP}:8080/errors`;
-  const metric = { name: 'errors', interval: '5s', consecutiveErrorLimit: 100, successCondition: 'asInt(result) == 0' };
+  const metric = {
+    name: 'errors',
+    interval: '5s',
+    failureLimit: 1,
+    consecutiveErrorLimit: 100,
+    successCondition: 'asInt(result) == 0',
+  };
   const metrics = [{ ...metric, provider: { web: { url, jsonPath: '{$.errors}' } } }];
   await developer.apply({
     apiVersion: API_VERSION,
@@ -80,23 +86,35 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world that a new version has converted'
     await developer.apply(aWorld(2));
     await expect
       .poll(() => conditionOf(developer, 'Paused'))
-      .toMatchObject({ reason: 'PausedForWorlds', message: expect.stringContaining(claim) });
+      .toMatchObject({ reason: 'PausedForWorlds', message: expect.stringMatching(`${claim}.*crashed`) });
     expect(await developer.holdfast('get', WORLD)).toContain('To start the old version on those worlds');
     for (const verb of ['abort', 'rollback'])
       await expect(developer.holdfast(verb, WORLD)).rejects.toThrow(new RegExp(`${claim}.*add --yes`, 's'));
     await evict(developer, 'world-1');
-    await expect.poll(() => read(developer, 'world-1', 'log')).toMatch(/^1 2( 2)+$/);
+    expect((await developer.get('pod', 'world-1')).spec.containers[0].env).toMatchObject([{ value: '2' }]);
 
-    // The fix is tried on another world, and takes the place of the version that crashes.
+    // The fix is tried on another world first.
     await developer.apply(aWorld(3, { ordinal: 0 }));
-    await expect.poll(() => read(developer, 'world-0', 'log')).toBe('1 3');
-    await expect.poll(() => read(developer, 'world-1', 'log')).toMatch(/^1( 2)+ 3$/);
+    await expect.poll(() => conditionOf(developer, 'Paused')).toMatchObject({ reason: 'PausedByCanaryPauseStep' });
     await evict(developer, 'world-1');
-    await expect.poll(() => read(developer, 'world-1', 'log')).toMatch(/^1( 2)+ 3 3$/);
+    await developer.holdfast('promote', WORLD, '--yes');
+    await expect.poll(() => read(developer, 'world-1', 'log')).toMatch(/^1( 2)+( 3)+$/);
     expect(await read(developer, 'world-1', 'seed')).toBe(seed);
+    expect(await developer.kubectl('get', 'events', '--field-selector=reason=PausedForWorlds')).toContain(claim);
+  });
 
+  test.concurrent('keeps its version through an eviction in a pause, and goes back when a person asks', async (context) => {
+    const developer = await createDeveloper(games, context);
+    await start(developer);
+    await developer.apply(aWorld(3));
+    await expect.poll(() => read(developer, 'world-1', 'log')).toBe('1 3');
+    await developer.waitFor(WORLD, 'Paused');
+    await evict(developer, 'world-0');
+    await expect.poll(() => read(developer, 'world-0', 'log')).toBe('1 1');
+    await evict(developer, 'world-1');
+    await expect.poll(() => read(developer, 'world-1', 'log')).toBe('1 3 3');
     await developer.holdfast('abort', WORLD, '--yes');
-    await expect.poll(() => read(developer, 'world-1', 'log')).toMatch(/ 3 3 1$/);
+    await expect.poll(() => read(developer, 'world-1', 'log')).toBe('1 3 3 1');
     await expect.poll(async () => (await developer.get(WORLD)).status).not.toHaveProperty('newerWorlds');
   });
 
@@ -107,5 +125,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world that a new version has converted'
     await expect.poll(() => conditionOf(developer, 'Progressing')).toMatchObject({ reason: 'RolloutAborted' });
     await expect.poll(() => read(developer, 'world-1', 'log')).toBe('1 1');
     expect(await read(developer, 'world-1', 'seed')).toBe(seed);
+    expect(await developer.kubectl('get', 'events')).not.toContain('PausedForWorlds');
   });
 });

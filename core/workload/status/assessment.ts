@@ -15,13 +15,14 @@ import { boundCommand, formatWorldsHint, temporalNamespaceFlags } from '../../ro
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import { isRollback } from '../../rollout/state.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
-import { describeRetry } from '../../rollout/view.ts';
+import { describeRetry, describeWithheldAbort } from '../../rollout/view.ts';
 import { isSuspended } from '../../suspension.ts';
 import { formatStatusMessage } from '../../util/status-message.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
+import { withWorldSafeguard } from '../plan/worlds.ts';
 import { listWaysOut } from '../ways-out.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
@@ -189,6 +190,7 @@ function describePause({ planInput, view }: StatusInput): Finding<PauseReason> |
   if (isOpenView(view) && isPausedByRelease(view))
     return { reason: 'PausedByRelease', message: view.message, wait: { summary: readViewText(view).summary } };
   const pause = isOpenView(view) ? view.pause : undefined;
+  if (view && pause?.reason === 'PausedForWorlds') return describeWorldsPause(planInput, view);
   const isPausedBySpec = planInput.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {
     const { summary, cause, hint } = describeRolloutPause(planInput, view, pause);
@@ -198,6 +200,20 @@ function describePause({ planInput, view }: StatusInput): Finding<PauseReason> |
   const since = pause === undefined ? '' : ` since ${formatRfc3339(pause.startedAtMs)}`;
   const message = `Updates are paused${since} by spec.updateStrategy.paused: true; scaling and pod replacement continue`;
   return { reason: 'PausedByUser', message };
+}
+
+/** The rollout hears of the worlds a moment later. Without any, its abort is about to go on. */
+function describeWorldsPause(input: PlanInput<GameWorkload>, view: RolloutView): Finding<PauseReason> | null {
+  const names = withWorldSafeguard(undefined, { ...input, isAbortAutomatic: true })?.keepsWorlds?.names;
+  if (names === undefined) return null;
+  const position = { revision: input.updateRevision, step: view.stepIndex, temporalNamespace: view.temporalNamespace };
+  const hint = (verb: string): string => formatCommandHint(input.workload, verb, position);
+  const summary = describeWithheldAbort(input.stableRevision, names, view.abortedBecause);
+  return {
+    reason: 'PausedForWorlds',
+    message: `${summary}; ${formatWorldsHint(hint('retry'), hint('abort'))}`,
+    wait: { summary },
+  };
 }
 
 function describeRolloutPause(
@@ -211,10 +227,9 @@ function describeRolloutPause(
   const { summary, cause } = readViewText(view);
   const text = { summary, cause: cause.replace(/[.\s]+$/, '') };
   if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return { ...text, hint: `resume with ${resumeHint}` };
-  const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
-  const [retry, skip, abort] = ['retry', 'skip', 'abort'].map((verb) => formatCommandHint(workload, verb, position));
-  if (reason === 'PausedForWorlds') return { ...text, hint: formatWorldsHint(retry!, abort!) };
   if (reason === 'PausedByStepBasedHook') {
+    const position = { revision: updateRevision, step: stepIndex, temporalNamespace };
+    const [retry, skip] = ['retry', 'skip'].map((command) => formatCommandHint(workload, command, position));
     return { ...text, hint: `${describeRetry(view)} with ${retry}, or skip it with ${skip}` };
   }
   const subject = `Step ${stepIndex} is paused`;
