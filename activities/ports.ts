@@ -52,8 +52,10 @@ export const ownerIndexes: Indexes = {
   [ORPHAN_INDEX]: (object) => (hasController(object) ? [] : ['']),
 };
 
+export const worldIndex: IndexFunctions<Pod> = { [WORLD_INDEX]: ({ spec }) => listWorlds(spec).map(worldKey) };
+
 export const podIndexes: Pick<StoreOptions<Pod>, 'indexes' | 'clusterIndexes'> = {
-  indexes: { ...ownerIndexes, [WORLD_INDEX]: ({ spec }) => listWorlds(spec).map(worldKey) },
+  indexes: { ...ownerIndexes, ...worldIndex },
   clusterIndexes: {
     [NODE_INDEX]: ({ spec }) => (spec.nodeName ? [spec.nodeName] : []),
     [HOST_PORT_INDEX]: (pod) => listNumbers(getHostPorts(pod)).map(String),

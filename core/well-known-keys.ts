@@ -49,6 +49,7 @@ export const POD_DELETING_ANNOTATION = 'io.tencent.bcs.dev/game-pod-deleting';
 export const POD_DELETION_COST_ANNOTATION = 'controller.kubernetes.io/pod-deletion-cost';
 export const NODE_DELETION_COST_ANNOTATION = 'io.tencent.bcs.dev/node-deletion-cost';
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
+export const HOSTNAME_LABEL = 'kubernetes.io/hostname';
 /** `"true"` on a pod allows force deletion if its node is unreachable. */
 export const NODE_LOST_ANNOTATION = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';
 export const COST_SORT_METHOD_ANNOTATION = 'io.tencent.bcs.dev/pod-deletion-cost-sort-method';

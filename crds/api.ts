@@ -137,8 +137,12 @@ export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';
 export const IN_USE_BUDGET = 'holdfast-in-use';
-/** "true" on a guarded pod that must have its volume to itself. An admission policy refuses its Deployment's other pods. */
+/** On a server that must have a world to itself: "true", or "leaving" once its workload has given it up. */
 export const SHARED_VOLUME_LABEL = 'holdfast.dev/shared-volume';
+/** Beside that label: the worlds on which no other workload may start the same game. See core/pods/world-lock.ts. */
+export const LOCKED_WORLDS_ANNOTATION = 'holdfast.dev/locked-worlds';
+/** "true" on a pod template whose volumes another workload with the same image writes to on purpose. */
+export const SHARES_WORLDS_ANNOTATION = 'holdfast.dev/shares-worlds';
 /** On a guarded pod, and as a label on a ReplicaSet. A change ends the backoff of the controller whose request was refused. */
 export const WAKE_ANNOTATION = 'holdfast.dev/wake';
 /** On a HookRun of a guarded pod: who wants the pod gone. See `Requester`. */

@@ -52,6 +52,7 @@ export interface ReplicaSet extends KubernetesObject {
 export interface StatefulSet extends KubernetesObject {
   spec: ReplicaSpec & {
     ordinals?: { start?: number };
+    podManagementPolicy?: string;
     updateStrategy?: { type?: string; rollingUpdate?: { partition?: number } };
   };
   status?: ReplicaStatus & { updateRevision?: string };

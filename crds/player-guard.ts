@@ -91,7 +91,9 @@ const statusSchema = z.object({
   conditions: listByKey(conditionSchema, 'type')
     .max(64)
     .optional()
-    .describe('`Protected`, and `NeedsAttention` while there is something to correct.'),
+    .describe(
+      '`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload.',
+    ),
   pods: count.optional().describe('Number of pods that this guard protects.'),
   players: count.optional().describe('Number of players on all of them. Absent if none has answered.'),
   waiting: z.string().max(64).optional().describe('The causes of all waits, separated by commas.'),

@@ -226,7 +226,8 @@ export const workloadStatusFields = {
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
         'if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only ' +
         "while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. " +
-        '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.',
+        '`AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players. ' +
+        '`StartBlocked` says why a new pod could not start, and `WorldOnDrainedNode` which worlds a drain leaves behind.',
     ),
   ...podWaitingFields,
   pauseConditions: z

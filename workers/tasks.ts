@@ -40,7 +40,8 @@ export const TASKS = {
   servers: {
     runsOn: 'leader',
     file: 'servers/loop.ts',
-    writes: "a server's countdown, its labels such as `held`, and its hook and deletion if nobody repeats the request",
+    writes:
+      "a server's countdown, its labels such as `held`, its world's lock, and its hook and deletion if nobody repeats the request",
   },
   'path-checks': { runsOn: 'leader', file: 'paths/task.ts', writes: "a workload's condition `PathClosed`" },
   'secret-copies': {
@@ -92,6 +93,11 @@ export const TASKS = {
     runsOn: 'leader',
     file: 'workload/volume-growth.ts',
     writes: 'the size of a PersistentVolumeClaim, and a condition of its GameStatefulSet',
+  },
+  'world-conditions': {
+    runsOn: 'leader',
+    file: 'workload/world-conditions.ts',
+    writes: "a workload's conditions `StartBlocked` and `WorldOnDrainedNode`",
   },
   'volume-protection': {
     runsOn: 'leader',

@@ -80,11 +80,11 @@ export function trimReplicaSet(set: ReplicaSet): ReplicaSet {
 
 export function trimClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(([key]) => key.startsWith(ARGO_CD_PREFIX));
-  const { storageClassName, resources } = claim.spec ?? {};
+  const { storageClassName, resources, volumeName } = claim.spec ?? {};
   const { phase, capacity, conditions, allocatedResourceStatuses } = claim.status ?? {};
   return {
     metadata: { ...identityOf(claim), ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) },
-    spec: { storageClassName, resources },
+    spec: { storageClassName, resources, volumeName },
     status: { phase, capacity, conditions, allocatedResourceStatuses },
   };
 }

@@ -3,6 +3,7 @@ import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { controllerOf } from '../util/ownership.ts';
 
 export const HASH_LABEL = 'pod-template-hash';
 export const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
@@ -90,4 +91,10 @@ export function findNewReplicaSet({ spec }: Deployment, sets: readonly ReplicaSe
     .filter((set) => imagesOf(set.spec.template) === imagesOf(spec.template))
     .sort(oldestFirst)
     .find((set) => comparable(set.spec.template) === comparable(spec.template));
+}
+
+/** A ReplicaSet is named `<Deployment>-<hash>`. Undefined for a pod of any other owner. */
+export function deploymentNameOf(pod: KubernetesObject): string | undefined {
+  const owner = controllerOf(pod);
+  return owner?.kind === 'ReplicaSet' ? owner.name.replace(/-[^-]*$/, '') : undefined;
 }

@@ -7,7 +7,7 @@ import { revisionOf } from '../pods/predicates.ts';
 
 export type NativeOwner = ReplicaSet | StatefulSet;
 
-const isStatefulSet = (owner: NativeOwner): owner is StatefulSet => owner.kind === 'StatefulSet';
+export const isStatefulSet = (owner: NativeOwner): owner is StatefulSet => owner.kind === 'StatefulSet';
 
 /**
  * Why the owner wants the pod gone, if it does. A ReplicaSet does not show which of its pods it has chosen, and only its

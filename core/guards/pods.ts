@@ -5,20 +5,14 @@
  * | Key                   | While                                                     | So that                                |
  * | --------------------- | --------------------------------------------------------- | -------------------------------------- |
  * | `GUARD_LABEL`         | the guard selects it, or any guard depends on it          | the webhook reviews its removal        |
- * | `SHARED_VOLUME_LABEL` | its replacement would write to the same volume            | a policy refuses that replacement      |
+ * | `SHARED_VOLUME_LABEL` | it must have a world to itself                            | a policy refuses the next server       |
  * | `WAKE_ANNOTATION`     | its owner wants it gone, with a value that keeps changing | the owner tries the deletion again     |
  *
  * For example, a Deployment's rollout wants an occupied pod gone, and the webhook refuses. When the wait for its players
  * ends, the pod gets a new `WAKE_ANNOTATION`, so its ReplicaSet deletes it at once.
  */
 
-import {
-  GUARD_LABEL,
-  HELD_LABEL,
-  RESTART_REQUESTED_ANNOTATION,
-  SHARED_VOLUME_LABEL,
-  WAKE_ANNOTATION,
-} from '../../crds/api.ts';
+import { GUARD_LABEL, HELD_LABEL, RESTART_REQUESTED_ANNOTATION, WAKE_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
@@ -34,11 +28,12 @@ import { FORGET_REFUSALS } from '../players/drain.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { forgetAnswer } from '../pods/player-state.ts';
 import { hasStarted } from '../pods/predicates.ts';
+import { hasWorldLock, planWorldLock } from '../pods/world-lock.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
 import { asWorkload, DEPENDENCY } from './select.ts';
-import { hasWorldLock, needsWorldLock } from './shared-volume.ts';
+import { planGuardedLock } from './shared-volume.ts';
 import { forPlayersOnly } from './stop.ts';
 
 /** Results expire, and a hook is bypassed after a time. Only a new deletion finds that out. */
@@ -105,14 +100,12 @@ type Changes = Record<string, string | null>;
 /** The merge patch for a pod of the guard. Undefined if the pod has it all. */
 export function planPodPatch(state: GuardState, server: GuardedPod): object | undefined {
   const { pod } = server;
+  // A passing doubt about the webhooks must not let a waiting replacement start.
+  const lock = planGuardedLock(server, state.isEnforced || hasWorldLock(pod));
   return toPatch(
     pod,
-    {
-      [GUARD_LABEL]: state.guard.metadata.name,
-      // A passing doubt about the webhooks must not let a waiting replacement start.
-      [SHARED_VOLUME_LABEL]: (state.isEnforced || hasWorldLock(pod)) && needsWorldLock(server) ? 'true' : null,
-    },
-    planAnnotations(state, server),
+    { [GUARD_LABEL]: state.guard.metadata.name, ...lock.labels },
+    { ...planAnnotations(state, server), ...lock.annotations },
   );
 }
 
@@ -136,8 +129,8 @@ const remove = (...keys: string[]): Changes => Object.fromEntries(keys.map((key)
 
 /** For a pod that has lost its ReplicaSet or StatefulSet. */
 export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
-  // The label of its players now belongs to the game workload that has adopted it.
-  if (hasController(pod)) return toPatch(pod, remove(GUARD_LABEL, SHARED_VOLUME_LABEL), remove(WAKE_ANNOTATION));
+  // The label of its players and its lock now belong to the game workload that has adopted it.
+  if (hasController(pod)) return toPatch(pod, remove(GUARD_LABEL), remove(WAKE_ANNOTATION));
   // A StatefulSet that is created again may delete the pod as soon as it has adopted it.
   return hasGuard ? undefined : planUnguard(pod);
 }
@@ -147,12 +140,13 @@ export function planDisowned(pod: Pod, hasGuard: boolean): object | undefined {
  * A pod that other guards depend on must not lack the label even for a moment, and keeps a request to restart it.
  */
 export function planUnguard(pod: Pod, isDependency = false): object | undefined {
-  const answer = forgetAnswer(pod);
+  const [answer, lock] = [forgetAnswer(pod), planWorldLock(pod, undefined)];
   return toPatch(
     pod,
-    { ...answer.labels, ...remove(HELD_LABEL, SHARED_VOLUME_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
+    { ...answer.labels, ...lock.labels, ...remove(HELD_LABEL), [GUARD_LABEL]: isDependency ? DEPENDENCY : null },
     {
       ...answer.annotations,
+      ...lock.annotations,
       ...planAutoscalerAnnotations(pod, undefined, false),
       ...FORGET_REFUSALS,
       ...FORGET_COUNTDOWN,

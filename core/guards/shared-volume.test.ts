@@ -7,10 +7,10 @@ import { REVISION_ANNOTATION } from '../deployment/replica-sets.ts';
 import { readAttention } from '../outcome/attention.ts';
 import { forceCommand } from '../pods/stop-commands.ts';
 import type { GuardedPod } from './pods.ts';
-import { needsWorldLock, planReplicaSet } from './shared-volume.ts';
+import { needsWorldLock, planSet } from './shared-volume.ts';
 import { buildGuardStatus } from './status.ts';
 
-const ownedBy = (name: string) => ({ ownerReferences: [{ name, uid: name, controller: true }] });
+const ownedBy = (name: string) => ({ ownerReferences: [{ kind: 'ReplicaSet', name, uid: name, controller: true }] });
 const TERMINATING = { deletionTimestamp: '2026-01-01T00:00:00Z' };
 
 const aPod = (set: string, metadata = {}, source: object = { persistentVolumeClaim: { claimName: 'world' } }): Pod =>
@@ -76,7 +76,7 @@ test.each([
 
 test('only an older ReplicaSet of the same Deployment is scaled to zero, and a pause keeps a running server', () => {
   const zero = { spec: { replicas: 0 } };
-  const plan = (set: ReplicaSet, changes = {}) => planReplicaSet(set, [aServer(changes)], 0);
+  const plan = (set: ReplicaSet, changes = {}) => planSet(set, [aServer(changes)], 0);
   expect([aSet('world', '1'), aSet('world', '2'), aSet('world-files', '1')].map((set) => plan(set))).toEqual([
     zero,
     undefined,
@@ -89,8 +89,8 @@ test('only an older ReplicaSet of the same Deployment is scaled to zero, and a p
 
 test('a refused ReplicaSet is woken only once the lock is gone', () => {
   const set = aSet('world', '2', { conditions: [{ type: 'ReplicaFailure', status: 'True' }] });
-  expect(planReplicaSet(set, [aServer()], 0)).toBeUndefined();
-  expect(planReplicaSet(set, [], 0)).toEqual({ metadata: { labels: { [WAKE_ANNOTATION]: expect.any(String) } } });
+  expect(planSet(set, [aServer()], 0)).toBeUndefined();
+  expect(planSet(set, [], 0)).toEqual({ metadata: { labels: { [WAKE_ANNOTATION]: expect.any(String) } } });
 });
 
 test('a Deployment with a canary is left to its rollout, and the guard says so', () => {

@@ -1,19 +1,22 @@
 /**
  * Keeps a Deployment from running one world twice. While a pod has `SHARED_VOLUME_LABEL`, an admission policy refuses the
  * Deployment's other pods. A rolling update would wait for its new pod forever, so the leader takes the steps of `Recreate`.
+ * core/pods/world-lock.ts extends the lock to other workloads.
  */
-import { SHARED_VOLUME_LABEL, WAKE_ANNOTATION } from '../../crds/api.ts';
-import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import { WAKE_ANNOTATION } from '../../crds/api.ts';
+import type { Deployment, StatefulSet } from '../../crds/deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isDeletedWithPods } from '../admission/requests.ts';
+import { draftPod } from '../admission/start-wait.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
-import { revisionOf } from '../deployment/replica-sets.ts';
-import { hasRunningContainer, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
-import { describeWorld, isSameWorld, listWorlds } from '../pods/worlds.ts';
+import { deploymentNameOf, revisionOf } from '../deployment/replica-sets.ts';
+import { hasRunningContainer, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { hasWorldLock, listLockedWorlds, planWorldLock } from '../pods/world-lock.ts';
+import { describeWorld, isSameWorld, listWorlds, type World } from '../pods/worlds.ts';
 import { findCondition } from '../util/conditions.ts';
 import { shortHash } from '../util/hash.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
-import type { NativeOwner } from './owner.ts';
+import { isStatefulSet, type NativeOwner } from './owner.ts';
 
 type Server = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: Node };
 
@@ -21,24 +24,32 @@ type Server = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: N
 export const hasOwnWorld = ({ pod, deployment }: Server): boolean =>
   deployment !== undefined && deployment.spec.replicas <= 1 && listWorlds(pod.spec).length > 0;
 
-export const hasWorldLock = (pod: Pod): boolean =>
-  SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);
-
 /** A canary runs beside the stable pod by design, and a pod on a dead node never finishes terminating. */
-export function needsWorldLock(server: Server): boolean {
+function listOwnWorlds(server: Server): World[] {
   const { pod, owner, deployment, node } = server;
-  if (isTerminating(pod) && node !== undefined && !isNodeReady(node)) return false;
-  // A deleted Deployment may be created again while its pod waits.
-  if (deployment === undefined) return hasWorldLock(pod) && (owner?.spec.replicas ?? 0) <= 1;
-  return hasOwnWorld(server) && !hasCanaryAnnotation(deployment);
+  if (isTerminating(pod) && node !== undefined && !isNodeReady(node)) return [];
+  const worlds = listWorlds(pod.spec);
+  // The claims of a StatefulSet's templates end with the pod's name.
+  if (owner !== undefined && isStatefulSet(owner))
+    return worlds.filter(({ name }) => owner.spec.replicas <= 1 || name.endsWith(`-${pod.metadata.name}`));
+  if (deployment !== undefined) return hasOwnWorld(server) && !hasCanaryAnnotation(deployment) ? worlds : [];
+  // A deleted workload may be created again while its pod waits.
+  if (deploymentNameOf(pod) === undefined) return listLockedWorlds(pod);
+  return hasWorldLock(pod) && (owner?.spec.replicas ?? 0) <= 1 ? worlds : [];
 }
 
-/** A ReplicaSet is named `<Deployment>-<hash>`. */
-export const deploymentNameOf = (pod: Pod): string | undefined => controllerOf(pod)?.name.replace(/-[^-]*$/, '');
+export const needsWorldLock = (server: Server): boolean => listOwnWorlds(server).length > 0;
+
+export function planGuardedLock(server: Server, mayLock: boolean): ReturnType<typeof planWorldLock> {
+  const { pod, owner, deployment, node } = server;
+  const isLeaving = isDeleted(server) || (deployment ?? owner)?.spec.replicas === 0;
+  return planWorldLock(pod, mayLock ? { worlds: listOwnWorlds(server), node, isLeaving } : undefined);
+}
 
 /** `locking` are the servers that need the lock. Every older ReplicaSet goes to zero, or each would start a pod once the lock is gone. */
-export function planReplicaSet(set: ReplicaSet, locking: readonly Server[], period: number): object | undefined {
-  const server = locking.find(({ pod }) => deploymentNameOf(pod) === controllerOf(set)?.name);
+export function planSet(set: NativeOwner, locking: readonly Server[], period: number): object | undefined {
+  const name = controllerOf(set)?.name;
+  const server = locking.find(({ pod }) => name !== undefined && deploymentNameOf(pod) === name);
   if (server === undefined) return planRetry(set, period);
   const { pod, deployment } = server;
   if (deployment === undefined || (deployment.spec.paused && !isTerminating(pod))) return undefined;
@@ -46,11 +57,19 @@ export function planReplicaSet(set: ReplicaSet, locking: readonly Server[], peri
   return isOld && set.spec.replicas > 0 ? { spec: { replicas: 0 } } : undefined;
 }
 
-/** Any change ends a ReplicaSet's backoff. It is a label, because `kubectl rollout undo` copies annotations to the Deployment. */
-function planRetry({ metadata, spec, status }: ReplicaSet, period: number): object | undefined {
+/** A StatefulSet does not tell why it lacks pods. Under OrderedReady, that is normal once it has its first. */
+const mayBeRefused = ({ spec, status }: StatefulSet): boolean =>
+  spec.podManagementPolicy === 'Parallel' || !status?.replicas;
+
+/** Any change ends a set's backoff. It is a label, because `kubectl rollout undo` copies annotations to the Deployment. */
+function planRetry(set: NativeOwner, period: number): object | undefined {
+  const { metadata, spec, status } = set;
   const failure = findCondition(status?.conditions, 'ReplicaFailure');
-  const isRefused = failure && (status?.replicas ?? 0) < spec.replicas && listWorlds(spec.template.spec).length > 0;
-  const value = isRefused && shortHash(`${failure.lastTransitionTime} ${period}`);
+  const isRefused =
+    (isStatefulSet(set) ? mayBeRefused(set) : failure !== undefined) &&
+    (status?.replicas ?? 0) < spec.replicas &&
+    listWorlds(draftPod(set, '').spec).length > 0;
+  const value = isRefused && shortHash(`${failure?.lastTransitionTime} ${period}`);
   return value && value !== metadata.labels?.[WAKE_ANNOTATION] ? buildWakePatch(value) : undefined;
 }
 
@@ -58,7 +77,9 @@ function planRetry({ metadata, spec, status }: ReplicaSet, period: number): obje
 export const buildWakePatch = (value: string | undefined) => ({ metadata: { labels: { [WAKE_ANNOTATION]: value } } });
 
 const isOtherRevision = (a: Pod, b: Pod): boolean =>
-  deploymentNameOf(a) === deploymentNameOf(b) && controllerOf(a)?.uid !== controllerOf(b)?.uid;
+  deploymentNameOf(a) !== undefined &&
+  deploymentNameOf(a) === deploymentNameOf(b) &&
+  controllerOf(a)?.uid !== controllerOf(b)?.uid;
 
 /** It was created before the running server had the lock. Once it is deleted, the policy refuses the next one. */
 export const isEarlyReplacement = ({ pod }: Server, locking: readonly Server[]): boolean =>

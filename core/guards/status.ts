@@ -5,6 +5,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import type { GuardedServer, GuardWait, PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
 import { hookOutcomeBefore, removalRunName } from '../admission/removal-run.ts';
+import type { StartWait } from '../admission/start-wait.ts';
 import type { Cause } from '../cause.ts';
 import { decideStop } from '../game-stop/decide.ts';
 import { getProbeFailedAtMs } from '../game-stop/failing-probe.ts';
@@ -24,6 +25,7 @@ import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
+import { DRAINED_CONDITION, START_CONDITION } from '../workload/status/leader-conditions.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
 import { asWorkload } from './select.ts';
 import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts';
@@ -43,6 +45,8 @@ export interface GuardSurroundings {
   hasHookTemplate: boolean;
   /** The index of an entry of `spec.dependencies` that selects neither a pod nor a template. */
   missingDependency?: number;
+  startWait?: StartWait;
+  drainedWorlds?: Cause;
 }
 
 type Finding = Cause & { leavesUnprotected?: boolean };
@@ -59,7 +63,7 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   return {
     observedGeneration: guard.metadata.generation,
     conditions: [
-      ...stampConditions(guard, [describeProtection(findings, state, around)], nowMs),
+      ...stampConditions(guard, [describeProtection(findings, state, around), ...describeWorlds(around)], nowMs),
       ...(attention ? [toAttentionCondition(attention, guard.status?.conditions, nowMs)] : []),
     ],
     pods: servers.length,
@@ -68,6 +72,11 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
     servers: servers.slice(0, MAX_GUARD_SERVERS),
   };
 }
+
+const describeWorlds = ({ startWait, drainedWorlds }: GuardSurroundings): Condition[] =>
+  Object.entries({ [START_CONDITION]: startWait, [DRAINED_CONDITION]: drainedWorlds }).flatMap(([type, cause]) =>
+    cause ? { type, status: 'True', reason: cause.reason, message: formatStatusMessage(cause.message) } : [],
+  );
 
 function describeServer(guardState: GuardState, server: GuardedPod): GuardedServer {
   const state = playerStateOf(server.pod);
@@ -172,6 +181,7 @@ function listGaps({ guard, servers, isEnforced }: GuardState, around: GuardSurro
 function listStalls(state: GuardState, around: GuardSurroundings, listed: GuardedServer[]): Finding[] {
   const { guard, servers } = state;
   const findings: Finding[] = around.closedPath ? [around.closedPath] : [];
+  if (around.startWait?.needsPerson) findings.push(around.startWait);
   if (!around.hasHookTemplate) {
     const outcome = guard.spec.players?.maxWaitSeconds
       ? 'a stop waits until spec.players.maxWaitSeconds'

@@ -5,7 +5,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';
-import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { type Fields, fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { ownSpecOf } from './own-containers.ts';
 import { volumesWithClaims } from './volume-claims.ts';
 
@@ -34,12 +34,14 @@ function readVolume(source: unknown, node: string | undefined): World | undefine
   return isDirectory && !SYSTEM_PATH.test(path) ? { kind: 'directory', name: path, node, volume } : undefined;
 }
 
-function writesTo(container: unknown, { volume }: World): boolean {
+export function listWritableMounts(container: unknown, { volume }: World): Fields[] {
   const { volumeMounts, volumeDevices } = fieldsOf(container);
   return [...itemsOf(volumeMounts), ...itemsOf(volumeDevices)]
     .map(fieldsOf)
-    .some(({ name, readOnly }) => name === volume && readOnly !== true);
+    .filter(({ name, readOnly }) => name === volume && readOnly !== true);
 }
+
+const writesTo = (container: unknown, world: World): boolean => listWritableMounts(container, world).length > 0;
 
 const containersOf = (spec: PodSpec | undefined): unknown[] => [
   ...itemsOf(spec?.containers),

@@ -1541,7 +1541,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players. `StartBlocked` says why a new pod could not start, and `WorldOnDrainedNode` which worlds a drain leaves behind.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

@@ -472,7 +472,7 @@ spec:
                   minimum: -1
                   format: int64
                 conditions:
-                  description: "`Protected`, and `NeedsAttention` while there is something to correct."
+                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload."
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

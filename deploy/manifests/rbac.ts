@@ -95,6 +95,8 @@ export const RULES: PolicyRule[] = [
   rule('', ['pods/status', 'pods/resize'], ['patch']),
   // The controller never deletes a claim. It patches only its size, and the annotations that keep Argo CD from pruning one.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
+  // To tell which worlds stay on a drained node.
+  rule('', ['persistentvolumes'], ['get']),
   // For `spec.config`. The controller writes only its own copies, but RBAC cannot select by label.
   rule('', ['configmaps'], [...WATCH, 'create', 'patch', 'delete']),
   // To fit the containers that Holdfast adds to a pod, and to keep the pull secrets that the pod would have had.

@@ -6,7 +6,7 @@ metadata:
 spec:
   serviceName: world
   replicas: 4
-  podManagementPolicy: OrderedReady
+  podManagementPolicy: Parallel # with OrderedReady, a crashed world keeps all higher ordinals from starting
   revisionHistoryLimit: 3
   progressDeadlineSeconds: 900
   hostPorts:
@@ -36,9 +36,6 @@ spec:
   template:
     metadata:
       labels: { app: world }
-      annotations:
-        # Allow force deletion if the node is unreachable, so that the pod can be recreated elsewhere.
-        pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete: "true"
     spec:
       terminationGracePeriodSeconds: 120
       containers:

@@ -14,7 +14,7 @@ import { findGuard, listDependents } from '../../core/guards/select.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { leaveBudget } from './budget.ts';
 import { judgeDependency } from './dependency.ts';
@@ -31,6 +31,7 @@ import {
   type Target,
 } from './plugin.ts';
 import { readPodAndNode } from './target.ts';
+import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
 
 const RETIRE_ATTEMPTS = 5;
 
@@ -52,6 +53,8 @@ interface Verdict {
   response: AdmissionResponse;
   /** The version that was judged. Absent if the pod is gone, or the leader finds no request. */
   pod?: Pod;
+  /** The node, if this removal of a server is part of its drain. */
+  drained?: Node;
 }
 
 const kindOf = (request: AdmissionRequest): Removal['kind'] =>
@@ -61,10 +64,10 @@ export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
     const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
-    const { response, pod } = await reviewRemoval(ports, removal, signal);
+    const { response, pod, drained } = await reviewRemoval(ports, removal, signal);
     if (response.allowed && pod && removal.kind === 'eviction' && !removal.isDryRun)
       await leaveBudget(ports, pod, signal);
-    return response;
+    return withNotice(response, pod && drained && (await readDrainNotice(ports, pod, drained, signal)));
   };
 
 /**
@@ -93,10 +96,11 @@ export async function reviewRemoval(
   // Who asks for a router's stop, and whether that is forced, is read as for a server.
   const guard = own ?? dependents[0];
   if (key === undefined && guard === undefined) return free;
+  const drained = isDrain && guard === own ? node : undefined;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
     const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    return { response: { allowed: true, warning }, pod };
+    return { response: { allowed: true, warning }, pod, drained };
   }
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
@@ -121,10 +125,11 @@ export async function reviewRemoval(
   // A router in which nothing runs carries nobody.
   const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
-  const isServer = guard === own;
-  const response =
-    asDependency.allowed && isServer ? await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS) : asDependency;
+  const judgeServer = async () =>
+    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, isDrain }, review)) ??
+    (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
+  const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
-  if (response.allowed || deadline === undefined) return { response, pod: stop.pod };
-  return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod };
+  if (response.allowed || deadline === undefined) return { response, pod: stop.pod, drained };
+  return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }

@@ -1,5 +1,6 @@
 /** One reconcile of a PlayerGuard: its pods' labels, the waits that are over, and its status. */
 
+import { isStatefulSet, type NativeOwner } from '../../core/guards/owner.ts';
 import {
   findWaiter,
   type GuardedPod,
@@ -7,12 +8,12 @@ import {
   planPodPatch,
   WAKE_INTERVAL_MS,
 } from '../../core/guards/pods.ts';
-import { DEPENDENCY, findGuard, listDependents, listGuards } from '../../core/guards/select.ts';
-import { hasWorldLock } from '../../core/guards/shared-volume.ts';
+import { DEPENDENCY, findGuard, listDependents, listGuards, selects } from '../../core/guards/select.ts';
 import { buildGuardStatus, GUARD_ACTION, listGuardEvents } from '../../core/guards/status.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
+import { hasWorldLock } from '../../core/pods/world-lock.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
-import { matchesLabelSelector } from '../../core/util/label-selector.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
@@ -20,6 +21,7 @@ import { playerGuards } from '../../kubernetes/resource-types.ts';
 import { listLabeled } from '../players/servers.ts';
 import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
+import { findStartWait, readDrainedWorlds } from '../workload/world-conditions.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
 import { listPodNames, listReplicas, listSelected, readOwners, readWhole } from './read.ts';
@@ -74,19 +76,26 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
     await withdraw(ports, listEnded(state, server), signal);
     await patchPod(ports, server.pod, planPodPatch(state, server), signal);
   };
+  const sets = listSets(watched, state);
   // The status comes last, because it says that the pods are protected. A refused patch must not keep it from being written.
   await settleEach(state.servers, syncPod).finally(() =>
-    writeStatus({ ...ports, watched }, state, selected.filter(isActive), signal),
+    writeStatus({ ...ports, watched }, state, selected.filter(isActive), sets, signal),
   );
-  // A ReplicaSet has the labels of its pods, but the selector may use one that only pods have.
-  const matching = watched.replicaSets.list().filter((set) => matchesLabelSelector(selector, set.metadata.labels));
-  const owners = state.all.flatMap(({ owner, deployment }) => (deployment && owner) ?? []);
-  const sets = [...new Map([...matching, ...owners].map((set) => [set.metadata.uid, set])).values()];
   if (isEnforced || locked.length > 0) await syncWorlds(ports, state.all, sets, signal);
   if (own.some((pod) => unselected.includes(pod)))
     return { afterMs: lingersMs(ports, guard) > 0 ? lingersMs(ports, guard) : WAITING_INTERVAL_MS };
   const isWaiting = state.servers.some((server) => server.runs.length > 0);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
+}
+
+/** A ReplicaSet has the labels of its pods, but the selector may use one that only pods have. */
+function listSets(watched: NamespaceStores, { guard, all }: GuardState & { all: GuardedPod[] }): NativeOwner[] {
+  const matching = [
+    ...watched.replicaSets.list().filter((set) => selects(guard, set.metadata.labels)),
+    ...watched.statefulSets.list().filter((set) => selects(guard, set.spec.template.metadata?.labels)),
+  ];
+  const owners = all.flatMap(({ owner, deployment }) => (owner && (deployment || isStatefulSet(owner)) ? owner : []));
+  return [...new Map([...matching, ...owners].map((set) => [set.metadata.uid, set])).values()];
 }
 
 const listEnded = (state: GuardState, server: GuardedPod): HookRun[] =>
@@ -96,6 +105,7 @@ async function writeStatus(
   ports: GuardPorts & { watched: NamespaceStores },
   state: GuardState,
   selected: Pod[],
+  sets: NativeOwner[],
   signal: AbortSignal,
 ): Promise<void> {
   const { client, stores, guardStores, recorder, watched } = ports;
@@ -111,7 +121,10 @@ async function writeStatus(
   const missing = (guard.spec.dependencies ?? []).findIndex(
     ({ selector }) => listSelected(watched, selector).length === 0 && listReplicas(watched, selector).length === 0,
   );
+  const podsOf = (set: NativeOwner): Pod[] => selected.filter((pod) => isControlledBy(pod, set.metadata));
   const status = buildGuardStatus(state, {
+    startWait: sets.flatMap((set) => findStartWait(ports, set, podsOf(set)) ?? [])[0],
+    drainedWorlds: await readDrainedWorlds(ports, sets, selected, signal),
     ...ports.checkPaths(guard),
     conflict,
     replicas: state.servers.length === 0 ? listReplicas(watched, guard.spec.selector) : [],

@@ -1,9 +1,11 @@
 /** The leader reconciles the PlayerGuards, each when something that it selects changes. It needs no Temporal. */
 import type { Logger } from '../../activities/ports.ts';
+import { isDraining } from '../../core/admission/drains.ts';
 import { isRestartRequested } from '../../core/admission/requests.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { DEPENDENCY, dependsOn, guardNameOf, listGuards, nativeOwnerOf, selects } from '../../core/guards/select.ts';
 import { isActive } from '../../core/pods/predicates.ts';
+import { hasWorldLock } from '../../core/pods/world-lock.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -17,7 +19,7 @@ import type { GuardPorts } from './ports.ts';
 import { listSelected } from './read.ts';
 import { syncGuard } from './sync.ts';
 import { NamespaceWatches } from './watches.ts';
-import { wakeSuccessor } from './worlds.ts';
+import { UNLOCKED, wakeRefused, wakeSuccessor } from './worlds.ts';
 
 /** Several changes of a guard's pods cause one reconcile. */
 const POD_DELAY_MS = 500;
@@ -67,6 +69,7 @@ export function runGuards(ports: TaskPorts): () => void {
       ];
     },
     async reconcile(key, signal) {
+      if (key.name === UNLOCKED) return void (await wakeRefused(ports, key.namespace, signal));
       const guards = guardStores.guards.in(key.namespace);
       if (!guards.isSynced) return { afterMs: RESYNC_MS };
       const hasGuards = guards.list().length > 0;
@@ -135,6 +138,16 @@ function watchStores(ports: TaskPorts, watches: NamespaceWatches, queue: Queue):
         wakeSuccessor(ports.client, object).catch((error: unknown) =>
           log.warn({ problem: formatErrorLine(error) }, 'failed to wake a StatefulSet'),
         );
+    }),
+    ...[stores.pods, guardStores.pods].map((store) =>
+      store.onChange((change) => {
+        const hasEnded = change.kind === 'deleted' || !hasWorldLock(change.object);
+        if (hasEnded && versionsOf(change).some(hasWorldLock))
+          queue.addAfter({ ...keyOf(change.object), name: UNLOCKED }, POD_DELAY_MS);
+      }),
+    ),
+    stores.nodes.onChange((change) => {
+      if (hasChanged(change, isDraining)) guardStores.guards.list().map(keyOf).forEach(queue.add);
     }),
     ports.players.onCount((pod) => namedBy(pod).forEach(queue.add)),
   ];

@@ -5,19 +5,17 @@ import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isRestartRequested } from '../../core/admission/requests.ts';
 import { planDisowned, planUnguard } from '../../core/guards/pods.ts';
 import { DEPENDENCY, guardNameOf, listDependents, listGuards, nativeOwnerOf } from '../../core/guards/select.ts';
-import { deploymentNameOf, hasWorldLock } from '../../core/guards/shared-volume.ts';
 import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { pods, replicaSets } from '../../kubernetes/resource-types.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
 import { listLabeled, listRemovalRuns } from '../players/servers.ts';
 import type { Key } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
 import { listSelected } from './read.ts';
-import { syncWorlds } from './worlds.ts';
 
 export async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSignal): Promise<void> {
   const { guardStores, watched } = ports;
@@ -45,15 +43,6 @@ export async function unguardPods(ports: GuardPorts, key: Key, signal: AbortSign
       return void (await ports.client.delete(pods, pod.metadata, { uid, resourceVersion, signal }));
     const patch = nativeOwnerOf(pod) ? planUnguard(pod, isNeeded) : planDisowned(pod, guard !== undefined);
     await patchPod(ports, pod, patch, signal);
-    if (!hasWorldLock(pod) || !nativeOwnerOf(pod)) return;
-    // Nothing else would end the backoff of a replacement that the policy has refused.
-    const { items } = await ports.client.list(replicaSets, { namespace: key.namespace, signal });
-    await syncWorlds(
-      ports,
-      [],
-      items.filter((set) => controllerOf(set)?.name === deploymentNameOf(pod)),
-      signal,
-    );
   });
   if (guard !== undefined && watched === undefined) return;
   const selected = guard && watched ? listSelected(watched, guard.spec.selector).filter(isActive) : [];

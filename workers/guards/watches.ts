@@ -39,7 +39,7 @@ const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
 });
 
 /** The volumes of one that wants pods tell whether the policy may have refused them. */
-const trimSet = (set: ReplicaSet): ReplicaSet => (set.spec.replicas > 0 ? set : withoutPodSpec(set));
+const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? set : withoutPodSpec(set));
 
 export class NamespaceWatches {
   readonly #ports: { client: KubernetesClient; log: Pick<Logger, 'warn'> };
@@ -91,7 +91,7 @@ export class NamespaceWatches {
       pods: watch(pods, trimPod, onPod),
       replicaSets: watch(replicaSets, trimSet, onWorkload),
       deployments: watch(deployments, withoutPodSpec, onWorkload),
-      statefulSets: watch(statefulSets, withoutPodSpec, onWorkload),
+      statefulSets: watch(statefulSets, trimSet, onWorkload),
     };
     return { stores, group };
   }

@@ -24,6 +24,7 @@ import { keepLabels } from '../servers/labels.ts';
 import { watchServers } from '../servers/loop.ts';
 import { finishRemovals } from '../servers/removal.ts';
 import { onLeader } from '../tasks.ts';
+import { reportWorlds } from '../workload/world-conditions.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 import { publishPlayers } from './publish.ts';
@@ -63,6 +64,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('player-labels', () => poller.lead()),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
+    onLeader('world-conditions', () => reportWorlds(ports)),
     onLeader('servers', () => watchServers(ports, duties)),
     onLeader('player-guards', () =>
       runGuards({ ...ports, checkPaths: checkGuardPaths, onPodNames: reach.noteGuardedNames }),

@@ -1,6 +1,6 @@
 /** Finds the pods of a game workload or a PlayerGuard in the caches, and the other way round. Both appear as a workload. */
 
-import { findController, listControlled, type Stores } from '../../activities/ports.ts';
+import { findController, listControlled, type Stores, worldIndex } from '../../activities/ports.ts';
 import { getCachedController, listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isQueried } from '../../core/guards/pods.ts';
@@ -24,7 +24,7 @@ export interface GuardStores {
   pods: StoreReader<Pod>;
 }
 
-export const GUARDED_POD_INDEXES = { guard: (pod: Pod): string[] => [guardNameOf(pod) ?? ''] };
+export const GUARDED_POD_INDEXES = { guard: (pod: Pod): string[] => [guardNameOf(pod) ?? ''], ...worldIndex };
 
 /** The pods whose label has this value, also those that have lost their owner. */
 export const listLabeled = ({ pods }: GuardStores, { namespace, name }: ObjectRef): readonly Pod[] =>

@@ -1,6 +1,6 @@
 /**
  * Keeps a server's labels, in one patch: those of core/protection/labels.ts, the standard labels of core/pods/new-pod.ts if
- * it lacks them, and `not-reopened` if its pre-delete hook has run for a stop that did not come.
+ * it lacks them, the lock of a game workload's worlds, and `not-reopened` if its pre-delete hook has run for a stop that did not come.
  */
 import type { Ports } from '../../activities/ports.ts';
 import { hasMissedStop } from '../../core/admission/missed-stop.ts';
@@ -10,7 +10,8 @@ import { preconditions } from '../../core/pods/in-place/patches.ts';
 import { findMissingStandardLabels } from '../../core/pods/new-pod.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { planGuardAnnotations, planLabels } from '../../core/protection/labels.ts';
-import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
+import { planGameLock } from '../../core/workload/plan/volume-wait.ts';
+import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { listRemovalRuns } from '../players/servers.ts';
@@ -51,5 +52,14 @@ function findChanges(
   const isMissed = hasMissedStop(pod, { listRemovalRuns: runs, resultValidMs, nowMs: nowMs() });
   const standard = findMissingStandardLabels(workload, pod.metadata.name, pod.metadata.labels);
   const reopened = isMissed !== isNotReopened(pod) && { [NOT_REOPENED_LABEL]: isMissed ? 'true' : null };
-  return { labels: { ...labels, ...standard, ...reopened } };
+  const lock = planGameLock(pod, workload as GameWorkload, node);
+  return {
+    labels: { ...labels, ...standard, ...reopened, ...pickChanged(lock.labels, pod.metadata.labels) },
+    annotations: pickChanged(lock.annotations, pod.metadata.annotations),
+  };
+}
+
+function pickChanged(wanted: Record<string, string | null>, stored: Record<string, string> = {}): object | undefined {
+  const changed = Object.entries(wanted).filter(([key, value]) => (stored[key] ?? null) !== value);
+  return changed.length === 0 ? undefined : Object.fromEntries(changed);
 }

@@ -1,6 +1,7 @@
 import { EventEmitter, on } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Ports } from '../../activities/ports.ts';
+import { GUARDED_LOCKS } from '../../activities/workload/other-pods.ts';
 import { INSTANCE_ID_LABEL } from '../../core/well-known-keys.ts';
 import type { WatchOptions } from '../../kubernetes/client.ts';
 import { EventHandlerFixture, lobby, pod } from '../../test/support/fixtures/event-handlers.ts';
@@ -32,18 +33,22 @@ async function startWaiting() {
   onTestFinished(() => {
     for (const stop of stops) stop();
   });
-  // Once for the pod, and once for the end of the list.
-  await expect.poll(() => enqueue.mock.calls.length).toBe(2);
+  // For each watch: once for the pod, and once for the end of the list.
+  await expect.poll(() => enqueue.mock.calls.length).toBe(4);
   enqueue.mockClear();
   return { fixture, setReady, server, watches, enqueue };
 }
 
 test("the end of another owner's pod wakes the workload, even if a pause hides the wait", async () => {
   const { setReady, server, watches, enqueue } = await startWaiting();
-  expect(watches).toMatchObject([{ namespace: 'default', labelSelector: 'app=lobby' }]);
+  expect(watches).toMatchObject([
+    { namespace: 'default', labelSelector: 'app=lobby' },
+    { labelSelector: GUARDED_LOCKS },
+  ]);
   setReady('False', 'PausedByUser');
   server.emit('event', { type: 'DELETED', object: { metadata: { ...BACKUP.metadata, resourceVersion: '2' } } });
-  await expect.poll(() => enqueue.mock.calls).toEqual([[expect.stringContaining('lobby'), 'pods', 'object']]);
+  const call = [expect.stringContaining('lobby'), 'pods', 'object'];
+  await expect.poll(() => enqueue.mock.calls).toEqual([call, call]);
 });
 
 test.each([
@@ -59,5 +64,5 @@ test.each([
 test('the watch ends when the workload is Ready', async () => {
   const { setReady, watches } = await startWaiting();
   setReady('True', 'AllPodsAvailable');
-  await expect.poll(() => watches.map(({ signal }) => signal?.aborted)).toEqual([true]);
+  await expect.poll(() => watches.map(({ signal }) => signal?.aborted)).toEqual([true, true]);
 });

@@ -1,10 +1,13 @@
 /** Wakes a workload that waits for another owner's pod. The shared store lacks the pods of Deployments and Jobs. */
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { GUARDED_LOCKS } from '../../activities/workload/other-pods.ts';
 import { inferPodCreator } from '../../core/pods/adoption.ts';
+import { hasWorldLock } from '../../core/pods/world-lock.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
+import { SHARED_VOLUME_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
@@ -26,22 +29,26 @@ export function watchVolumeWaits(
     const { namespace, name, uid } = workload.metadata;
     const wake = (): void => queue.enqueue(workloadKey(workload), 'pods', 'object');
     const onPod = (change: StoreChange<Pod>): void => {
-      const stateOf = ({ metadata, status }: Pod): string => `${metadata.deletionTimestamp} ${status?.phase}`;
+      const stateOf = ({ metadata, status }: Pod): string =>
+        `${metadata.deletionTimestamp} ${status?.phase} ${metadata.labels?.[SHARED_VOLUME_LABEL]}`;
       if (!isControlledBy(change.object, workload.metadata) && hasChanged(change, stateOf)) wake();
     };
-    const store = new ObjectStore<Pod>();
-    store.onChange(onPod);
-    const watch = group.add(pods, store, { namespace, labelSelector: formatLabelSelector(workload.spec.selector) });
-    // The pod may have gone before the watch began.
-    void store.waitFor(() => store.isSynced, { timeoutMs: 60_000 }).then(() => stops.has(uid) && wake());
+    const watches = [formatLabelSelector(workload.spec.selector), GUARDED_LOCKS].map((labelSelector) => {
+      const store = new ObjectStore<Pod>();
+      store.onChange(onPod);
+      // The pod may have gone before the watch began.
+      void store.waitFor(() => store.isSynced, { timeoutMs: 60_000 }).then(() => stops.has(uid) && wake());
+      return group.add(pods, store, { namespace, labelSelector });
+    });
     const unsubscribe = stores.pods.onChange((change) => {
-      const creator = inferPodCreator(change.object);
-      if (creator?.name === name && creator.namespace === namespace) onPod(change);
+      const { object: pod } = change;
+      const hadLock = hasWorldLock(change.kind === 'modified' ? change.previous : pod);
+      if (pod.metadata.namespace === namespace && (hadLock || inferPodCreator(pod)?.name === name)) onPod(change);
     });
     return () => {
       unsubscribe();
       stops.delete(uid);
-      void watch.stop();
+      for (const watch of watches) void watch.stop();
     };
   };
   // The watch lasts until the workload is Ready, because a pause can take the wait's place in the conditions.

@@ -17,8 +17,8 @@ import type { NodeFailure, NodeInventory } from '../../../core/compute-node/plac
 import { HOLD_ROLES, holdPodRef } from '../../../core/compute-node/pod/hold-pods.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
 import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
-import { isOneNode } from '../../../core/compute-node/restore/lost-disks.ts';
 import type { DrainDeadline } from '../../../core/pods/drain-cap.ts';
+import { isOneNode } from '../../../core/pods/node-pins.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
 import { REMOVAL_TAINTS } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, Node, Pod } from '../../../crds/kubernetes.ts';

@@ -32,6 +32,7 @@ import { checkTemporalVolume } from './temporal-volume.ts';
 import { checkVmDrains } from './vm-drains.ts';
 import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
 import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
+import { checkWorlds } from './worlds.ts';
 
 export async function diagnose(context: DoctorContext, withTemporal: WithTemporal): Promise<CheckResult[]> {
   const { isMember, isFullyKnown, features } = context.installation;
@@ -86,6 +87,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     ...vms,
     'temporal-auth': () => checkTemporalAuth(context),
     drains: () => checkDrains(context, configuration),
+    worlds: () => checkWorlds(context),
     guards: () => checkGuards(context),
     'helm-releases': () => checkHelmReleases(context),
     'host-ports': () => checkHostPorts(context),

@@ -1,8 +1,8 @@
 /** `holdfast restart --pod`. The leader's task `servers` acts on the request. */
 
+import { deploymentNameOf } from '../../../core/deployment/replica-sets.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isGuarded } from '../../../core/guards/select.ts';
-import { deploymentNameOf } from '../../../core/guards/shared-volume.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { API_GROUP, RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';

@@ -1,8 +1,9 @@
 /** The disks that exist only on a VM's node, and so would be lost if a drain is followed by the node's removal. */
+
+import { isOneNode } from '../../pods/node-pins.ts';
 import { hasNoDiskYet, listDisksOf, pointsAtAnotherVmsDisk, rootDiskOf } from '../disks/disk.ts';
 import { PROTECTED_LABEL } from '../names.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
-import { isOneNode } from '../restore/lost-disks.ts';
 import { isHalted } from '../restore/recover.ts';
 import { activeMigration, hasMigrationBegun, keepsVolumeClaim } from './record.ts';
 

@@ -2,8 +2,8 @@
 import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
-import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
+import { isOneNode } from '../../pods/node-pins.ts';
 import { isExcluded } from '../backup/disks.ts';
 import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
@@ -11,16 +11,6 @@ import type { Instance, StoredVm } from '../observation.ts';
 import { findNewestGoodBackup, isGoodBackup } from '../restic/listed.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
-
-/** The topology keys of local volumes, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodeid. */
-const NODE_KEY = /[./](hostname|node|nodename|nodeid)$/i;
-
-/** The Node and its labels may be gone. A zone that has no other node right now still has its volumes. */
-export const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: string): boolean =>
-  [...matchExpressions, ...matchFields].some(
-    ({ key, operator, values }) =>
-      operator === 'In' && values?.length === 1 && (values[0] === node || NODE_KEY.test(key)),
-  );
 
 /**
  * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume without node affinity

@@ -3,13 +3,24 @@
  * because the pods of one node can share a claim. See docs/reference/workloads.md#one-server-per-volume.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { fleetOf } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
-import { isTerminal } from '../../pods/predicates.ts';
+import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { mountsVolumeClaims, volumeClaimNames } from '../../pods/volume-claims.ts';
-import { describeWorld, listWorlds, listWorldsFor, type World, worldKey } from '../../pods/worlds.ts';
+import {
+  holds,
+  isLeaving,
+  listLockedWorlds,
+  mayShare,
+  type PodDraft,
+  planWorldLock,
+  SHARING_FIX,
+  TAKEOVER_MS,
+} from '../../pods/world-lock.ts';
+import { describeWorld, listWorlds, listWorldsFor, type World, worldKey, worldsOf } from '../../pods/worlds.ts';
+import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { controllerOf, isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { resolveStatefulSetBudgets } from './game-stateful-set/limits.ts';
@@ -19,15 +30,24 @@ import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
-/** Helm creates the new workload before it deletes the old one. */
-const TAKEOVER_MS = 30_000;
+/** A world, and the template of the pod that is to get it. */
+export type WantedWorld = World & { template: PodDraft };
 
 export const hasOneServer = (workload: GameWorkload): boolean =>
   (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;
 
 /** Several replicas share the volumes of their pod template on purpose. Those of a claim template belong to one ordinal. */
-const isExclusive = (workload: GameWorkload, pod: string, { name }: World): boolean =>
+export const isExclusive = (workload: GameWorkload, pod: string, { name }: World): boolean =>
   hasOneServer(workload) || (isGameStatefulSet(workload) && volumeClaimNames(workload, pod).includes(name));
+
+/** A workload without replicas no longer tells which worlds it has shared, so its pods keep their locks. */
+export function planGameLock(pod: Pod, workload: GameWorkload, node?: Node): ReturnType<typeof planWorldLock> {
+  const isEmpty = resolveReplicas(workload.spec) === 0;
+  const worlds = isEmpty
+    ? listLockedWorlds(pod)
+    : worldsOf(pod).filter((world) => isExclusive(workload, pod.metadata.name, world));
+  return planWorldLock(pod, { worlds, node, isLeaving: isEmpty || isTerminating(workload) });
+}
 
 /** Spares all other workloads the search for other owners' pods. */
 export const mayWaitForVolume = ({ workload, revisions }: Input): boolean =>
@@ -41,14 +61,18 @@ export const allowsSurge = (workload: GameWorkload): boolean =>
     : resolveBudgets(workload.spec.updateStrategy ?? {}, 1).maxSurge > 0;
 
 /** The worlds that such a pod needs for itself. In outage mode, it can still get the stable revision after the plan. */
-const listOwnWorlds = ({ workload, revisions, isOutage, stableRevision }: Input, pod: string, revision = ''): World[] =>
+const listOwnWorlds = (
+  { workload, revisions, isOutage, stableRevision }: Input,
+  pod: string,
+  revision = '',
+): WantedWorld[] =>
   revisions
     .filter(({ name }) => name === revision || (isOutage && name === stableRevision))
-    .flatMap(({ template }) => listWorldsFor(workload, pod, template.spec))
+    .flatMap(({ template }) => listWorldsFor(workload, pod, template.spec).map((world) => ({ ...world, template })))
     .filter((world) => isExclusive(workload, pod, world));
 
 /** The worlds of the pods that the moves create, or that they begin to replace. */
-export const listWantedWorlds = (input: Input, moves: Move[]): World[] =>
+export const listWantedWorlds = (input: Input, moves: Move[]): WantedWorld[] =>
   moves.flatMap((move) => {
     if (move.act === 'create') return listOwnWorlds(input, move.pod, move.revision);
     const isUpdate =
@@ -56,7 +80,11 @@ export const listWantedWorlds = (input: Input, moves: Move[]): World[] =>
     return isUpdate ? listOwnWorlds(input, move.pod, input.allowance?.revision) : [];
   });
 
-function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'message' | 'overdueAtMs'> {
+function explainWait(
+  { workload, nowMs }: Input,
+  pod: Pod,
+  world: WantedWorld,
+): Pick<Blocker, 'message' | 'overdueAtMs'> {
   const { name, namespace, deletionTimestamp } = pod.metadata;
   if (deletionTimestamp !== undefined) {
     // The deletion timestamp of a pod is the end of its grace period.
@@ -65,32 +93,39 @@ function explainWait({ workload, nowMs }: Input, pod: Pod): Pick<Blocker, 'messa
     return { message: nowMs < overdueAtMs ? `is terminating until ${deletionTimestamp}` : stuck, overdueAtMs };
   }
   if (isControlledBy(pod, workload.metadata)) return { message: 'is still running' };
+  if (isLeaving(pod)) return { message: 'goes once it may stop' };
   const owner = controllerOf(pod);
+  const isTwin =
+    holds(pod, world.template, world) && !matchesLabelSelector(workload.spec.selector, pod.metadata.labels);
+  const fix = isTwin ? SHARING_FIX : 'Otherwise give it labels that spec.selector does not match, or a read-only mount';
   const state = owner === undefined ? 'has no owner' : `belongs to ${owner.kind} ${owner.name}`;
   return {
-    message: `${state}. If it is an old server, delete it${owner ? ' and its workload' : ''}. Otherwise give it labels that spec.selector does not match, or a read-only mount`,
+    message: `${state}. If it is an old server, delete it${owner ? ' and its workload' : ''}. ${fix}`,
     overdueAtMs: (parseTimestampMs(workload.metadata.creationTimestamp) || 0) + TAKEOVER_MS,
   };
 }
 
 /** Each of a thousand moves can ask about the same thousands of pods. */
-const writersByList = new WeakMap<Pod[], Map<string, Pod>>();
+const writersByList = new WeakMap<Pod[], Map<string, Pod[]>>();
 
-/** The first pod that can write to each world. One that has ended runs no container, even if a finalizer keeps it. */
-function indexWriters(pods: Pod[]): Map<string, Pod> {
+/** The pods that can write to each world. One that has ended runs no container, even if a finalizer keeps it. */
+function indexWriters(pods: Pod[]): Map<string, Pod[]> {
   const known = writersByList.get(pods);
   if (known !== undefined) return known;
-  const live = pods.filter((pod) => !isTerminal(pod)).toReversed();
-  const writers = new Map(live.flatMap((pod) => listWorlds(pod.spec).map((world) => [worldKey(world), pod] as const)));
+  const writers = new Map<string, Pod[]>();
+  for (const pod of pods.filter((each) => !isTerminal(each)))
+    for (const world of listWorlds(pod.spec)) writers.getOrInsert(worldKey(world), []).push(pod);
   writersByList.set(pods, writers);
   return writers;
 }
 
-function findWriter(input: Input, pods: Pod[], wanted: World[]): Blocker | undefined {
+function findWriter(input: Input, pods: Pod[], wanted: WantedWorld[]): Blocker | undefined {
   for (const world of wanted) {
-    const pod = indexWriters(pods).get(worldKey(world));
+    const pod = indexWriters(pods)
+      .get(worldKey(world))
+      ?.find((each) => mayShare(each, world.template, world));
     if (pod === undefined) continue;
-    const { message: state, ...times } = explainWait(input, pod);
+    const { message: state, ...times } = explainWait(input, pod, world);
     const message = `A new pod waits for ${describeWorld(world)}. Pod ${pod.metadata.name} mounts it, and ${state}.`;
     return { reason: 'WaitsForVolume', message, pod: pod.metadata.name, ...times };
   }

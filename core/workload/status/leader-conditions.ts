@@ -11,8 +11,17 @@ import { OUTAGE_CONDITION } from '../outage/status.ts';
 export const VOLUME_CONDITION = 'VolumeSizeMismatch';
 export const PATH_CONDITION = 'PathClosed';
 export const ADDRESS_CONDITION = 'AddressMissing';
+export const START_CONDITION = 'StartBlocked';
+export const DRAINED_CONDITION = 'WorldOnDrainedNode';
 /** In their order in a status. */
-const TYPES = [VOLUME_CONDITION, PATH_CONDITION, ADDRESS_CONDITION, OUTAGE_CONDITION];
+const TYPES = [
+  VOLUME_CONDITION,
+  PATH_CONDITION,
+  ADDRESS_CONDITION,
+  START_CONDITION,
+  DRAINED_CONDITION,
+  OUTAGE_CONDITION,
+] as const;
 
 export const findVolumeCondition = ({ status }: GameWorkload): Condition | undefined =>
   findCondition(status?.conditions, VOLUME_CONDITION);
@@ -29,7 +38,7 @@ export const listLeaderConditions = ({ status }: GameWorkload): Condition[] =>
 /** Returns all conditions, or undefined if they are up to date. */
 export function updateLeaderCondition(
   { status }: GameWorkload,
-  type: typeof VOLUME_CONDITION | typeof PATH_CONDITION | typeof ADDRESS_CONDITION,
+  type: Exclude<(typeof TYPES)[number], typeof OUTAGE_CONDITION>,
   finding: Cause | undefined,
   nowMs: number,
 ): Condition[] | undefined {
@@ -41,7 +50,7 @@ export function updateLeaderCondition(
   if (stored?.reason === reason && stored.message === message) return undefined;
   const lastTransitionTime = stored?.reason === reason ? stored.lastTransitionTime : formatRfc3339(nowMs);
   // In any other place than `computeStatus` gives it, the workflow would write the status again.
-  const later = [...TYPES.slice(TYPES.indexOf(type)), NEEDS_ATTENTION];
+  const later: string[] = [...TYPES.slice(TYPES.indexOf(type)), NEEDS_ATTENTION];
   const index = others.findIndex((each) => later.includes(each.type));
   return others.toSpliced(index < 0 ? others.length : index, 0, {
     type,

@@ -1543,7 +1543,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players. `StartBlocked` says why a new pod could not start, and `WorldOnDrainedNode` which worlds a drain leaves behind.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -3496,7 +3496,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, `OutageMode` only while pods are replaced without Temporal, and `PathClosed` only while a network path that Holdfast needs is closed. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size. `AddressMissing` is present while a Service of `spec.serviceTemplate` is refused or pending, or its edit waits for players. `StartBlocked` says why a new pod could not start, and `WorldOnDrainedNode` which worlds a drain leaves behind.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -14240,7 +14240,7 @@ spec:
                   minimum: -1
                   format: int64
                 conditions:
-                  description: "`Protected`, and `NeedsAttention` while there is something to correct."
+                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload."
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

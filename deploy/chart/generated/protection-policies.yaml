@@ -18,8 +18,10 @@ objects:
                 - kube-system
         objectSelector:
           matchExpressions:
-            - key: pod-template-hash
-              operator: Exists
+            - key: tkex.bkbcs.tencent.com/gamedeployment-instance-id
+              operator: DoesNotExist
+            - key: gamestatefulset.kubernetes.io/pod-ordinal
+              operator: DoesNotExist
         resourceRules:
           - apiGroups:
               - ""
@@ -29,9 +31,30 @@ objects:
               - pods
             operations:
               - CREATE
+      matchConditions:
+        - name: may-be-a-server
+          expression: '!request.dryRun && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind in ["ReplicaSet", "StatefulSet"])'
+        - name: lock-holds
+          expression: '!(params.status.phase in ["Succeeded", "Failed"] || has(params.metadata.deletionTimestamp) && params.status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False" && !has(c.reason)))'
+      variables:
+        - name: lines
+          expression: params.?metadata.?annotations[?"holdfast.dev/locked-worlds"].orValue("").split("\n")
+        - name: isElsewhere
+          expression: has(object.spec.nodeName) && variables.lines.exists(line, line.startsWith("node " + "metadata.name" + "=") && ![object.spec.nodeName].exists(value, line == "node " + "metadata.name" + "=" + value)) || object.spec.?nodeSelector.orValue({}).exists(key, variables.lines.exists(line, line.startsWith("node " + key + "=") && ![object.spec.nodeSelector[key]].exists(value, line == "node " + key + "=" + value))) || object.spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).size() > 0 && object.spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).all(term, (dyn(term.?matchExpressions.orValue([])) + dyn(term.?matchFields.orValue([]))).exists(e, e.operator == "In" && variables.lines.exists(line, line.startsWith("node " + e.key + "=") && !e.values.exists(value, line == "node " + e.key + "=" + value))))
+        - name: isSameDeployment
+          expression: '"pod-template-hash" in object.metadata.?labels.orValue({}) && object.metadata.?ownerReferences.orValue([]).filter(o, o.kind == "ReplicaSet").map(o, o.name.substring(0, o.name.lastIndexOf("-"))).exists(name, name in params.metadata.?ownerReferences.orValue([]).filter(o, o.kind == "ReplicaSet").map(o, o.name.substring(0, o.name.lastIndexOf("-"))))'
+        - name: isOtherWorkload
+          expression: "!object.metadata.?ownerReferences.orValue([]).exists(o, params.metadata.?ownerReferences.orValue([]).exists(other, other.uid == o.uid))"
+        - name: isSharing
+          expression: object.?metadata.?annotations[?"holdfast.dev/shares-worlds"].orValue("") == "true"
+        - name: hasLockedWorld
+          expression: 'object.spec.?volumes.orValue([]).exists(v, object.spec.containers.exists(c, (dyn(c.?volumeMounts.orValue([])) + dyn(c.?volumeDevices.orValue([]))).exists(m, m.name == v.name && !m.?readOnly.orValue(false) && (has(v.persistentVolumeClaim) && !v.persistentVolumeClaim.?readOnly.orValue(false) ? "claim " + v.persistentVolumeClaim.claimName : has(v.nfs) && !v.nfs.?readOnly.orValue(false) ? "share " + v.nfs.server + ":" + v.nfs.path : has(v.hostPath) && !variables.isElsewhere ? "directory " + v.hostPath.path : "") + " " + c.image.split("@")[0].find("^(.*/)?[^:]*").substring(c.image.find("^([^/]*[.:][^/]*/)?(library/)?").size()) + " /" + m.?subPath.orValue("") in variables.lines)))'
       validations:
-        - expression: request.dryRun || !object.metadata.?ownerReferences.orValue([]).filter(o, o.kind == "ReplicaSet").map(o, o.name.substring(0, o.name.lastIndexOf("-"))).exists(name, name in params.metadata.?ownerReferences.orValue([]).filter(o, o.kind == "ReplicaSet").map(o, o.name.substring(0, o.name.lastIndexOf("-")))) || params.status.phase in ["Succeeded", "Failed"] || has(params.metadata.deletionTimestamp) && params.status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False" && !has(c.reason))
+        - expression: "!(variables.isSameDeployment)"
           messageExpression: '"This is expected: the new server starts once pod " + params.metadata.name + " has saved and stopped. Its PlayerGuard shows what that waits for."'
+          reason: Forbidden
+        - expression: "!(variables.isOtherWorkload && !variables.isSharing && variables.hasLockedWorld)"
+          messageExpression: "\"This is expected: the new server starts once pod \" + params.metadata.name + \" has saved and stopped. It runs the same game on the same volume. If both are to run, give either pod template the annotation holdfast.dev/shares-worlds: 'true'.\""
           reason: Forbidden
   - apiVersion: admissionregistration.k8s.io/v1
     kind: ValidatingAdmissionPolicyBinding

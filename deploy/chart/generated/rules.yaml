@@ -70,6 +70,12 @@ controller:
   - apiGroups:
       - ""
     resources:
+      - persistentvolumes
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
       - configmaps
     verbs:
       - get

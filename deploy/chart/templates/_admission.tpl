@@ -143,8 +143,10 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 # For a guarded pod: its guard, whether its owner wants it gone, and whether its replacement runs on its volume.
 - { apiGroups: [holdfast.dev], resources: [playerguards], verbs: [get, list, watch] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [playerguards.holdfast.dev] }
-- { apiGroups: [apps], resources: [replicasets, statefulsets], verbs: [get] }
+- { apiGroups: [apps], resources: [deployments, replicasets, statefulsets], verbs: [get] }
 - { apiGroups: [""], resources: [pods], verbs: [list] }
+# To tell a drain which worlds stay on its node.
+- { apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [hookruns], verbs: [get, create, delete] }
 {{- if .Values.hookSecrets }}

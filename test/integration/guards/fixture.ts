@@ -16,10 +16,6 @@ import { Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
 
 export const NODE = 'node-1';
-const VOLUME = {
-  volumes: [{ name: 'world', persistentVolumeClaim: { claimName: 'world' } }],
-  mounts: [{ name: 'world', mountPath: '/data' }],
-};
 
 // Assigned by `useGuards()` before the first test.
 export let installation: Installation;
@@ -94,8 +90,9 @@ export async function createWorld(
   { kind = 'Deployment', spec, players, hasHook, namespace = 'default' }: Options = {},
 ) {
   const labels = { app: name };
-  const containers = [{ name: 'game', image: 'game:1', volumeMounts: VOLUME.mounts }];
-  const podSpec = { nodeName: NODE, containers, volumes: VOLUME.volumes, terminationGracePeriodSeconds: 1 };
+  const containers = [{ name: 'game', image: 'game:1', volumeMounts: [{ name: 'world', mountPath: '/data' }] }];
+  const volumes = [{ name: 'world', persistentVolumeClaim: { claimName: name } }];
+  const podSpec = { nodeName: NODE, containers, volumes, terminationGracePeriodSeconds: 1 };
   const base = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
   const own = kind === 'Deployment' ? { strategy: { type: 'Recreate' } } : { serviceName: name };
   const inNamespace = `--namespace=${namespace}`;

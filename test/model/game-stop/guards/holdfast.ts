@@ -95,6 +95,7 @@ export class Holdfast {
         pods: anEmptyStore(),
         gameDeployments: anEmptyStore(),
         gameStatefulSets: anEmptyStore(),
+        persistentVolumeClaims: anEmptyStore(),
         hookRuns: hookRuns.store,
         nodes: api.server.fill(nodes, new ObjectStore()),
         hookTemplates: api.server.fill(hookTemplates, new ObjectStore()),

@@ -1,0 +1,35 @@
+/** Reads the volumes that core/pods/local-worlds.ts decides by. */
+import { describeStaying, staysOn } from '../../core/pods/local-worlds.ts';
+import type { World } from '../../core/pods/worlds.ts';
+import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { persistentVolumes } from '../../kubernetes/resource-types.ts';
+
+/** A cordon can last for days. A cached claim stays the same object until it changes, and so does its volume's node. */
+const volumesByClaim = new WeakMap<PersistentVolumeClaim, PersistentVolume | undefined>();
+
+interface Reader {
+  client: Pick<KubernetesClient, 'get'>;
+  findClaim(name: string): PersistentVolumeClaim | undefined | Promise<PersistentVolumeClaim | undefined>;
+  signal?: AbortSignal;
+}
+
+async function readVolume({ client, findClaim, signal }: Reader, world: World): Promise<PersistentVolume | undefined> {
+  const claim = world.kind === 'claim' ? await findClaim(world.name) : undefined;
+  const name = claim?.spec?.volumeName;
+  if (claim === undefined || !name) return undefined;
+  if (!volumesByClaim.has(claim))
+    volumesByClaim.set(claim, await findObject(client, persistentVolumes, { name }, { signal }));
+  return volumesByClaim.get(claim);
+}
+
+/** One sentence for each of the nodes on which some of these worlds stay. @throws ApiError */
+export async function readStaying(reader: Reader, worlds: readonly World[], nodes: readonly Node[]): Promise<string[]> {
+  const volumes: (PersistentVolume | undefined)[] = [];
+  for (const world of worlds) volumes.push(await readVolume(reader, world));
+  return nodes.flatMap((node) => {
+    const staying = worlds.filter((world, index) => staysOn(world, volumes[index], node));
+    return staying.length === 0 ? [] : describeStaying(staying, node);
+  });
+}

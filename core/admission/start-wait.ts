@@ -1,0 +1,156 @@
+/**
+ * Finds what would keep a server from starting again. Such a server is stopped only by force. This is about other pods, like
+ * a budget, so it is no part of `decideStop`. The planner has the same rules for its own updates.
+ */
+import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
+import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from '../cause.ts';
+import { deploymentNameOf } from '../deployment/replica-sets.ts';
+import { resolveReplicas } from '../kinds.ts';
+import { examinePod } from '../outcome/pod-trouble.ts';
+import { firstOrdinals, ordinalPodName } from '../pods/ordinals.ts';
+import { hasLeftServices, isActive, isReady, isScheduled } from '../pods/predicates.ts';
+import { volumesWithClaims } from '../pods/volume-claims.ts';
+import { holds, isLeaving, type PodDraft, SHARING_FIX, TAKEOVER_MS } from '../pods/world-lock.ts';
+import { describeWorld, hasWorld, listWorlds, type World } from '../pods/worlds.ts';
+import { controllerOf, isControlledBy } from '../util/ownership.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import { isExclusive } from '../workload/plan/volume-wait.ts';
+import { isRestartRequested } from './requests.ts';
+
+/** What creates a server's next pod. */
+export type Creator = GameWorkload | Deployment | ReplicaSet | StatefulSet;
+
+export interface StartWait extends Cause<'WaitsForNeighbor' | 'WaitsForVolume'> {
+  /** It ends only if a person acts. */
+  needsPerson?: boolean;
+}
+
+const isGame = (creator: Creator): creator is GameWorkload => creator.kind?.startsWith('Game') === true;
+const hasOrdinals = (creator: Creator): creator is GameStatefulSet | StatefulSet =>
+  creator.kind?.endsWith('StatefulSet') === true;
+
+export const isOrderedSet = (creator: Creator): boolean =>
+  hasOrdinals(creator) && creator.spec.podManagementPolicy !== 'Parallel';
+
+/** In the order of their creation. Empty for a workload whose pods have random names. */
+function listPodNames(creator: Creator): string[] {
+  if (!hasOrdinals(creator)) return [];
+  const [start = 0, reserved] = isGame(creator) ? [0, creator.spec.reserveOrders] : [creator.spec.ordinals?.start];
+  const ordinals = firstOrdinals(resolveReplicas(creator.spec), new Set(reserved));
+  return ordinals.map((ordinal) => ordinalPodName(creator.metadata.name, start + ordinal));
+}
+
+/** The two kinds of StatefulSet name their claims alike. */
+export function draftPod(creator: Creator, name: string): PodDraft {
+  const { metadata, spec } = creator.spec.template;
+  if (!hasOrdinals(creator)) return { metadata, spec };
+  return { metadata, spec: { ...spec, volumes: volumesWithClaims(creator as GameStatefulSet, name, spec) } };
+}
+
+/** One for each pod that the workload wants, or one for all if they are alike or it wants none. */
+export function draftPods(creator: Creator): PodDraft[] {
+  const names = listPodNames(creator);
+  return (names.length > 0 ? names : [ordinalPodName(creator.metadata.name, 0)]).map((name) => draftPod(creator, name));
+}
+
+const areContainersReady = ({ status }: Pod): boolean =>
+  status?.containerStatuses?.every(({ ready }) => ready) === true;
+
+/** A server that fails has nothing to lose, and its restart may be the repair. */
+export const mustComeBack = (pod: Pod): boolean =>
+  isActive(pod) && (isReady(pod) || areContainersReady(pod)) && (hasWorld(pod) || isRestartRequested(pod));
+
+interface Gap {
+  name: string;
+  pod?: Pod;
+  /** The names above it. */
+  waiting: string[];
+}
+
+/** The lowest ordinal that is not up. Under OrderedReady, no pod is created above it. */
+function findGap(creator: Creator, pods: readonly Pod[]): Gap | undefined {
+  if (!isOrderedSet(creator)) return undefined;
+  const byName = new Map(pods.filter(isActive).map((pod) => [pod.metadata.name, pod]));
+  const isUp = (pod?: Pod): boolean => pod !== undefined && (isReady(pod) || hasLeftServices(pod));
+  const names = listPodNames(creator);
+  const index = names.findIndex((name) => !isUp(byName.get(name)));
+  const name = names[index];
+  return name === undefined ? undefined : { name, pod: byName.get(name), waiting: names.slice(index + 1) };
+}
+
+function describeGap(creator: Creator, gap: Gap, name: string): StartWait {
+  const fix = isGame(creator) ? 'set it to Parallel' : 'create the StatefulSet again with Parallel';
+  return {
+    reason: 'WaitsForNeighbor',
+    message: `No new pod ${name} can start while pod ${gap.name} is not ready, because podManagementPolicy is OrderedReady. Repair ${gap.name}, or ${fix}.`,
+  };
+}
+
+/** A neighbor without a node may wait for the very uncordon that follows this drain. */
+const holdsUp = (gap: Gap, name: string, isDrain: boolean): boolean =>
+  gap.waiting.includes(name) && !(isDrain && gap.pod !== undefined && !isScheduled(gap.pod));
+
+/** `pods` are those of the workload. */
+export function findNeighborWait(
+  creator: Creator,
+  name: string,
+  pods: readonly Pod[],
+  isDrain: boolean,
+): StartWait | undefined {
+  const gap = findGap(creator, pods);
+  return gap && holdsUp(gap, name, isDrain) ? describeGap(creator, gap, name) : undefined;
+}
+
+/** Returns the pods that may have a lock on the world. */
+export type FindWriters = (world: World) => readonly Pod[];
+
+function isOwnPod(creator: Creator, pod: Pod): boolean {
+  const deployment = creator.kind === 'Deployment' ? creator.metadata.name : controllerOf(creator)?.name;
+  return isControlledBy(pod, creator.metadata) || (deployment !== undefined && deploymentNameOf(pod) === deployment);
+}
+
+/** The lock of another workload's pod that keeps out this one's pod `name`. */
+export function findVolumeWait(creator: Creator, name: string, findWriters: FindWriters): StartWait | undefined {
+  if (resolveReplicas(creator.spec) === 0) return undefined;
+  const draft = draftPod(creator, name);
+  for (const world of listWorlds(draft.spec)) {
+    if (isGame(creator) && !isExclusive(creator, name, world)) continue;
+    const holder = findWriters(world).find((pod) => !isOwnPod(creator, pod) && holds(pod, draft, world));
+    if (holder === undefined) continue;
+    const finding = `No new pod can start while pod ${holder.metadata.name} runs the same game on ${describeWorld(world)}.`;
+    const fix = isLeaving(holder)
+      ? 'That pod goes once it may stop.'
+      : `If that is an old server, delete its workload. ${SHARING_FIX}.`;
+    return { reason: 'WaitsForVolume', message: `${finding} ${fix}`, needsPerson: !isLeaving(holder) };
+  }
+  return undefined;
+}
+
+interface Surroundings {
+  findWriters: FindWriters;
+  isDrained(pod: Pod): boolean;
+  nowMs: number;
+}
+
+/** For the status: a stop that waits, or a pod that is missing. An ordinary start of a neighbor holds up no stop, and is left out. */
+export function describeStartWait(creator: Creator, pods: readonly Pod[], around: Surroundings): StartWait | undefined {
+  const names = listPodNames(creator);
+  for (const name of names.length > 0 ? names : ['']) {
+    const wait = findVolumeWait(creator, name, around.findWriters);
+    const isNew = around.nowMs < parseTimestampMs(creator.metadata.creationTimestamp) + TAKEOVER_MS;
+    if (wait !== undefined) return { ...wait, needsPerson: wait.needsPerson && !isNew };
+  }
+  const gap = findGap(creator, pods);
+  if (gap === undefined) return undefined;
+  const stopping = pods.find((pod) => {
+    const isDrain = around.isDrained(pod);
+    return (isRestartRequested(pod) || isDrain) && mustComeBack(pod) && holdsUp(gap, pod.metadata.name, isDrain);
+  });
+  const existing = new Set(pods.map(({ metadata }) => metadata.name));
+  const isStuck = gap.pod !== undefined && examinePod(gap.pod).dueAtMs <= around.nowMs;
+  const name = stopping?.metadata.name ?? (isStuck ? gap.waiting.find((each) => !existing.has(each)) : undefined);
+  return name === undefined ? undefined : describeGap(creator, gap, name);
+}

@@ -1,0 +1,30 @@
+/** Tells which worlds a drain leaves behind on its node. See docs/guides/drains.md. */
+import type { Node, PersistentVolume, PodSpec } from '../../crds/kubernetes.ts';
+import { truncateList } from '../util/truncate.ts';
+import { isOnlyNode, mayRunOn, valuesOfNode } from './node-pins.ts';
+import { listWorlds, type World, worldKey } from './worlds.ts';
+
+/** The worlds of pods or templates. One that has no node yet, and can get only one, has its directories there. */
+export function listPlacedWorlds(specs: readonly PodSpec[], nodes: readonly Node[]): World[] {
+  return specs.flatMap((spec) => {
+    const worlds = listWorlds(spec);
+    if (spec.nodeName || worlds.every(({ kind }) => kind !== 'directory')) return worlds;
+    const possible = nodes.filter((node) => mayRunOn(spec, valuesOfNode(node)));
+    return possible.length === 1 ? listWorlds({ ...spec, nodeName: possible[0]?.metadata.name }) : worlds;
+  });
+}
+
+/** `volume` is that of a claim. */
+export function staysOn(world: World, volume: PersistentVolume | undefined, node: Node): boolean {
+  if (world.kind === 'directory') return world.node === node.metadata.name;
+  const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  return terms.length > 0 && terms.every((term) => isOnlyNode(term, node));
+}
+
+const MAX_NAMED_WORLDS = 10;
+
+export function describeStaying(worlds: readonly World[], node: Node): string {
+  const names = [...new Set(worlds.map(worldKey))].sort();
+  const [stay, them] = names.length === 1 ? ['stays', 'it'] : ['stay', 'them'];
+  return `The ${truncateList(names, MAX_NAMED_WORLDS)} ${stay} on node ${node.metadata.name}, and deleting the node loses ${them}.`;
+}

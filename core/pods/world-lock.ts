@@ -1,0 +1,104 @@
+/**
+ * The lock that makes a renamed workload wait for the old server. The leader lists a server's worlds in an annotation of its
+ * pod. The planner keeps game workloads off them, and deploy/manifests/world-policy.ts all others, by the same rules.
+ *
+ *     claim data itzg/minecraft-server /
+ *     directory /srv/worlds itzg/minecraft-server /creative
+ *     node kubernetes.io/hostname=node-1
+ *
+ * A world's line has the repository of the image that writes to it, and the mount's `subPath`. So a file browser or another game is not held back.
+ */
+import { LOCKED_WORLDS_ANNOTATION, SHARED_VOLUME_LABEL, SHARES_WORLDS_ANNOTATION } from '../../crds/api.ts';
+import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { HOSTNAME_LABEL } from '../well-known-keys.ts';
+import { listPinnedKeys, mayRunOn, NODE_NAME_FIELD, type NodeValues, valuesOfNode } from './node-pins.ts';
+import { ownSpecOf } from './own-containers.ts';
+import { splitImage } from './pinned-images.ts';
+import { isTerminal, isTerminating } from './predicates.ts';
+import { listWritableMounts, type World, worldKey, worldsOf } from './worlds.ts';
+
+/** A pod, or a template with the volumes that its pod would get. */
+export interface PodDraft {
+  metadata?: { annotations?: Record<string, string> };
+  spec: PodSpec;
+}
+
+/** Helm creates the new workload before it deletes the old one. */
+export const TAKEOVER_MS = 30_000;
+/** It is left out of a repository, because a mirror has the same game. */
+export const REGISTRY = '^([^/]*[.:][^/]*/)?(library/)?';
+const REGISTRY_PATTERN = new RegExp(REGISTRY);
+const LEAVING = 'leaving';
+
+export const SHARING_FIX = `If both are to run on it, give either pod template the annotation ${SHARES_WORLDS_ANNOTATION}: "true"`;
+
+export const hasWorldLock = (pod: Pod): boolean =>
+  SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);
+
+/** Nobody has to act for its lock to end. */
+export const isLeaving = (pod: Pod): boolean =>
+  isTerminating(pod) || pod.metadata.labels?.[SHARED_VOLUME_LABEL] === LEAVING;
+
+/** Init containers are left out, because unrelated pods prepare their volumes with the same few images. */
+function listLines(pod: PodDraft, world: World): string[] {
+  if (pod.metadata?.annotations?.[SHARES_WORLDS_ANNOTATION] === 'true') return [];
+  return itemsOf(ownSpecOf(pod).containers).flatMap((container) => {
+    const repository = splitImage(String(fieldsOf(container).image)).name.replace(REGISTRY_PATTERN, '');
+    const mounts = listWritableMounts(container, world);
+    return mounts.map(({ subPath = '' }) => `${worldKey(world)} ${repository} /${String(subPath)}`);
+  });
+}
+
+/** Only the labels by which a pod is likely to be pinned, because the pod's readers may not be allowed to read nodes. */
+function describeNode({ spec }: Pod, node: Node): string[] {
+  const keys = [NODE_NAME_FIELD, HOSTNAME_LABEL, ...listPinnedKeys(spec)];
+  return keys.map((key) => `node ${key}=${String(valuesOfNode(node)(key))}`);
+}
+
+interface Lock {
+  /** The worlds that the pod has to itself. */
+  worlds: World[];
+  node?: Node;
+  /** Its workload is deleted, or has no replicas. */
+  isLeaving: boolean;
+}
+
+/** The keys of a merge patch. A directory is locked once its node is known. */
+export function planWorldLock(pod: Pod, lock: Lock | undefined): Record<'labels' | 'annotations', Changes> {
+  const { worlds = [], node } = lock ?? {};
+  const lines = worlds.flatMap((world) => (world.kind !== 'directory' || node ? listLines(pod, world) : []));
+  if (node && lines.length > 0 && worlds.some(({ kind }) => kind === 'directory'))
+    lines.push(...describeNode(pod, node));
+  return {
+    labels: { [SHARED_VOLUME_LABEL]: worlds.length === 0 ? null : lock?.isLeaving ? LEAVING : 'true' },
+    annotations: { [LOCKED_WORLDS_ANNOTATION]: [...new Set(lines)].join('\n') || null },
+  };
+}
+
+type Changes = Record<string, string | null>;
+
+const readLines = (pod: Pod): string[] =>
+  (hasWorldLock(pod) && pod.metadata.annotations?.[LOCKED_WORLDS_ANNOTATION]?.split('\n')) || [];
+
+/** For a pod whose workload is gone, so that nothing tells any more which worlds it has shared. */
+export const listLockedWorlds = (pod: Pod): World[] =>
+  worldsOf(pod).filter((world) => readLines(pod).some((line) => line.startsWith(`${worldKey(world)} `)));
+
+/** What a pod tells about its node. */
+const nodeValuesOf =
+  (pod: Pod): NodeValues =>
+  (key) => {
+    const prefix = `node ${key}=`;
+    const line = readLines(pod).find((each) => each.startsWith(prefix));
+    if (line !== undefined) return line.slice(prefix.length);
+    return key === NODE_NAME_FIELD ? pod.spec.nodeName : fieldsOf(pod.spec.nodeSelector)[key];
+  };
+
+/** Both have this world by its key. A directory of another node is another world. */
+export const mayShare = (pod: Pod, draft: PodDraft, world: World): boolean =>
+  world.kind !== 'directory' || mayRunOn(draft.spec, nodeValuesOf(pod));
+
+/** Whether the pod's lock keeps such a pod of another workload off this world of the draft. */
+export const holds = (pod: Pod, draft: PodDraft, world: World): boolean =>
+  listLines(draft, world).some((line) => readLines(pod).includes(line)) && mayShare(pod, draft, world);
