@@ -5,13 +5,9 @@ import { worldKey } from '../../core/pods/worlds.ts';
 import { formatLabelSelector, matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { POD_ORDINAL_LABEL } from '../../core/well-known-keys.ts';
+import { hasOneServer } from '../../core/workload/plan/limits.ts';
 import type { Plan, PlanInput } from '../../core/workload/plan/types.ts';
-import {
-  hasOneServer,
-  listWantedWorlds,
-  mayWaitForVolume,
-  type WantedWorld,
-} from '../../core/workload/plan/volume-wait.ts';
+import { listWantedWorlds, mayWaitForVolume, type WantedWorld } from '../../core/workload/plan/volume-wait.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import { GUARD_LABEL, SHARED_VOLUME_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

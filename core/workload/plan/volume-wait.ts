@@ -4,7 +4,6 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
-import { fleetOf } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
@@ -25,16 +24,13 @@ import { controllerOf, isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { resolveStatefulSetBudgets } from './game-stateful-set/limits.ts';
 import type { PartialPlan } from './kind-planner.ts';
-import { resolveBudgets } from './limits.ts';
+import { hasOneServer, resolveBudgets } from './limits.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
 /** A world, and the template of the pod that is to get it. */
 export type WantedWorld = World & { template: PodDraft };
-
-export const hasOneServer = (workload: GameWorkload): boolean =>
-  (fleetOf(workload)?.maxPods ?? resolveReplicas(workload.spec)) === 1;
 
 /** Several replicas share the volumes of their pod template on purpose. Those of a claim template belong to one ordinal. */
 export const isExclusive = (workload: GameWorkload, pod: string, { name }: World): boolean =>
