@@ -98,4 +98,41 @@ describeWith(REAL_NODE_PREREQUISITES, 'a guarded server', () => {
     await untilServer('empty', second.metadata.name);
     expect((await readLog()).slice(3)).toEqual(['2 saved', '2 loaded']);
   });
+
+  test('that is renamed with its labels and its guard saves before the next server loads', async (context) => {
+    const user = await createDeveloper(games, context);
+    const install = async (name: string) => {
+      const labels = { app: name };
+      const own = { metadata: { name }, spec: { selector: { matchLabels: labels } } };
+      const containers = [{ ...game, env: [{ name: 'VERSION', value: name }] }];
+      const pods = { strategy: { type: 'Recreate' }, template: { metadata: { labels }, spec: { containers, volumes } } };
+      await user.apply({ apiVersion: 'apps/v1', kind: 'Deployment', ...own, spec: { ...own.spec, ...pods } });
+      await user.apply({ apiVersion: HOLDFAST_API_VERSION, kind: 'PlayerGuard', ...own, spec: { ...own.spec, players } });
+    };
+    const untilServer = (name: string, state: string) =>
+      eventually(`${name} is ${state}`, async () =>
+        (await listPods(user)).find(({ metadata: { labels } }) => labels?.app === name && labels[PLAYERS_LABEL] === state),
+      );
+    await user.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: claim });
+    await install('survival');
+    const first = await untilServer('survival', 'empty');
+    const socket = await games.stack.realCluster().sockets.connect(first.status!.podIP!, 7000);
+    const player = new Player(socket);
+    await untilServer('survival', 'occupied');
+
+    // Helm's order.
+    await install('season-two');
+    await user.waitFor('deployment/season-two', 'ReplicaFailure');
+    await user.kubectl('delete', 'deployment/survival', 'playerguard/survival', '--wait=false');
+    await eventually('the deletion waits', () => user.get('playerguard/survival'), {
+      until: ({ status }) => status.waiting === 'Deletion',
+    });
+    await user.waitFor('playerguard/season-two', 'StartBlocked');
+    expect([await player.send('hello'), (await listPods(user)).length]).toEqual(['hello', 1]);
+
+    socket.end();
+    await untilServer('season-two', 'empty');
+    const log = await user.kubectl('exec', 'deployment/season-two', '--', 'cat', '/data/log');
+    expect(log.trim().split('\n')).toEqual(['survival loaded', 'survival saved', 'season-two loaded']);
+  });
 });

@@ -1,11 +1,13 @@
 /** What the API server decides by the chart's policy for guarded worlds, while no part of Holdfast runs. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { HASH_LABEL } from '../../../core/deployment/replica-sets.ts';
+import type { PodDraft } from '../../../core/pods/world-lock.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
 import { SHARED_VOLUME_LABEL } from '../../../crds/api.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
+import { aLockedPod, LOCK_CASES } from '../../support/fixtures/world-locks.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { renderChart } from '../install/render-chart.ts';
 
@@ -28,10 +30,10 @@ beforeAll(async () => {
 afterAll(() => stack?.stop());
 
 /** The owner does not exist, so the garbage collector removes the pod again. */
-function create(owner: string, { kind = 'ReplicaSet', query = '' } = {}) {
+function create(owner: string, { kind = 'ReplicaSet', query = '', draft = { spec: { containers } } as PodDraft } = {}) {
   const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: owner, uid: crypto.randomUUID(), controller: true }];
   const metadata = { generateName: `${owner}-`, labels: { [HASH_LABEL]: 'next' }, ownerReferences };
-  return stack.api('POST', PODS + query, { metadata, spec: { containers } });
+  return stack.api('POST', PODS + query, { ...draft, metadata: { ...metadata, ...draft.metadata } });
 }
 
 const untilStatus = (name: string, expected: number) =>
@@ -78,6 +80,19 @@ test('refuses only the pods of the same Deployment, and no dry run', async () =>
     until: (each) => each.status?.typeChecking !== undefined,
   });
   expect(status.typeChecking).toEqual({});
+});
+
+test('refuses the same game of another workload on a locked world, and no Job', async () => {
+  await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } });
+  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', ...aLockedPod() });
+  const draft = LOCK_CASES[0]![1];
+  await eventually('the lock holds', () => create('new-1', { draft }), { until: ({ status }) => status === 403 });
+  for (const [title, each, isHeld] of LOCK_CASES)
+    expect([title, (await create('new', { kind: 'StatefulSet', draft: each })).status]).toEqual([
+      title,
+      isHeld ? 403 : 201,
+    ]);
+  expect((await create('backup', { kind: 'Job', draft })).status).toBe(201);
 });
 
 test('holds the replacement of a deleted pod until that has ended, although the object stays', async () => {

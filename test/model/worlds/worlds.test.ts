@@ -42,10 +42,10 @@ function start(shape: Shape, edit: (manifest: GameWorkload) => unknown = () => {
 }
 
 test.each([
-  ['single', 1],
+  ['single', 2],
   ['readOnly', 0],
   ['replicas', 0],
-  ['shards', 1],
+  ['shards', 2],
 ] as const)('the first create of a workload of the shape %s costs %i lists of pods', async (shape, lists) => {
   const { cluster, reconcile } = start(shape);
   await reconcile();

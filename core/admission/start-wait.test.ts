@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { NOW } from '../../test/support/fixtures/pods.ts';
+import { aLockedPod } from '../../test/support/fixtures/world-locks.ts';
+import { type Creator, describeStartWait, findNeighborWait, findVolumeWait } from './start-wait.ts';
+
+const aSet = (spec: object = {}, kind = 'GameStatefulSet'): Creator =>
+  ({
+    kind,
+    metadata: { name: 'world', uid: 'world' },
+    spec: { replicas: 3, template: { spec: { containers: [] } }, ...spec },
+  }) as Creator;
+
+/** One letter for each ordinal: ready, crashed, unscheduled or missing. */
+const podsOf = (states: string): Pod[] =>
+  states.split('').flatMap((state, ordinal) => {
+    const conditions = [{ type: 'Ready', status: state === 'r' ? 'True' : 'False' }];
+    const spec = { ...aLockedPod().spec, nodeName: state === 'u' ? undefined : 'node-1' };
+    return state === '-' ? [] : { metadata: { name: `world-${ordinal}` }, spec, status: { conditions } };
+  });
+
+test.each([
+  ['a crashed lower neighbor', aSet(), 'crr', false, true],
+  ['a missing lower neighbor', aSet(), 'r-r', true, true],
+  ['ready neighbors', aSet(), 'rrr', false, false],
+  ['a crashed higher neighbor', aSet({ replicas: 4 }), 'rrrc', false, false],
+  ['Parallel', aSet({ podManagementPolicy: 'Parallel' }), 'crr', false, false],
+  ['a scale-in', aSet({ replicas: 2 }), 'crr', false, false],
+  ['a reserved ordinal', aSet({ reserveOrders: [0] }), '-rr', false, false],
+  ['a later first ordinal', aSet({ ordinals: { start: 1 } }, 'StatefulSet'), '-rr', false, false],
+  ['an unscheduled neighbor', aSet(), 'u-r', false, true],
+  ['a neighbor that the drain has left without a node', aSet(), 'u-r', true, false],
+])('whether the stop of world-2 waits, with %s', (_, set, states, isDrain, waits) => {
+  expect(findNeighborWait(set, 'world-2', podsOf(states), isDrain) !== undefined).toBe(waits);
+});
+
+test.each([
+  ['crr', false, undefined],
+  ['crr', true, 'world-1'],
+  ['cr-', false, 'world-2'],
+])('for the pods %s, and a drain: %s, the status names %s', (states, isDrained, name) => {
+  const around = { findWriters: () => [], isDrained: () => isDrained, nowMs: NOW };
+  expect(describeStartWait(aSet(), podsOf(states), around)?.message.split(' ')[3]).toBe(name);
+});
+
+test("another workload's lock keeps a server from coming back, unless a game workload shares its volumes", () => {
+  const holder = aLockedPod();
+  const find = (kind: string, replicas: number) =>
+    findVolumeWait(aSet({ replicas, template: { spec: holder.spec } }, kind), 'world-0', () => [holder]);
+  expect(find('Deployment', 1)).toMatchObject({ reason: 'WaitsForVolume', needsPerson: true });
+  expect([find('Deployment', 0), find('GameDeployment', 2)]).toEqual([undefined, undefined]);
+});
