@@ -105,13 +105,23 @@ describeWith(REAL_NODE_PREREQUISITES, 'a guarded server', () => {
       const labels = { app: name };
       const own = { metadata: { name }, spec: { selector: { matchLabels: labels } } };
       const containers = [{ ...game, env: [{ name: 'VERSION', value: name }] }];
-      const pods = { strategy: { type: 'Recreate' }, template: { metadata: { labels }, spec: { containers, volumes } } };
+      const pods = {
+        strategy: { type: 'Recreate' },
+        template: { metadata: { labels }, spec: { containers, volumes } },
+      };
       await user.apply({ apiVersion: 'apps/v1', kind: 'Deployment', ...own, spec: { ...own.spec, ...pods } });
-      await user.apply({ apiVersion: HOLDFAST_API_VERSION, kind: 'PlayerGuard', ...own, spec: { ...own.spec, players } });
+      await user.apply({
+        apiVersion: HOLDFAST_API_VERSION,
+        kind: 'PlayerGuard',
+        ...own,
+        spec: { ...own.spec, players },
+      });
     };
     const untilServer = (name: string, state: string) =>
       eventually(`${name} is ${state}`, async () =>
-        (await listPods(user)).find(({ metadata: { labels } }) => labels?.app === name && labels[PLAYERS_LABEL] === state),
+        (await listPods(user)).find(
+          ({ metadata: { labels } }) => labels?.app === name && labels[PLAYERS_LABEL] === state,
+        ),
       );
     await user.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: claim });
     await install('survival');

@@ -28,7 +28,7 @@ test("a plan of many creates does not read another owner's pod again for each of
 test.each([
   ['node-1', 0],
   ['node-2', 1],
-])("a pod for %s, beside a server in the same directory of node-1, is created %i times", (nodeName, creates) => {
+])('a pod for %s, beside a server in the same directory of node-1, is created %i times', (nodeName, creates) => {
   const spec = {
     containers: [{ name: 'game', volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
     volumes: [{ name: 'data', hostPath: { path: '/srv/world' } }],

@@ -1,5 +1,6 @@
 /** A renamed world waits for its old server, no server is stopped that could not come back, and a drain names what it leaves. */
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
+import { hasFinalizer } from '../../../core/deletion/finalizer.ts';
 import { isActive, isReady } from '../../../core/pods/predicates.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import {
@@ -11,9 +12,15 @@ import {
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { eventually } from '../../support/eventually.ts';
 import { runDoctor } from '../cli/doctor-fixture.ts';
+import { renderChart } from '../install/render-chart.ts';
 import { cluster, installation, NODE, node, poll, useGuards } from './fixture.ts';
 
 useGuards();
+// A deleted workload waits only with its finalizer.
+beforeAll(async () => {
+  const chart = await renderChart(cluster);
+  for (const kind of ['ClusterRole', 'ClusterRoleBinding']) await cluster.apply(chart[`${kind}/holdfast-finalizers`]);
+});
 
 const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 const HOSTNAME = 'kubernetes.io/hostname';
@@ -58,6 +65,7 @@ async function install(kind: string, name: string, options: Options = {}) {
     list,
     condition: async (type: string) => findCondition((await cluster.get(reporter)).status?.conditions, type),
     uninstall: async () => {
+      await poll(async () => hasFinalizer(await cluster.get(reporter))).toEqual(true);
       for (const each of new Set([reporter, workload])) await cluster.kubectl('delete', each, '--wait=false');
     },
     ready: (count = 1) =>
@@ -114,7 +122,8 @@ test.concurrent('a workload without a guard is woken when the old server has gon
   await old.uninstall();
   setPlayers(server, 0);
   await next.ready();
-  const readLabels = async () => (await cluster.get('replicasets', '--selector=app=unguarded')).items[0].metadata.labels;
+  const readLabels = async () =>
+    (await cluster.get('replicasets', '--selector=app=unguarded')).items[0].metadata.labels;
   await poll(readLabels).toMatchObject({ 'holdfast.dev/wake': expect.any(String) });
 });
 
@@ -141,15 +150,12 @@ test.concurrent.each(['GameStatefulSet', 'StatefulSet'])(
     for (const pod of pods) setPlayers(pod, 0);
     const uidOf = async (ordinal: number) =>
       (await world.list()).find((pod) => isActive(pod) && pod.metadata.name === `${name}-${ordinal}`)?.metadata.uid;
-    const setReady = (status: string) =>
-      cluster.kubectl(
-        ...['patch', `pod/${name}-0`, '--subresource=status'],
-        `--patch=${JSON.stringify({ status: { conditions: [{ type: 'Ready', status }] } })}`,
-      );
-    await poll(async () => (await world.list()).map(({ metadata }) => metadata.labels?.['holdfast.dev/players'])).toEqual(
-      ['empty', 'empty', 'empty'],
-    );
-    await setReady('False');
+    const setImage = (image: string) => cluster.kubectl('set', 'image', `pod/${name}-0`, `game=${image}`);
+    await poll(async () =>
+      (await world.list()).map(({ metadata }) => metadata.labels?.['holdfast.dev/players']),
+    ).toEqual(['empty', 'empty', 'empty']);
+    await setImage('game:404');
+    await world.ready(2);
 
     await cluster.holdfast('restart', `--pod=${name}-1`);
     await poll(() => world.condition('StartBlocked')).toMatchObject({
@@ -165,7 +171,7 @@ test.concurrent.each(['GameStatefulSet', 'StatefulSet'])(
 
     await cluster.kubectl('annotate', `pod/${name}-2`, 'holdfast.dev/allow-removal=true');
     expect(await evict(`${name}-2`)).toContain('Success');
-    await setReady('True');
+    await setImage('game:1');
     await eventually('the restart is done', () => uidOf(1), { until: (uid) => !!uid && uid !== pods[1]?.metadata.uid });
     await world.ready(3);
     await poll(() => world.condition('StartBlocked')).toEqual(undefined);
