@@ -5,6 +5,7 @@ import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import type { GuardedServer, GuardWait, PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
 import { hookOutcomeBefore, removalRunName } from '../admission/removal-run.ts';
+import type { StartWait } from '../admission/start-wait.ts';
 import type { Cause } from '../cause.ts';
 import { decideStop } from '../game-stop/decide.ts';
 import { getProbeFailedAtMs } from '../game-stop/failing-probe.ts';
@@ -25,6 +26,7 @@ import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
+import { DRAINED_CONDITION, START_CONDITION } from '../workload/status/leader-conditions.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
 import { describeHalt, type GuardSaves } from './saves.ts';
 import { asWorkload } from './select.ts';
@@ -47,6 +49,8 @@ export interface GuardSurroundings {
   missingDependency?: number;
   saves?: GuardSaves;
   terminating?: readonly Pod[];
+  startWait?: StartWait;
+  drainedWorlds?: Cause;
 }
 
 type Finding = Cause & { leavesUnprotected?: boolean };
@@ -65,7 +69,7 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   return {
     observedGeneration: guard.metadata.generation,
     conditions: [
-      ...stampConditions(guard, [describeProtection(findings, state, around)], nowMs),
+      ...stampConditions(guard, [describeProtection(findings, state, around), ...describeWorlds(around)], nowMs),
       ...(attention ? [toAttentionCondition(attention, guard.status?.conditions, nowMs)] : []),
     ],
     pods: servers.length,
@@ -75,6 +79,11 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
     ...around.saves,
   };
 }
+
+const describeWorlds = ({ startWait, drainedWorlds }: GuardSurroundings): Condition[] =>
+  Object.entries({ [START_CONDITION]: startWait, [DRAINED_CONDITION]: drainedWorlds }).flatMap(([type, cause]) =>
+    cause ? { type, status: 'True', reason: cause.reason, message: formatStatusMessage(cause.message) } : [],
+  );
 
 function describeServer(guardState: GuardState, server: GuardedPod): GuardedServer {
   const state = playerStateOf(server.pod);
@@ -190,6 +199,7 @@ function listGaps({ guard, servers, isEnforced }: GuardState, around: GuardSurro
 function listStalls(state: GuardState, around: GuardSurroundings, listed: GuardedServer[]): Finding[] {
   const { guard, servers } = state;
   const findings: Finding[] = around.closedPath ? [around.closedPath] : [];
+  if (around.startWait?.needsPerson) findings.push(around.startWait);
   if (!around.hasHookTemplate) {
     const outcome = guard.spec.players?.maxWaitSeconds
       ? 'a stop waits until spec.players.maxWaitSeconds'

@@ -17,7 +17,7 @@ import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { findGuardedGrace } from '../../core/pods/grace-period.ts';
 import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { leaveBudget } from './budget.ts';
 import { judgeDependency } from './dependency.ts';
@@ -35,6 +35,7 @@ import {
 } from './plugin.ts';
 import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
+import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
 
 const RETIRE_ATTEMPTS = 5;
 
@@ -58,6 +59,8 @@ interface Verdict {
   pod?: Pod;
   /** The removal is allowed, but would leave a guarded world too little time. */
   longer?: LongerStop;
+  /** The node, if this removal of a server is part of its drain. */
+  drained?: Node;
 }
 
 const kindOf = (request: AdmissionRequest): Removal['kind'] =>
@@ -67,11 +70,22 @@ export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
     const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
-    const { response, pod, longer } = await reviewRemoval(ports, removal, signal);
+    const verdict = await reviewRemoval(ports, removal, signal);
+    const { pod, longer, drained } = verdict;
+    const response = withNotice(
+      verdict.response,
+      pod && drained && (await readDrainNotice(ports, pod, drained, signal)),
+    );
     if (!response.allowed || pod === undefined || removal.isDryRun) return response;
     if (removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
     if (longer === undefined) return response;
-    const outcome = await removeWithGrace(ports, pod, longer, { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined }, signal);
+    const outcome = await removeWithGrace(
+      ports,
+      pod,
+      longer,
+      { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined },
+      signal,
+    );
     return outcome.allowed ? response : outcome;
   };
 
@@ -89,7 +103,8 @@ export async function reviewRemoval(
   const { client, clocks, trustsRequests } = ports;
   const { kind, isDryRun } = removal;
   const { pod, node } = await readPodAndNode(ports, removal, signal);
-  if (pod === undefined || !isActive(pod)) return { response: refuseShortening(pod, removal.gracePeriodSeconds) ?? ALLOWED };
+  if (pod === undefined || !isActive(pod))
+    return { response: refuseShortening(pod, removal.gracePeriodSeconds) ?? ALLOWED };
   const free = { response: ALLOWED, ...(kind !== 'stored' && { pod }) };
   // An update on a cordoned node is no part of its drain.
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');
@@ -101,10 +116,11 @@ export async function reviewRemoval(
   // Who asks for a router's stop, and whether that is forced, is read as for a server.
   const guard = own ?? dependents[0];
   if (key === undefined && guard === undefined) return free;
+  const drained = isDrain && guard === own ? node : undefined;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
     const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    return { response: { allowed: true, warning }, pod };
+    return { response: { allowed: true, warning }, pod, drained };
   }
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
@@ -132,13 +148,15 @@ export async function reviewRemoval(
   // A router in which nothing runs carries nobody.
   const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
-  const isServer = guard === own;
-  const response =
-    asDependency.allowed && isServer ? await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS) : asDependency;
+  const judgeServer = async () =>
+    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, isDrain }, review)) ??
+    (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
+  const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
-  if (response.allowed) return { response, pod: stop.pod, longer: own && findLongerStop(stop, removal, requester) };
-  if (deadline === undefined) return { response, pod: stop.pod };
-  return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod };
+  if (response.allowed)
+    return { response, pod: stop.pod, drained, longer: own && findLongerStop(stop, removal, requester) };
+  if (deadline === undefined) return { response, pod: stop.pod, drained };
+  return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }
 
 /** An override must work whatever else fails, and a lost node runs no save. */

@@ -27,6 +27,7 @@ import { finishRemovals } from '../servers/removal.ts';
 import { leaveSidecars } from '../servers/sidecars.ts';
 import { closeStoppingServers } from '../servers/stopping.ts';
 import { onLeader } from '../tasks.ts';
+import { reportWorlds } from '../workload/world-conditions.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 import { publishPlayers } from './publish.ts';
@@ -69,6 +70,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('player-labels', () => poller.lead()),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
+    onLeader('world-conditions', () => reportWorlds(ports)),
     onLeader('servers', () => watchServers(ports, duties)),
     onLeader('player-guards', () =>
       runGuards({ ...ports, checkPaths: checkGuardPaths, onPodNames: reach.noteGuardedNames }),

@@ -76,6 +76,12 @@ controller:
   - apiGroups:
       - ""
     resources:
+      - persistentvolumes
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
       - configmaps
     verbs:
       - get

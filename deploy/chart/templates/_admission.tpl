@@ -148,6 +148,8 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 # It repeats the removal of a guarded world with a longer grace period.
 - { apiGroups: [""], resources: [pods], verbs: [delete] }
 - { apiGroups: [""], resources: [pods/eviction], verbs: [create] }
+# To tell a drain which worlds stay on its node.
+- { apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [hookruns], verbs: [get, create, delete] }
 {{- if .Values.hookSecrets }}

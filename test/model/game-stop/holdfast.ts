@@ -17,7 +17,9 @@ import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { isTerminating } from '../../../core/pods/predicates.ts';
+import { preconditions } from '../../../core/pods/in-place/patches.ts';
+import { planGameLock } from '../../../core/workload/plan/volume-wait.ts';
+import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
 import { holdsUpDrains } from '../../../core/pods/protected.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
@@ -35,7 +37,7 @@ import { createClocks } from '../../../kubernetes/clocks.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
-import type { PatchBody } from '../../../kubernetes/patches.ts';
+import { mergePatch, type PatchBody } from '../../../kubernetes/patches.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import type { PodRemovalPorts } from '../../../workers/admission/judge-stop.ts';
 import { type AdmissionResponse, ALLOWED } from '../../../workers/admission/plugin.ts';
@@ -165,7 +167,9 @@ export class Holdfast {
   }
 
   get allowance(): Allowance {
-    return this.#automaticAbort?.allowance ?? { revision: this.wanted, partition: this.partition, paused: this.isPaused };
+    return (
+      this.#automaticAbort?.allowance ?? { revision: this.wanted, partition: this.partition, paused: this.isPaused }
+    );
   }
 
   /** A background hook with `onFailure: abort` has failed. */
@@ -311,12 +315,29 @@ export class Holdfast {
     for (const pod of this.#listCachedPods())
       if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
         await this.#poller.reconcile(pod.metadata, signal).catch(retryLater);
+    if (this.#world.draw.volume) await this.#lockWorlds(node);
     for (const pod of this.#listCachedPods().filter(() => random.chance(0.7))) {
       const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
       const before = api.objects.get(pod.metadata.name);
       if (body !== undefined) await client.patch(podType, pod.metadata, { kind: 'merge', body }).catch(retryLater);
       const after = api.objects.get(pod.metadata.name);
       if (after !== before) this.onOffer(before as Pod, after as Pod);
+    }
+  }
+
+  /** The part of workers/servers/labels.ts that a renamed workload depends on. */
+  async #lockWorlds(node: Node): Promise<void> {
+    for (const pod of this.#listCachedPods().filter(
+      (each) => isActive(each) && this.#world.volumes.random.chance(0.7),
+    )) {
+      const metadata = planGameLock(pod, this.workload, pod.spec.nodeName ? node : undefined);
+      const isLocked = (['labels', 'annotations'] as const).every((part) =>
+        Object.entries(metadata[part]).every(([key, value]) => (pod.metadata[part]?.[key] ?? null) === value),
+      );
+      if (isLocked || !isControlledBy(pod, this.workload.metadata)) continue;
+      await this.#ports.client
+        .patch(podType, pod.metadata, mergePatch(preconditions(pod), { metadata }))
+        .catch(retryLater);
     }
   }
 
