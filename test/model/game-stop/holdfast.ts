@@ -98,6 +98,7 @@ export class Holdfast {
   #isAborted = false;
   #automaticAbort?: AutomaticAbort;
   #input?: PlanInput;
+  #target?: HookCommandState['target'];
   #endedPods?: EndedPods;
   #wasOutage = false;
   /** What the workflow remembers about the servers that its rollout has stopped. */
@@ -198,6 +199,7 @@ export class Holdfast {
     this.#input = undefined;
     [this.#world.stable, this.#saves, this.commands.pods] = [this.target, undefined, {}];
     this.#protocol = new WriteProtocol(api, this.connection);
+    this.#recordTarget();
   }
 
   #create(manifest: GameWorkload): void {
@@ -376,6 +378,8 @@ export class Holdfast {
       ? [{ key: 'cordon', effect: 'NoSchedule' }]
       : undefined;
     const { allowance } = this;
+    if (!isOutage && this.#target?.revision !== allowance.revision)
+      this.#target = { revision: allowance.revision, sinceMs: api.nowMs };
     const own = planInput({
       workload: this.workload as GameDeployment,
       revisions: this.revisions,
@@ -395,7 +399,7 @@ export class Holdfast {
       findUnreadySinceMs: this.#findUnreadySinceMs,
       listEndedPods: () => this.#endedPods?.list('default') ?? [],
       ...(this.isAbortAutomatic && !isOutage && { isAbortAutomatic: true }),
-      gates: this.commands,
+      gates: draw.volume ? { ...this.commands, target: this.#target } : this.commands,
       seed: String(api.nowMs),
       ...(isOutage
         ? { isOutage }

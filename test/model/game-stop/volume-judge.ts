@@ -24,6 +24,8 @@ export class VolumeJudge {
   readonly #report: (violation: string) => void;
   /** The revision of each pod, by its UID. */
   readonly #written = new Map<string | undefined, string>();
+  /** The UIDs of the pods that an update has deleted. */
+  readonly #deleted = new Set<string | undefined>();
   /** As of the start of the current wave. */
   #saving: Process[] = [];
   #template = '';
@@ -74,16 +76,20 @@ export class VolumeJudge {
     const { acting, wanted, target, isAbortAutomatic } = this.#holdfast;
     const isStop = isUp(pod, 'game') && !(after && isUp(after, 'game'));
     if (!isStop || typeof acting !== 'object' || (acting.act === 'delete' && acting.cause !== 'update')) return;
+    if (after === undefined) this.#deleted.add(pod.metadata.uid);
     const cutShort = this.#promises.noteUpdate(pod);
     const { draw, stable, volumes } = this.#world;
     // On a shared world, both revisions run anyway.
-    const isReturn = isAbortAutomatic && wanted === stable && volumes.processes.get(pod.metadata.uid)?.revision === this.#identify(target);
+    const isReturn =
+      isAbortAutomatic &&
+      wanted === stable &&
+      volumes.processes.get(pod.metadata.uid)?.revision === this.#identify(target);
     if (isReturn && !draw.oldVersionsReadWorlds && draw.volume === 'shared')
       this.#report(`an older revision runs on a world: an automatic abort stops ${pod.metadata.name}`);
     if (this.#isSkipped || wanted === stable) return;
     const { name } = pod.metadata;
     if (cutShort) this.#report(`a save was cut short without a halt: ${name} is updated after ${cutShort}`);
-    const saving = this.#saving.find((each) => this.#isDeleted(each));
+    const saving = this.#saving.find(({ uid }) => this.#deleted.has(uid) && !this.#isLost(uid));
     if (saving) this.#report(`a server is updated while another saves: ${name} beside ${saving.pod}`);
   }
 
@@ -94,9 +100,8 @@ export class VolumeJudge {
     return revisions.find(({ template }) => isDeepStrictEqual(template, own))?.name ?? revision;
   }
 
-  #isDeleted({ uid }: Process): boolean {
-    const pod = this.#world.api.allPods.find(({ metadata }) => metadata.uid === uid);
-    return pod?.metadata.deletionTimestamp !== undefined && pod.spec.nodeName !== LOST_NODE;
+  #isLost(uid: string | undefined): boolean {
+    return this.#world.api.allPods.some(({ metadata, spec }) => metadata.uid === uid && spec.nodeName === LOST_NODE);
   }
 
   #checkHalt({ pod = '' }: Blocker): void {

@@ -64,6 +64,47 @@ it.each(ENDS)('a save that is $sigterm halts a $strategy until a person answers'
   expect(violations[0]).toBe('a save was cut short without a halt: lobby-1 is updated after lobby-2');
 });
 
+it('an update in place waits until the kubelet has reported how the last game ended', async () => {
+  const { script, world, holdfast, violations } = await start(
+    { ...SHARDS, strategy: 'InplaceUpdate', sigterm: 'tooSlow', surge: 0 },
+    3,
+  );
+  script.edit({ podManagementPolicy: 'Parallel' });
+  // Of the first two, one saves at once, and so frees its part of the budget.
+  const saves = [true];
+  world.volumes.isBadSave = () => saves.pop() ?? false;
+  holdfast.target = 'r2';
+  await script.run();
+  expect([violations, script.revisions]).toEqual([[], ['r1', 'r2', 'r2']]);
+});
+
+it('a skip does not carry over to a second rollout of its template', async () => {
+  const { script, world, holdfast, violations } = await start({ ...SHARDS, sigterm: 'ignored' }, 3);
+  script.edit({ updateStrategy: { rollingUpdate: { maxUnavailable: 1 } } });
+  holdfast.target = 'r2';
+  await script.run();
+  holdfast.commands.pods['lobby-2'] = { skippedAtMs: world.api.nowMs };
+  for (const target of ['r1', 'r2']) {
+    holdfast.target = target;
+    await script.run();
+  }
+  expect([violations, script.revisions]).toEqual([[], ['r1', 'r1', 'r2']]);
+});
+
+it.each(['claim', 'hostPath'] as const)(
+  'a rename waits for a pod that has just been created on a %s',
+  async (volume) => {
+    const { script, holdfast, violations, events } = await start({ volume }, 0);
+    script.edit({ replicas: 1 });
+    await holdfast.step();
+    events.strike('renameWorkload');
+    await holdfast.step();
+    expect(script.status).toContain('WaitsForVolume');
+    await script.run();
+    expect([violations, script.revisions]).toEqual([[], ['r1']]);
+  },
+);
+
 /** Each stops one server at a time. */
 const PACES = [
   [SHARDS, { updateStrategy: { rollingUpdate: { maxUnavailable: 1 } } }],
