@@ -36,7 +36,12 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
     const isOfRollout = rollout === revision || known?.stopping.some(({ uid }) => uid === pod.metadata.uid);
     return isOfRollout && isControlledBy(pod, workload.metadata) && revisionOf(pod) !== revision ? pod : [];
   });
-  const [lost] = [...stopped.map(({ pod }) => pod), ...ended].flatMap((pod) => findLostSave(pod) ?? []);
+  // An earlier rollout of this template has had its own halt, and the skip of that would hold for this one.
+  const sinceMs = gates.target?.revision === revision ? gates.target.sinceMs - TIMESTAMP_RESOLUTION_MS : 0;
+  const [lost] = [
+    ...stopped.flatMap(({ pod }) => findLostSave(pod) ?? []),
+    ...ended.flatMap((pod) => findLostSave(pod) ?? []).filter(({ atMs }) => atMs >= sinceMs),
+  ];
   const seen = lost && {
     pod: lost.pod,
     atMs: lost.atMs,
@@ -56,10 +61,20 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   // A lost node reports nothing, and says nothing about the other servers.
   const stopping = stopped
     .filter(({ pod, isNodeReady }) => isNodeReady && isStillStopping(pod))
-    .slice(0, MAX_STOPPING)
-    .map(({ name, uid, pod }) => ({ pod: name, uid, atMs: parseTimestampMs(pod.metadata.deletionTimestamp) }));
+    .map(({ name, uid, pod }) => ({ pod: name, uid, atMs: parseTimestampMs(pod.metadata.deletionTimestamp) }))
+    .concat(listRestarting(views, revision))
+    .slice(0, MAX_STOPPING);
   return stopping.length > 0 ? { revision, stopping } : undefined;
 }
+
+/** The worlds that are updated in place, and whose old game has not been seen to exit. */
+const listRestarting = (views: readonly PodView[], target: string): Saves['stopping'] =>
+  views.flatMap(({ name, uid, pod, revision, isActive, isNodeReady, stage }) => {
+    if (!isActive || !isNodeReady || revision !== target || stage.stage !== 'restarting' || !findSlowStop(pod))
+      return [];
+    const patchedAtMs = parseTimestampMs(imagePatchOf(pod)?.updateTimestamp);
+    return { pod: name, uid, atMs: patchedAtMs + terminationGraceSecondsOf(pod.spec) * 1000 };
+  });
 
 /** Adds the stops that `moves` begin. If the controller goes down right after them, it never sees these pods terminate. */
 export function addPlannedStops(
