@@ -17,6 +17,7 @@ import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isStoppingMove } from '../../core/workload/plan/disruption.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import { withWorldLock } from '../../core/workload/plan/volume-wait.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -106,7 +107,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     );
     const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports, rules);
     const pod = injectSdk(loaded, workload, context.ports.agonesSdk, rules);
-    return withStartingGame(pod, workload);
+    return withWorldLock(withStartingGame(pod, workload), workload);
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)

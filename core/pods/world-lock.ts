@@ -78,8 +78,12 @@ export function planWorldLock(pod: Pod, lock: Lock | undefined): Record<'labels'
 
 type Changes = Record<string, string | null>;
 
-const readLines = (pod: Pod): string[] =>
-  (hasWorldLock(pod) && pod.metadata.annotations?.[LOCKED_WORLDS_ANNOTATION]?.split('\n')) || [];
+/** Until a pod with only directories has a node, it has the label without the annotation. */
+function readLines(pod: Pod): string[] {
+  if (!hasWorldLock(pod)) return [];
+  const lines = pod.metadata.annotations?.[LOCKED_WORLDS_ANNOTATION]?.split('\n');
+  return lines ?? worldsOf(pod).flatMap((world) => (world.kind === 'directory' ? listLines(pod, world) : []));
+}
 
 /** For a pod whose workload is gone, so that nothing tells any more which worlds it has shared. */
 export const listLockedWorlds = (pod: Pod): World[] =>

@@ -45,6 +45,22 @@ export function planGameLock(pod: Pod, workload: GameWorkload, node?: Node): Ret
   return planWorldLock(pod, { worlds, node, isLeaving: isEmpty || isTerminating(workload) });
 }
 
+/** A new pod has its lock from the start, because its workload may be renamed before the leader has seen it. */
+export function withWorldLock(pod: Pod, workload: GameWorkload): Pod {
+  const { labels, annotations } = planGameLock(pod, workload);
+  const add = (own: Record<string, string> | undefined, keys: typeof labels): typeof own =>
+    Object.entries(keys).reduce((all, [key, value]) => (value === null ? all : { ...all, [key]: value }), own);
+  const { metadata } = pod;
+  return {
+    ...pod,
+    metadata: {
+      ...metadata,
+      labels: add(metadata.labels, labels),
+      annotations: add(metadata.annotations, annotations),
+    },
+  };
+}
+
 /** Spares all other workloads the search for other owners' pods. */
 export const mayWaitForVolume = ({ workload, revisions }: Input): boolean =>
   mountsVolumeClaims(workload) ||
