@@ -41,7 +41,9 @@ export async function readGuards(
     const cached = cache.list();
     const deciding = findGuard(cached, pod) ?? listDependents(cached, pod)[0];
     const stored = deciding && (await findObject(client, playerGuards, deciding.metadata, { signal }));
-    if (deciding ? versionOf(stored) === versionOf(deciding) : !isGuarded(pod)) return cached;
+    if (deciding ? versionOf(stored) === versionOf(deciding) : !isGuarded(pod))
+      // The status may be newer, and can hold an update.
+      return cached.map((guard) => (guard === deciding ? stored! : guard));
   }
   return (await listIfInstalled(client, playerGuards, { namespace: pod.metadata.namespace, signal })).items;
 }

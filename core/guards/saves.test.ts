@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { NOW } from '../../test/support/fixtures/pods.ts';
+import { aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
 import { aWorldPod, deleted, exited } from '../../test/support/fixtures/stopping-worlds.ts';
-import { findUpdateHold, followSaves, type GuardSaves } from './saves.ts';
+import { addStopping, findUpdateHold, followSaves, type GuardSaves, hashTemplate } from './saves.ts';
 
-const aGuard = (status: GuardSaves = {}) => ({ metadata: { name: 'world', namespace: 'games' }, status }) as PlayerGuard;
+const aGuard = (status: GuardSaves = {}) =>
+  ({ metadata: { name: 'world', namespace: 'games' }, status }) as PlayerGuard;
 const aNode = (status: string) => ({ status: { conditions: [{ type: 'Ready', status }] } }) as Node;
 
 interface Seen {
@@ -25,7 +26,8 @@ function follow(known: GuardSaves, { terminating, ended, template = 't1', node =
   return followSaves(aGuard(known), stops, NOW + afterMs);
 }
 
-const holdOf = (saves: GuardSaves, pod = aWorldPod()) => findUpdateHold(aGuard(saves), pod);
+const NEXT = aWorldPod(({ metadata }) => Object.assign(metadata, { uid: 'next' }));
+const holdOf = (saves: GuardSaves, pod = NEXT) => findUpdateHold(aGuard(saves), pod);
 const SAVING = follow({}, { terminating: aWorldPod(deleted()) });
 const FAILED = follow({}, { ended: aWorldPod(deleted(), exited(1, 0)) });
 
@@ -45,8 +47,19 @@ test.each<[string, Seen, string | undefined]>([
   expect([lostSave?.reason, stopping]).toEqual([reason, undefined]);
 });
 
+test('an allowed update holds the others until the leader sees its stop, or it has not come for 30 s', () => {
+  const pod = aWorldPod();
+  const allowed = addStopping(aGuard(), pod, aWorkload(), NOW)!;
+  expect([holdOf(allowed, pod), holdOf(allowed)]).toEqual([undefined, expect.stringContaining('may still be saving')]);
+  const stops = { active: [pod], terminating: [], ended: [], templates: new Set([hashTemplate(aWorkload())]) };
+  const after = (ms: number) => followSaves(aGuard(allowed), stops, NOW + ms);
+  expect([after(29_000), after(30_000), after(601_000)]).toEqual([allowed, {}, {}]);
+});
+
 test('a halt needs only the status, and names the way on', () => {
-  expect(holdOf(follow(FAILED, {}))).toMatch(/exited with code 1.*new template.*holdfast restart --pod lobby-a -n games/);
+  expect(holdOf(follow(FAILED, {}))).toMatch(
+    /exited with code 1.*new template.*holdfast restart --pod lobby-a -n games/,
+  );
 });
 
 test('a new template ends a halt, although the end is still remembered', () => {

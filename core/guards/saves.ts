@@ -1,19 +1,49 @@
 /**
  * Keeps the updates under a guard from losing one save after another. The leader records in the guard's status which worlds
  * are stopping, and the first that may not have saved. The admission server refuses an update while the status has either.
+ * It records the stop of each update itself, because the leader may be down.
  */
 import { MAX_GUARD_SERVERS } from '../../crds/api.ts';
-import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PlayerGuard, PlayerGuardStatus } from '../../crds/player-guard.ts';
+import { terminationGraceSecondsOf } from '../pods/containers.ts';
 import { describeLostSave, type EndedPod, findLostSave, isStillStopping } from '../pods/game-end.ts';
+import { findGuardedGrace } from '../pods/grace-period.ts';
 import { isNodeReady } from '../pods/predicates.ts';
 import { requestCommand } from '../pods/stop-commands.ts';
 import { hasWorld } from '../pods/worlds.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { shortHash } from '../util/hash.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 
 export type GuardSaves = Pick<PlayerGuardStatus, 'stopping' | 'lostSave'>;
 
+/** How long the leader waits to see a deletion that was allowed. Another webhook may have refused it. */
+const ADMITTED_MS = 30_000;
+
+type Templated = { metadata: { name: string }; spec: { template: PodTemplateSpec } };
+
+export const hashTemplate = ({ metadata, spec }: Templated): string =>
+  shortHash(canonicalJson([metadata.name, spec.template]));
+
+const graceMsOf = (pod: Pod): number => (findGuardedGrace(pod) ?? terminationGraceSecondsOf(pod.spec)) * 1000;
+
+/** The status once an update of this pod is allowed. Undefined if that has no save to lose. */
+export function addStopping(
+  { status }: PlayerGuard,
+  pod: Pod,
+  workload: Templated,
+  nowMs: number,
+): GuardSaves | undefined {
+  if (!hasWorld(pod) || !isStillStopping(pod, graceMsOf(pod) / 1000)) return undefined;
+  const { name, uid = '' } = pod.metadata;
+  const entry = { pod: name, uid, until: formatRfc3339(nowMs + graceMsOf(pod)), template: hashTemplate(workload) };
+  return { stopping: [...(status?.stopping ?? []).filter((each) => each.uid !== uid), entry] };
+}
+
 interface Stops {
+  /** The guard's pods that are not seen to terminate. */
+  active?: readonly Pod[];
   /** The guard's terminating pods. `template` is the hash of the template that the pod's workload has now. */
   terminating: readonly { pod: Pod; node?: Node; template?: string }[];
   /** `rollout` is such a hash too. */
@@ -23,7 +53,8 @@ interface Stops {
 }
 
 export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number): GuardSaves {
-  const { terminating, ended, templates } = stops;
+  const { active = [], terminating, ended, templates } = stops;
+  const findActive = (uid: string) => active.find(({ metadata }) => metadata.uid === uid);
   const visible = terminating.filter(({ pod }) => pod.metadata.deletionGracePeriodSeconds);
   const seen = ended.flatMap(({ pod, rollout }) => {
     const end = findLostSave(pod);
@@ -31,7 +62,7 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
     return end && template ? { ...describeLostSave(end), template } : [];
   });
   const unseen = (status?.stopping ?? []).flatMap(({ pod, uid, until, template }) => {
-    const isSeen = [...visible, ...ended].some((each) => each.pod.metadata.uid === uid);
+    const isSeen = findActive(uid) || [...visible, ...ended].some((each) => each.pod.metadata.uid === uid);
     const message = `Pod ${pod} was not seen to stop before the end of its grace period, and may not have saved.`;
     return isSeen || nowMs < parseTimestampMs(until) ? [] : { reason: 'KilledAfterGracePeriod', message, template };
   });
@@ -41,6 +72,10 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
     const { name, uid = '', deletionTimestamp: until = '' } = pod.metadata;
     return template && node && isNodeReady(node) && isSaving(pod) ? { pod: name, uid, until, template } : [];
   });
+  for (const entry of status?.stopping ?? []) {
+    const pod = findActive(entry.uid);
+    if (pod && nowMs < parseTimestampMs(entry.until) - graceMsOf(pod) + ADMITTED_MS) stopping.push(entry);
+  }
   return { lostSave, stopping: stopping.length > 0 ? stopping.slice(0, MAX_GUARD_SERVERS) : undefined };
 }
 
@@ -56,5 +91,6 @@ export function findUpdateHold(guard: PlayerGuard, pod: Pod): string | undefined
   const { lostSave, stopping = [] } = guard.status ?? {};
   if (!holdsUpdates(guard) || !hasWorld(pod) || !isStillStopping(pod, Number.POSITIVE_INFINITY)) return undefined;
   if (lostSave !== undefined) return describeHalt(guard, lostSave.message, pod.metadata.name);
-  return stopping[0] && `Pod ${stopping[0].pod} may still be saving, so the next server waits.`;
+  const other = stopping.find(({ uid }) => uid !== pod.metadata.uid);
+  return other && `Pod ${other.pod} may still be saving, so the next server waits.`;
 }

@@ -11,14 +11,18 @@ import { findStoredRequest, REQUEST_CAUSES } from '../../core/admission/requests
 import type { Stop } from '../../core/game-stop/types.ts';
 import { findOwnerWish } from '../../core/guards/owner.ts';
 import { isQueried } from '../../core/guards/pods.ts';
-import { findUpdateHold } from '../../core/guards/saves.ts';
+import { addStopping, findUpdateHold, type GuardSaves } from '../../core/guards/saves.ts';
 import { findGuard, listDependents } from '../../core/guards/select.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { findGuardedGrace } from '../../core/pods/grace-period.ts';
 import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
+import { hasWorld } from '../../core/pods/worlds.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { playerGuards } from '../../kubernetes/resource-types.ts';
 import { leaveBudget } from './budget.ts';
 import { judgeDependency } from './dependency.ts';
 import { readDrainDeadline } from './drain-clock.ts';
@@ -137,9 +141,11 @@ export async function reviewRemoval(
     const message = `${owner.kind} ${owner.metadata.name} does not show that this pod must go.`;
     return { response: { allowed: false, message }, pod };
   }
-  const hold = own && isByOwner && !stored && !stop.isForced ? findUpdateHold(own, pod) : undefined;
-  if (hold && owner && findOwnerWish(pod, owner, await readDeployment(client, owner, signal)) === 'Update')
-    return { response: { allowed: false, message: hold }, pod };
+  const isWorldByOwner = own !== undefined && isByOwner && !stored && !stop.isForced && hasWorld(pod);
+  const deployment = isWorldByOwner ? await readDeployment(client, owner, signal) : undefined;
+  const isUpdate = isWorldByOwner && findOwnerWish(pod, owner, deployment) === 'Update';
+  const hold = isUpdate && findUpdateHold(own, pod);
+  if (hold) return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
@@ -153,10 +159,31 @@ export async function reviewRemoval(
     (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
+  const saves =
+    response.allowed && isUpdate && !isDryRun && stop.isNodeReady && addStopping(own, pod, deployment ?? owner, nowMs);
+  if (saves && !(await storeSaves(ports, own, saves, signal, attempt)))
+    return await reviewRemoval(ports, removal, signal, attempt + 1);
   if (response.allowed)
     return { response, pod: stop.pod, drained, longer: own && findLongerStop(stop, removal, requester) };
   if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
+}
+
+/** Returns false if the guard has changed, perhaps by another update, and the review may start over. */
+async function storeSaves(
+  { client }: PodRemovalPorts,
+  guard: PlayerGuard,
+  saves: GuardSaves,
+  signal: AbortSignal,
+  attempt: number,
+): Promise<boolean> {
+  try {
+    await client.replaceStatus(playerGuards, { ...guard, status: { ...guard.status, ...saves } }, { signal });
+    return true;
+  } catch (error) {
+    if (isApiError(error, 'conflict') && attempt < RETIRE_ATTEMPTS) return false;
+    throw error;
+  }
 }
 
 /** An override must work whatever else fails, and a lost node runs no save. */

@@ -49,8 +49,10 @@ export function readSaves(
   guard: PlayerGuard,
 ): Pick<GuardSurroundings, 'saves' | 'terminating'> {
   const { namespace, name } = guard.metadata;
-  const terminating = listLabeled(guardStores, guard.metadata).filter(isTerminating);
+  const labeled = listLabeled(guardStores, guard.metadata);
+  const terminating = labeled.filter(isTerminating);
   const stops = {
+    active: labeled.filter((pod) => !isTerminating(pod)),
     terminating: terminating.map((pod) => ({
       pod,
       node: stores.nodes.get({ name: pod.spec.nodeName ?? '' }),

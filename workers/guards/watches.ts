@@ -4,8 +4,7 @@
  */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { canonicalJson } from '../../core/util/canonical-json.ts';
-import { shortHash } from '../../core/util/hash.ts';
+import { hashTemplate } from '../../core/guards/saves.ts';
 import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -40,7 +39,7 @@ function trimPod(pod: Pod): Pod {
 
 const withoutPodSpec = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
   ...workload,
-  templateHash: workload.templateHash ?? shortHash(canonicalJson([workload.metadata.name, workload.spec.template])),
+  templateHash: workload.templateHash ?? hashTemplate(workload),
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 

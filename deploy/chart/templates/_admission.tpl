@@ -148,6 +148,8 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 # It repeats the removal of a guarded world with a longer grace period.
 - { apiGroups: [""], resources: [pods], verbs: [delete] }
 - { apiGroups: [""], resources: [pods/eviction], verbs: [create] }
+# It records the stop of a guarded world before it allows that world's update.
+- { apiGroups: [holdfast.dev], resources: [playerguards/status], verbs: [update] }
 # To tell a drain which worlds stay on its node.
 - { apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }

@@ -32,7 +32,8 @@ export class VolumeJudge {
   #request = '';
   /** A skip holds for all further saves of a template. */
   #isSkipped = false;
-  #halt?: { pod: string; sinceMs: number };
+  /** The pod that the last halt has named, and the start of this template's rollout. */
+  #halt = { pod: '', sinceMs: 0 };
 
   constructor(world: World, holdfast: Holdfast, report: (violation: string) => void) {
     const { api, draw } = world;
@@ -58,13 +59,14 @@ export class VolumeJudge {
     const { target, workload, isAborted, isAbortAutomatic } = this.#holdfast;
     const promises = this.#promises;
     const template = `${workload.metadata.uid} ${target}`;
-    if (template !== this.#template) [this.#template, this.#isSkipped, this.#halt] = [template, false, undefined];
+    if (template !== this.#template)
+      [this.#template, this.#isSkipped, this.#halt] = [template, false, { pod: '', sinceMs: api.nowMs }];
     const asked = isAborted && !isAbortAutomatic ? stable : target;
     if (`${template} ${asked}` !== this.#request) promises.noteRequest(this.#identify(asked));
     this.#request = `${template} ${asked}`;
-    const { pod = '', sinceMs = 0 } = this.#halt ?? {};
+    const { pod, sinceMs } = this.#halt;
     const skips = [pod, promises.unanswered ?? ''].map((name) => this.#holdfast.commands.pods[name]?.skippedAtMs ?? -1);
-    this.#isSkipped ||= skips.some((atMs) => atMs >= Math.max(sinceMs, api.nowMs - 600_000));
+    this.#isSkipped ||= skips.some((atMs) => atMs >= sinceMs);
     this.#saving = promises.listSaving();
     for (const blocker of blockers) {
       if (isHalt(blocker)) this.#checkHalt(blocker);
@@ -105,7 +107,7 @@ export class VolumeJudge {
   }
 
   #checkHalt({ pod = '' }: Blocker): void {
-    if (this.#halt?.pod !== pod) this.#halt = { pod, sinceMs: this.#world.api.nowMs };
+    this.#halt.pod = pod;
     if (!this.#promises.cutShort.has(pod) && !BLINDING.some((fault) => this.#world.struck.has(fault)))
       this.#report(`a halt for a server that has saved: ${pod}`);
   }

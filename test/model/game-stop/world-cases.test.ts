@@ -66,7 +66,7 @@ it.each(ENDS)('a save that is $sigterm halts a $strategy until a person answers'
 
 it('an update in place waits until the kubelet has reported how the last game ended', async () => {
   const { script, world, holdfast, violations } = await start(
-    { ...SHARDS, strategy: 'InplaceUpdate', sigterm: 'tooSlow', surge: 0 },
+    { ...SHARDS, strategy: 'InplaceUpdate', sigterm: 'tooSlow', readers: 'none' },
     3,
   );
   script.edit({ podManagementPolicy: 'Parallel' });
@@ -100,7 +100,10 @@ it.each(['claim', 'hostPath'] as const)(
     events.strike('renameWorkload');
     await holdfast.step();
     expect(script.status).toContain('WaitsForVolume');
-    await script.run();
+    await script.run(() => {
+      events.help();
+      return false;
+    });
     expect([violations, script.revisions]).toEqual([[], ['r1']]);
   },
 );

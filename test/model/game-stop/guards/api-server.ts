@@ -18,8 +18,9 @@ export function isRefusedByBudget(pod: Pod, pods: Pod[], budget: Budget): boolea
   return isReady(pod) ? spare < 1 : spare < 0 || budget.minAvailable === 0;
 }
 
-/** The policy of deploy/manifests/world-policy.ts. The model has one Deployment, and loses no node. */
-export const isRefusedByWorldPolicy = (pods: Pod[]): boolean => pods.some((pod) => hasWorldLabel(pod) && !hasEnded(pod));
+/** The policy of deploy/manifests/world-policy.ts. The model has one workload, and loses no node. */
+export const isRefusedByWorldPolicy = (pods: Pod[]): boolean =>
+  pods.some((pod) => hasWorldLabel(pod) && !hasEnded(pod));
 
 export const hasWorldLabel = ({ metadata }: Pod): boolean =>
   metadata.labels?.['holdfast.dev/shared-volume'] !== undefined;

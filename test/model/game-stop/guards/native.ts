@@ -154,7 +154,7 @@ export class NativeControllers {
     for (let index = 0; index < owner.spec.replicas; index += 1) {
       const pod = this.isStatefulSet ? pods.find((each) => ordinalOf(each) === index) : pods[index];
       const isMissing = pod === undefined && !(this.isStatefulSet && this.#world.api.objects.has(`${name}-${index}`));
-      if (isMissing && isRefusedByWorldPolicy(this.#world.api.allPods)) hasFailed = true;
+      if (isMissing && !this.isStatefulSet && isRefusedByWorldPolicy(this.#world.api.allPods)) hasFailed = true;
       else if (isMissing)
         this.#create(owner, this.isStatefulSet ? `${name}-${index}` : generateName(name, this.#created++));
       if (this.#draw.owner === 'OrderedReady' && !(pod && isReady(pod))) break;

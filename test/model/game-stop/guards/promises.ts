@@ -245,8 +245,12 @@ export class Promises {
     const isUnstarted = `${verb} ${plural}` === 'delete pods' && !(pod && isUp(pod, 'game'));
     const isForWorld = hasOneWorld(this.#cluster.draw) && (isUnstarted || `${verb} ${plural}` === 'patch replicasets');
     const isRequested = `${verb} ${plural}` === 'delete pods' && (pod === undefined || this.isRequested(pod));
-    const isForGrace = `${verb} ${plural}` === 'delete pods' && this.#cluster.draw.sigterm === 'slow' && this.#cluster.reviewing?.name === request.name;
-    if (isWrite(request) && !isOwn && !isForWorld && !isRequested && !isForGrace)
+    const isForGrace =
+      `${verb} ${plural}` === 'delete pods' &&
+      this.#cluster.draw.sigterm === 'slow' &&
+      this.#cluster.reviewing?.name === request.name;
+    const isWake = `${verb} ${plural}` === 'patch statefulsets' && this.#cluster.draw.volume === 'templates';
+    if (isWrite(request) && !isWake && !isOwn && !isForWorld && !isRequested && !isForGrace)
       this.#ledger.report(`Holdfast sent ${verb} ${plural}`);
   }
 
