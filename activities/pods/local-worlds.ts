@@ -1,5 +1,5 @@
 /** Reads the volumes that core/pods/local-worlds.ts decides by. */
-import { describeStaying, staysOn } from '../../core/pods/local-worlds.ts';
+import { describeStaying } from '../../core/pods/local-worlds.ts';
 import type { World } from '../../core/pods/worlds.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -12,11 +12,14 @@ const volumesByClaim = new WeakMap<PersistentVolumeClaim, PersistentVolume | und
 interface Reader {
   client: Pick<KubernetesClient, 'get'>;
   findClaim(name: string): PersistentVolumeClaim | undefined | Promise<PersistentVolumeClaim | undefined>;
-  signal?: AbortSignal;
+  signal: AbortSignal;
 }
 
-async function readVolume({ client, findClaim, signal }: Reader, world: World): Promise<PersistentVolume | undefined> {
-  const claim = world.kind === 'claim' ? await findClaim(world.name) : undefined;
+async function readVolume(
+  { client, findClaim, signal }: Reader,
+  claimName: string,
+): Promise<PersistentVolume | undefined> {
+  const claim = await findClaim(claimName);
   const name = claim?.spec?.volumeName;
   if (claim === undefined || !name) return undefined;
   if (!volumesByClaim.has(claim))
@@ -26,10 +29,8 @@ async function readVolume({ client, findClaim, signal }: Reader, world: World): 
 
 /** One sentence for each of the nodes on which some of these worlds stay. @throws ApiError */
 export async function readStaying(reader: Reader, worlds: readonly World[], nodes: readonly Node[]): Promise<string[]> {
-  const volumes: (PersistentVolume | undefined)[] = [];
-  for (const world of worlds) volumes.push(await readVolume(reader, world));
-  return nodes.flatMap((node) => {
-    const staying = worlds.filter((world, index) => staysOn(world, volumes[index], node));
-    return staying.length === 0 ? [] : describeStaying(staying, node);
-  });
+  const volumes = new Map<string, PersistentVolume | undefined>();
+  for (const { kind, name } of worlds)
+    if (kind === 'claim' && !volumes.has(name)) volumes.set(name, await readVolume(reader, name));
+  return describeStaying(worlds, (name) => volumes.get(name), nodes);
 }

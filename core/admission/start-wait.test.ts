@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import { NOW } from '../../test/support/fixtures/pods.ts';
 import { aLockedPod } from '../../test/support/fixtures/world-locks.ts';
 import { type Creator, describeStartWait, findNeighborWait, findVolumeWait } from './start-wait.ts';
@@ -9,12 +9,12 @@ const aSet = (spec: object = {}, kind = 'GameStatefulSet'): Creator =>
     kind,
     metadata: { name: 'world', uid: 'world' },
     spec: { replicas: 3, template: { spec: { containers: [] } }, ...spec },
-  }) as Creator;
+  }) as unknown as Creator;
 
 /** One letter for each ordinal: ready, crashed, unscheduled or missing. */
 const podsOf = (states: string): Pod[] =>
   states.split('').flatMap((state, ordinal) => {
-    const conditions = [{ type: 'Ready', status: state === 'r' ? 'True' : 'False' }];
+    const conditions: Condition[] = [{ type: 'Ready', status: state === 'r' ? 'True' : 'False' }];
     const spec = { ...aLockedPod().spec, nodeName: state === 'u' ? undefined : 'node-1' };
     return state === '-' ? [] : { metadata: { name: `world-${ordinal}` }, spec, status: { conditions } };
   });

@@ -14,17 +14,30 @@ export function listPlacedWorlds(specs: readonly PodSpec[], nodes: readonly Node
   });
 }
 
-/** `volume` is that of a claim. */
-export function staysOn(world: World, volume: PersistentVolume | undefined, node: Node): boolean {
+type VolumeOfClaim = (name: string) => PersistentVolume | undefined;
+
+function staysOn(world: World, volumeOfClaim: VolumeOfClaim, node: Node): boolean {
   if (world.kind === 'directory') return world.node === node.metadata.name;
+  const volume = world.kind === 'claim' ? volumeOfClaim(world.name) : undefined;
   const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return terms.length > 0 && terms.every((term) => isOnlyNode(term, node));
 }
 
 const MAX_NAMED_WORLDS = 10;
 
-export function describeStaying(worlds: readonly World[], node: Node): string {
+function describeNode(worlds: readonly World[], node: Node): string {
   const names = [...new Set(worlds.map(worldKey))].sort();
   const [stay, them] = names.length === 1 ? ['stays', 'it'] : ['stay', 'them'];
   return `The ${truncateList(names, MAX_NAMED_WORLDS)} ${stay} on node ${node.metadata.name}, and deleting the node loses ${them}.`;
 }
+
+/** One sentence for each of the nodes on which some of these worlds stay. */
+export const describeStaying = (
+  worlds: readonly World[],
+  volumeOfClaim: VolumeOfClaim,
+  nodes: readonly Node[],
+): string[] =>
+  nodes.flatMap((node) => {
+    const staying = worlds.filter((world) => staysOn(world, volumeOfClaim, node));
+    return staying.length === 0 ? [] : describeNode(staying, node);
+  });

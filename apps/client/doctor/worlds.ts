@@ -1,8 +1,7 @@
 /** Names the worlds that stay on a node that is being drained. */
-import { readStaying } from '../../../activities/pods/local-worlds.ts';
 import { isDraining } from '../../../core/admission/drains.ts';
 import { draftPods } from '../../../core/admission/start-wait.ts';
-import { listPlacedWorlds } from '../../../core/pods/local-worlds.ts';
+import { describeStaying, listPlacedWorlds } from '../../../core/pods/local-worlds.ts';
 import { isVolumeClaimOf } from '../../../core/pods/volume-claims.ts';
 import type { World } from '../../../core/pods/worlds.ts';
 import { matchesLabelSelector } from '../../../core/util/label-selector.ts';
@@ -22,6 +21,7 @@ export async function checkWorlds(context: DoctorContext): Promise<Finding[]> {
   const nodes = await listAll(client, types.nodes);
   const drained = nodes.filter(isDraining);
   if (drained.length === 0) return [];
+  const volumes = new Map((await listAll(client, types.persistentVolumes)).map((each) => [each.metadata.name, each]));
   return await checkVisible(context, async (list) => {
     const guarded = await listGuardedWorkloads(list, await listReadableGuards(list));
     const workloads = [...(await list(types.gameDeployments)), ...(await list(types.gameStatefulSets)), ...guarded];
@@ -29,7 +29,7 @@ export async function checkWorlds(context: DoctorContext): Promise<Finding[]> {
     for (const [namespace, group] of Map.groupBy(workloads, ({ metadata }) => metadata.namespace)) {
       const pods = await listAll(client, types.pods, namespace);
       const claims = await listAll(client, types.persistentVolumeClaims, namespace);
-      const findClaim = (name: string) => claims.find(({ metadata }) => metadata.name === name);
+      const bound = new Map(claims.map(({ metadata, spec }) => [metadata.name, volumes.get(spec?.volumeName ?? '')]));
       for (const workload of group) {
         const own = pods.filter(({ metadata }) => matchesLabelSelector(workload.spec.selector, metadata.labels));
         const specs = [...own, ...draftPods(workload)].map(({ spec }) => spec);
@@ -38,7 +38,7 @@ export async function checkWorlds(context: DoctorContext): Promise<Finding[]> {
           isVolumeClaimOf(workload as GameStatefulSet, name) ? [{ kind: 'claim', name, volume: '' }] : [],
         );
         const worlds = [...listPlacedWorlds(specs, nodes), ...kept];
-        const sentences = await readStaying({ client, findClaim }, worlds, drained);
+        const sentences = describeStaying(worlds, (name) => bound.get(name), drained);
         findings.push(...sentences.map((sentence) => warning(`${argsOf(workload)}: ${sentence.slice(0, -1)}`, FIX)));
       }
     }
