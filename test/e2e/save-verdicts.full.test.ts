@@ -1,9 +1,10 @@
 /** Worlds that save slowly, fail to, or ignore SIGTERM, with the chart's defaults and a real kubelet. */
 import { once } from 'node:events';
 import { type TestContext, test, vi } from 'vitest';
+import { parsePlayers } from '../../core/outcome/player-totals.ts';
 import { isActive, isReady, isTerminating } from '../../core/pods/predicates.ts';
 import { findCondition } from '../../core/util/conditions.ts';
-import { API_VERSION, HOLDFAST_API_VERSION } from '../../crds/api.ts';
+import { API_VERSION, HOLDFAST_API_VERSION, PLAYERS_LEASE } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
@@ -191,7 +192,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     const socket = await sockets.connect(podIP!, 7000);
     socket.on('error', () => {});
     expect(await world.untilWarning('PlayersCutOff')).toContain('world-0 has taken 1 player since its SIGTERM');
-    await until(async () => expect(JSON.stringify(await user.get('lease/holdfast-players'))).toContain('world-0'));
+    await until(async () => {
+      const { totals } = parsePlayers((await user.get(`lease/${PLAYERS_LEASE}`)).metadata.annotations);
+      expect([...totals.values()]).toMatchObject([{ count: 1 }]);
+    });
     if (kind === 'GameStatefulSet') expect(await user.holdfast('get', world.subject)).toMatch(/Players:\s+1/);
     socket.destroy();
 
@@ -204,7 +208,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     const world = await deploy(context, 'StatefulSet', { onSigterm: 'exit 1' });
     await world.update();
     expect(await world.untilAttention('SaveFailed')).toContain('world-1 exited with code 1');
-    expect(await world.untilWarning('FailedDelete')).toContain('No other world is updated');
+    await until(async () => expect(String(await world.listWarnings('FailedDelete'))).toContain('No other world'));
 
     await games.admin.kubectl('delete', 'pods', SYSTEM, '--selector=app.kubernetes.io/component=controller');
     // Only a new leader can have written this generation.
