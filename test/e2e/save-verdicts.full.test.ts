@@ -59,7 +59,14 @@ while :; do sleep 9999 & wait; done`;
   };
   return {
     ...{ apiVersion: isOwn ? API_VERSION : 'apps/v1', kind, metadata },
-    spec: { replicas: 1, selector, template, ...(hasOrdinals && { ...claims, replicas: 2 }), ...(isOwn && { players }), ...spec },
+    spec: {
+      replicas: 1,
+      selector,
+      template,
+      ...(hasOrdinals && { ...claims, replicas: 2 }),
+      ...(isOwn && { players }),
+      ...spec,
+    },
   };
 }
 
@@ -108,7 +115,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
           const attention = findCondition(await readConditions(), 'NeedsAttention', 'True');
           return attention?.reason === reason && attention.message;
         }),
-      untilWarning: (reason: string) => eventually(`a Warning ${reason}`, async () => (await listWarnings(reason)).join() || undefined),
+      untilWarning: (reason: string) =>
+        eventually(`a Warning ${reason}`, async () => (await listWarnings(reason)).join() || undefined),
     };
   }
 
@@ -147,7 +155,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     await world.update();
     context.expect(await world.untilAttention('SaveFailed')).toContain('world-1 exited with code 1');
     context.expect(await world.untilWarning('SaveFailed')).toContain('exited with code 1');
-    await eventually('the new server is ready', async () => (await world.user.get(world.subject)).status.updatedReadyReplicas);
+    await eventually(
+      'the new server is ready',
+      async () => (await world.user.get(world.subject)).status.updatedReadyReplicas,
+    );
     context.expect(isActive(await world.user.get('pod/world-0'))).toBe(true);
     context.expect(await world.readLog('world-0')).toBe('1 loaded');
     await world.user.holdfast('skip', world.subject, '--yes');
@@ -188,6 +199,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
 
     await world.update();
     await until(async () => expect(JSON.stringify(await world.readConditions())).toMatch(/game ignores SIGTERM.*exec/));
+    expect((await user.get('pod/world-0')).metadata.deletionGracePeriodSeconds).toBe(600);
     await eventually('the Service admits nobody', async () => !(await isAdmitted()));
     const socket = await sockets.connect(podIP!, 7000);
     socket.on('error', () => {});

@@ -71,7 +71,13 @@ export const createPodRemovalPlugin =
     if (!response.allowed || pod === undefined || removal.isDryRun) return response;
     if (removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
     if (longer === undefined) return response;
-    const outcome = await removeWithGrace(ports, pod, longer, { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined }, signal);
+    const outcome = await removeWithGrace(
+      ports,
+      pod,
+      longer,
+      { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined },
+      signal,
+    );
     return outcome.allowed ? response : outcome;
   };
 
@@ -89,7 +95,8 @@ export async function reviewRemoval(
   const { client, clocks, trustsRequests } = ports;
   const { kind, isDryRun } = removal;
   const { pod, node } = await readPodAndNode(ports, removal, signal);
-  if (pod === undefined || !isActive(pod)) return { response: refuseShortening(pod, removal.gracePeriodSeconds) ?? ALLOWED };
+  if (pod === undefined || !isActive(pod))
+    return { response: refuseShortening(pod, removal.gracePeriodSeconds, kind === 'eviction') ?? ALLOWED };
   const free = { response: ALLOWED, ...(kind !== 'stored' && { pod }) };
   // An update on a cordoned node is no part of its drain.
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');

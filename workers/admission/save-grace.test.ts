@@ -5,7 +5,7 @@ import type { PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { createClocks } from '../../kubernetes/clocks.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import type { PodChange } from '../../test/support/fixtures/matches.ts';
-import { aWorldPod, at, deleted } from '../../test/support/fixtures/stopping-worlds.ts';
+import { at, aWorldPod, deleted } from '../../test/support/fixtures/stopping-worlds.ts';
 import type { PodRemovalPorts } from './judge-stop.ts';
 import { createPodRemovalPlugin } from './pod-removal.ts';
 
@@ -37,10 +37,19 @@ function setUp({ change = () => {}, status, replicas = 1, namespace = {} }: Opti
   pod.status!.podIP = '10.0.0.1';
   const spec = { selector: { matchLabels: { app: 'lobby' } }, players: { protocol: 'A2S', port: 27015 } };
   const guard = { kind: 'PlayerGuard', metadata: { name: 'lobby' }, spec, status };
-  const node = { metadata: {}, spec: { unschedulable: true }, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+  const node = {
+    metadata: {},
+    spec: { unschedulable: true },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  };
   const objects: Record<string, object> = {
     ...{ Pod: pod, Node: node, Namespace: { metadata: namespace } },
-    StatefulSet: { kind: owner.kind, metadata: { ...owner, namespace: 'default' }, spec: { replicas }, status: { updateRevision: 'r2' } },
+    StatefulSet: {
+      kind: owner.kind,
+      metadata: { ...owner, namespace: 'default' },
+      spec: { replicas },
+      status: { updateRevision: 'r2' },
+    },
   };
   const client = {
     get: async ({ kind }: { kind: string }) => objects[kind] ?? Promise.reject(apiError('notFound')),
@@ -75,10 +84,13 @@ test('an eviction stays refused if a budget refuses the longer one', async () =>
   expect(await review(eviction())).toMatchObject({ allowed: false });
 });
 
-test('a repeated eviction may not shorten the period', async () => {
-  const { review } = setUp({ change: deleted() });
-  const responses = [await review(eviction({ gracePeriodSeconds: 30 })), await review(eviction())];
-  expect(responses).toMatchObject([{ allowed: false }, { allowed: true }]);
+test.each([
+  [BY_OWNER, false],
+  [eviction({ gracePeriodSeconds: 30 }), false],
+  [eviction(), true],
+  [deletion('alice', 0), true],
+])('after that, %j may go ahead: %s', async (request, allowed) => {
+  expect(await setUp({ change: deleted() }).review(request)).toMatchObject({ allowed });
 });
 
 test('a request that nothing stored confirms removes no pod, and is told what to add', async () => {
@@ -108,7 +120,11 @@ test('a halted guard holds an update', async () => {
 test.each<[string, Options, object]>([
   ['a scale-in', { replicas: 0 }, BY_OWNER],
   ['a drain', {}, eviction()],
-  ['a forced update', { change: ({ metadata }) => (metadata.annotations![ALLOW_REMOVAL_ANNOTATION] = 'true') }, BY_OWNER],
+  [
+    'a forced update',
+    { change: ({ metadata }) => (metadata.annotations![ALLOW_REMOVAL_ANNOTATION] = 'true') },
+    BY_OWNER,
+  ],
 ])('a halted guard does not hold %s', async (_, options, request) => {
   const { review, listSent } = setUp({ ...options, status: HALTED });
   await review(request);

@@ -3,7 +3,7 @@
  * its permit, the admission server sends the request again with the longer period.
  */
 import { formatErrorLine } from '../../core/errors.ts';
-import { isGuarded } from '../../core/guards/select.ts';
+import { nativeOwnerOf } from '../../core/guards/select.ts';
 import { findGuardedGrace } from '../../core/pods/grace-period.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { requestCommand } from '../../core/pods/stop-commands.ts';
@@ -36,7 +36,8 @@ export async function removeWithGrace(
       `has a world, and this request would leave it only 30 s to save. Add --grace-period=${gracePeriodSeconds}, or run \`${requestCommand(namespace, name)}\`.`,
     );
   try {
-    if (request.isEviction) await evict(client, pod.metadata, { preconditions: { uid }, gracePeriodSeconds }, { signal });
+    if (request.isEviction)
+      await evict(client, pod.metadata, { preconditions: { uid }, gracePeriodSeconds }, { signal });
     else await client.delete(pods, pod.metadata, { uid, gracePeriodSeconds, signal });
   } catch (error) {
     // Two webhooks can review one request at once, and a budget then refuses the second eviction.
@@ -45,12 +46,23 @@ export async function removeWithGrace(
       return refuse(`could not be removed with ${gracePeriodSeconds} s to save: ${formatErrorLine(error)}`);
   }
   // A request with a period would shorten this one. A deletion has been given the pod's own before its review.
-  return request.isEviction && !request.namesPeriod ? ALLOWED : refuse(`is being deleted by Holdfast instead, with ${gracePeriodSeconds} s to save.`);
+  return request.isEviction && !request.namesPeriod
+    ? ALLOWED
+    : refuse(`is being deleted by Holdfast instead, with ${gracePeriodSeconds} s to save.`);
 }
 
-/** The Cluster Autoscaler names the pod's own period in each eviction, and repeats one that was refused. */
-export function refuseShortening(pod: Pod | undefined, seconds: number | undefined): AdmissionResponse | undefined {
-  if (pod === undefined || seconds === undefined || !isGuarded(pod)) return undefined;
+/**
+ * The API server tries a refused deletion again if the pod has changed, with the period that it has chosen before. The Cluster
+ * Autoscaler names the pod's own period in each eviction, and repeats one that was refused.
+ */
+export function refuseShortening(
+  pod: Pod | undefined,
+  seconds: number | undefined,
+  isEviction: boolean,
+): AdmissionResponse | undefined {
+  if (pod === undefined || nativeOwnerOf(pod) === undefined || (isEviction && seconds === undefined)) return undefined;
   const isShorter = findGuardedGrace(pod, seconds) === (pod.metadata.deletionGracePeriodSeconds ?? 0);
-  return isShorter ? { allowed: false, message: `Pod ${pod.metadata.name} is stopping, and may be saving.` } : undefined;
+  return isShorter
+    ? { allowed: false, message: `Pod ${pod.metadata.name} is being deleted by Holdfast, with more time to save.` }
+    : undefined;
 }

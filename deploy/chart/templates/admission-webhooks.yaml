@@ -94,8 +94,12 @@ webhooks:
       # Where all controllers have one name. Only this one names no pod, and after an error it repeats the same request.
       - name: user-is-not-the-namespace-controller
         expression: request.userInfo.username != 'system:kube-controller-manager' || request.?name.orValue('') != ''
+      # When Holdfast deletes a world with 600 s in place of a request, the API server tries that request again, with 30 s.
       - name: pod-has-not-ended
-        expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed'])"
+        expression: >-
+          !(oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed']) && (!has(oldObject.metadata.deletionTimestamp) ||
+          oldObject.metadata.?deletionGracePeriodSeconds.orValue(0) == 600 && oldObject.spec.?terminationGracePeriodSeconds.orValue(0) == 30 &&
+          request.options.?gracePeriodSeconds.orValue(30) == 30)
       # A sidecar that cannot start keeps its pod Pending, although the game runs or is between two restarts.
       - name: pod-has-started
         expression: >-
