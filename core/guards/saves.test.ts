@@ -54,6 +54,6 @@ test('a new template ends a halt, although the end is still remembered', () => {
 });
 
 test('a server that is down, or has no world, is not held', () => {
-  const withoutWorld = aWorldPod(({ spec }) => spec.volumes?.pop());
+  const withoutWorld = aWorldPod(({ spec }) => (spec.volumes = []));
   expect([holdOf(FAILED, aWorldPod(exited(1, -9))), holdOf(FAILED, withoutWorld)]).toEqual([undefined, undefined]);
 });

@@ -5,7 +5,7 @@ import { parsePlayers } from '../../core/outcome/player-totals.ts';
 import { isActive, isReady, isTerminating } from '../../core/pods/predicates.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { API_VERSION, HOLDFAST_API_VERSION, PLAYERS_LEASE } from '../../crds/api.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { eventually } from '../support/eventually.ts';
@@ -91,7 +91,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     });
     const readLog = async (pod: string) =>
       (await user.kubectl('exec', pod, '-c', 'game', '--', 'cat', '/data/log')).trim().split('\n').join(', ');
-    const readConditions = async () => (await user.get(subject)).status.conditions;
+    const readConditions = async (): Promise<Condition[]> => (await user.get(subject)).status.conditions;
     const listWarnings = async (reason: string): Promise<string[]> =>
       (await user.get('events', `--field-selector=reason=${reason},type=Warning`)).items.map(
         ({ message }: { message: string }) => message,

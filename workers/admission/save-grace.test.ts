@@ -103,7 +103,7 @@ test('a request that nothing stored confirms removes no pod, and is told what to
 test.each<[string, Options, object]>([
   ['a period in the request', {}, deletion('alice', 5)],
   ['a period in the template', { change: ({ spec }) => (spec.terminationGracePeriodSeconds = 45) }, BY_OWNER],
-  ['no world', { change: ({ spec }) => spec.volumes?.pop() }, BY_OWNER],
+  ['no world', { change: ({ spec }) => (spec.volumes = []) }, BY_OWNER],
   ['a dry run', {}, eviction({ dryRun: ['All'] })],
   ['a deleted namespace', { namespace: { deletionTimestamp: at(0) } }, deletion('cleaner')],
 ])('with %s, the request itself goes ahead', async (_, options, request) => {
