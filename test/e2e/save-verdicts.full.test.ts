@@ -1,10 +1,11 @@
 /** Worlds that save slowly, fail to, or ignore SIGTERM, with the chart's defaults and a real kubelet. */
 import { once } from 'node:events';
 import { type TestContext, test, vi } from 'vitest';
+import { parsePlayers } from '../../core/outcome/player-totals.ts';
 import { isActive, isReady, isTerminating } from '../../core/pods/predicates.ts';
 import { findCondition } from '../../core/util/conditions.ts';
-import { API_VERSION, HOLDFAST_API_VERSION } from '../../crds/api.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import { API_VERSION, HOLDFAST_API_VERSION, PLAYERS_LEASE } from '../../crds/api.ts';
+import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { eventually } from '../support/eventually.ts';
@@ -58,7 +59,14 @@ while :; do sleep 9999 & wait; done`;
   };
   return {
     ...{ apiVersion: isOwn ? API_VERSION : 'apps/v1', kind, metadata },
-    spec: { replicas: 1, selector, template, ...(hasOrdinals && { ...claims, replicas: 2 }), ...(isOwn && { players }), ...spec },
+    spec: {
+      replicas: 1,
+      selector,
+      template,
+      ...(hasOrdinals && { ...claims, replicas: 2 }),
+      ...(isOwn && { players }),
+      ...spec,
+    },
   };
 }
 
@@ -83,7 +91,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     });
     const readLog = async (pod: string) =>
       (await user.kubectl('exec', pod, '-c', 'game', '--', 'cat', '/data/log')).trim().split('\n').join(', ');
-    const readConditions = async () => (await user.get(subject)).status.conditions;
+    const readConditions = async (): Promise<Condition[]> => (await user.get(subject)).status.conditions;
     const listWarnings = async (reason: string): Promise<string[]> =>
       (await user.get('events', `--field-selector=reason=${reason},type=Warning`)).items.map(
         ({ message }: { message: string }) => message,
@@ -107,7 +115,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
           const attention = findCondition(await readConditions(), 'NeedsAttention', 'True');
           return attention?.reason === reason && attention.message;
         }),
-      untilWarning: (reason: string) => eventually(`a Warning ${reason}`, async () => (await listWarnings(reason)).join() || undefined),
+      untilWarning: (reason: string) =>
+        eventually(`a Warning ${reason}`, async () => (await listWarnings(reason)).join() || undefined),
     };
   }
 
@@ -146,7 +155,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     await world.update();
     context.expect(await world.untilAttention('SaveFailed')).toContain('world-1 exited with code 1');
     context.expect(await world.untilWarning('SaveFailed')).toContain('exited with code 1');
-    await eventually('the new server is ready', async () => (await world.user.get(world.subject)).status.updatedReadyReplicas);
+    await eventually(
+      'the new server is ready',
+      async () => (await world.user.get(world.subject)).status.updatedReadyReplicas,
+    );
     context.expect(isActive(await world.user.get('pod/world-0'))).toBe(true);
     context.expect(await world.readLog('world-0')).toBe('1 loaded');
     await world.user.holdfast('skip', world.subject, '--yes');
@@ -187,11 +199,15 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
 
     await world.update();
     await until(async () => expect(JSON.stringify(await world.readConditions())).toMatch(/game ignores SIGTERM.*exec/));
+    expect((await user.get('pod/world-0')).metadata.deletionGracePeriodSeconds).toBe(600);
     await eventually('the Service admits nobody', async () => !(await isAdmitted()));
     const socket = await sockets.connect(podIP!, 7000);
     socket.on('error', () => {});
     expect(await world.untilWarning('PlayersCutOff')).toContain('world-0 has taken 1 player since its SIGTERM');
-    await until(async () => expect(JSON.stringify(await user.get('lease/holdfast-players'))).toContain('world-0'));
+    await until(async () => {
+      const { totals } = parsePlayers((await user.get(`lease/${PLAYERS_LEASE}`)).metadata.annotations);
+      expect([...totals.values()]).toMatchObject([{ count: 1 }]);
+    });
     if (kind === 'GameStatefulSet') expect(await user.holdfast('get', world.subject)).toMatch(/Players:\s+1/);
     socket.destroy();
 
@@ -204,7 +220,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     const world = await deploy(context, 'StatefulSet', { onSigterm: 'exit 1' });
     await world.update();
     expect(await world.untilAttention('SaveFailed')).toContain('world-1 exited with code 1');
-    expect(await world.untilWarning('FailedDelete')).toContain('No other world is updated');
+    await until(async () => expect(String(await world.listWarnings('FailedDelete'))).toContain('No other world'));
 
     await games.admin.kubectl('delete', 'pods', SYSTEM, '--selector=app.kubernetes.io/component=controller');
     // Only a new leader can have written this generation.

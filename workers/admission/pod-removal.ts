@@ -108,7 +108,7 @@ export async function reviewRemoval(
   const { kind, isDryRun } = removal;
   const { pod, node } = await readPodAndNode(ports, removal, signal);
   if (pod === undefined || !isActive(pod))
-    return { response: refuseShortening(pod, removal.gracePeriodSeconds) ?? ALLOWED };
+    return { response: refuseShortening(pod, removal.gracePeriodSeconds, kind === 'eviction') ?? ALLOWED };
   const free = { response: ALLOWED, ...(kind !== 'stored' && { pod }) };
   // An update on a cordoned node is no part of its drain.
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');
