@@ -37,9 +37,13 @@ function trimPod(pod: Pod): Pod {
   return { metadata: { ...metadata, labels: pod.metadata.labels }, spec, status: { phase: pod.status?.phase } };
 }
 
-const withoutPodSpec = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
+const withHash = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
   ...workload,
   templateHash: workload.templateHash ?? hashTemplate(workload),
+});
+
+const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
+  ...workload,
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 
@@ -95,8 +99,8 @@ export class NamespaceWatches {
     const stores = {
       pods: watch(pods, trimPod, onPod),
       replicaSets: watch(replicaSets, trimSet, onWorkload),
-      deployments: watch(deployments, withoutPodSpec, onWorkload),
-      statefulSets: watch(statefulSets, trimSet, onWorkload),
+      deployments: watch(deployments, (each) => withoutPodSpec(withHash(each)), onWorkload),
+      statefulSets: watch(statefulSets, (set) => trimSet(withHash(set)), onWorkload),
     };
     return { stores, group };
   }
