@@ -47,13 +47,14 @@ function setUp({ change = () => {}, status, replicas = 1, namespace = {} }: Opti
     StatefulSet: {
       kind: owner.kind,
       metadata: { ...owner, namespace: 'default' },
-      spec: { replicas },
+      spec: { replicas, selector: spec.selector, template: pod },
       status: { updateRevision: 'r2' },
     },
   };
   const client = {
     get: async ({ kind }: { kind: string }) => objects[kind] ?? Promise.reject(apiError('notFound')),
-    list: async () => ({ items: [guard] }),
+    list: async ({ kind }: { kind: string }) => ({ items: kind === 'Pod' ? [] : [guard] }),
+    replaceStatus: vi.fn(async () => {}),
     ...{ patch: async () => pod, create: vi.fn(async () => {}), delete: vi.fn(async () => {}) },
   };
   const ports = { client, queryPlayers: async () => ({ players: 0 }), nowMs: Date.now, clocks: createClocks(Date.now) };
@@ -109,6 +110,14 @@ test.each<[string, Options, object]>([
 ])('with %s, the request itself goes ahead', async (_, options, request) => {
   const { review, listSent } = setUp(options);
   expect([await review(request), listSent()]).toMatchObject([{ allowed: true }, []]);
+});
+
+test('an update is recorded on the guard before it goes ahead, and is refused if that fails', async () => {
+  const { client, review, listSent } = setUp();
+  client.replaceStatus.mockRejectedValue(apiError('conflict'));
+  await expect(review(BY_OWNER)).rejects.toThrow('conflict');
+  expect(client.replaceStatus.mock.lastCall?.at(1)).toMatchObject({ status: { stopping: [{ pod: 'lobby-0' }] } });
+  expect(listSent()).toEqual([]);
 });
 
 test('a halted guard holds an update', async () => {

@@ -66,7 +66,7 @@ it.each(ENDS)('a save that is $sigterm halts a $strategy until a person answers'
 
 it('an update in place waits until the kubelet has reported how the last game ended', async () => {
   const { script, world, holdfast, violations } = await start(
-    { ...SHARDS, strategy: 'InplaceUpdate', sigterm: 'tooSlow', readers: 'none' },
+    { ...SHARDS, strategy: 'InplaceUpdate', sigterm: 'slow' },
     3,
   );
   script.edit({ podManagementPolicy: 'Parallel' });
@@ -74,8 +74,10 @@ it('an update in place waits until the kubelet has reported how the last game en
   const saves = [true];
   world.volumes.isBadSave = () => saves.pop() ?? false;
   holdfast.target = 'r2';
-  await script.run();
+  await script.run(() => world.trace.filter((line) => line.includes('exits with')).length === 2);
   expect([violations, script.revisions]).toEqual([[], ['r1', 'r2', 'r2']]);
+  await script.run();
+  expect(script.revisions).toEqual(['r2', 'r2', 'r2']);
 });
 
 it('a skip does not carry over to a second rollout of its template', async () => {
