@@ -10,6 +10,7 @@
  */
 import { LOCKED_WORLDS_ANNOTATION, SHARED_VOLUME_LABEL, SHARES_WORLDS_ANNOTATION } from '../../crds/api.ts';
 import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { hasController } from '../util/ownership.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { HOSTNAME_LABEL } from '../well-known-keys.ts';
 import { listPinnedKeys, mayRunOn, NODE_NAME_FIELD, type NodeValues, valuesOfNode } from './node-pins.ts';
@@ -36,9 +37,9 @@ export const SHARING_FIX = `If both are to run on it, give either pod template t
 export const hasWorldLock = (pod: Pod): boolean =>
   SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);
 
-/** Nobody has to act for its lock to end. */
+/** Nobody has to act for its lock to end. An orphan keeps its label, but nothing removes it any more. */
 export const isLeaving = (pod: Pod): boolean =>
-  isTerminating(pod) || pod.metadata.labels?.[SHARED_VOLUME_LABEL] === LEAVING;
+  isTerminating(pod) || (pod.metadata.labels?.[SHARED_VOLUME_LABEL] === LEAVING && hasController(pod));
 
 /** Init containers are left out, because unrelated pods prepare their volumes with the same few images. */
 function listLines(pod: PodDraft, world: World): string[] {

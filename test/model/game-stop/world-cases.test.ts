@@ -110,6 +110,18 @@ it.each(['claim', 'hostPath'] as const)(
   },
 );
 
+it('a wait asks for a person if the old server was orphaned while it was leaving', async () => {
+  const { script, world, holdfast, events } = await start({ volume: 'claim', players: 'all' });
+  script.setPlayers(1);
+  script.edit({ replicas: 0 });
+  await script.run();
+  events.strike('relabelPod');
+  await script.run();
+  script.edit({ replicas: 1 });
+  await script.run();
+  expect([world.api.allPods.length, holdfast.plan?.trouble?.reason]).toEqual([1, 'WaitsForVolume']);
+});
+
 /** Each stops one server at a time. */
 const PACES = [
   [SHARDS, { updateStrategy: { rollingUpdate: { maxUnavailable: 1 } } }],
