@@ -1,4 +1,5 @@
 /** What is true of the volumes: which process of which revision has each one, and how its save ends. */
+import type { ContainerExit } from '../../../core/pods/crash.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import type { Random } from '../random.ts';
@@ -55,7 +56,7 @@ export class Volumes {
   onCutShort = (_process: Process): void => {};
   readonly #world: World;
   /** By the UID of the pod, until its game starts again. */
-  readonly #exits = new Map<string | undefined, object>();
+  readonly #exits = new Map<string | undefined, ContainerExit>();
   /** When the other containers of each terminating pod end, and how. */
   readonly #sidecars = new Map<string | undefined, { endsAtMs: number; exitCode: number }>();
 
@@ -73,7 +74,7 @@ export class Volumes {
   }
 
   /** How the game ended that an update has stopped. */
-  exitOf({ metadata }: Pod): object | undefined {
+  exitOf({ metadata }: Pod): ContainerExit | undefined {
     return this.#exits.get(metadata.uid);
   }
 
@@ -179,8 +180,8 @@ export class Volumes {
     if (process !== undefined || api.nowMs < sidecar.endsAtMs) return;
     const end = (status: ContainerStatus) => {
       const own = { exitCode: status.name === 'side' ? sidecar.exitCode : 0, finishedAt: iso(sidecar.endsAtMs) };
-      const exit = status.name === 'game' ? this.exitOf(pod) : own;
- const terminated = { containerID: status.containerID, ...status.state?.running, ...exit };
+      const exit: ContainerExit | undefined = status.name === 'game' ? this.exitOf(pod) : own;
+      const terminated = { containerID: status.containerID, ...status.state?.running, ...exit };
       return status.state?.running ? { ...status, ready: false, state: { terminated } } : status;
     };
     const containerStatuses = pod.spec.containers.flatMap((each) => actualStatusOf(pod, each.name) ?? []).map(end);

@@ -1,8 +1,16 @@
 import { afterAll, expect, test } from 'vitest';
 import { useTestClock } from '../../../support/test-clock.ts';
-import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../../support/tier.ts';
+import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS, IS_FULL } from '../../../support/tier.ts';
 import { Random } from '../../random.ts';
-import { drawGuard, type GuardDraw, listPossibleValues, listValues, NIGHTS, REMOVALS_IN_OUTAGES, WORLDS } from './draw.ts';
+import {
+  drawGuard,
+  type GuardDraw,
+  listPossibleValues,
+  listValues,
+  NIGHTS,
+  REMOVALS_IN_OUTAGES,
+  WORLDS,
+} from './draw.ts';
 import { guardExcuses } from './excuses.ts';
 import { Run } from './run.ts';
 import { startCluster } from './start.ts';
@@ -36,11 +44,14 @@ test.each(NIGHTS)('and in a night with $night, $faults and maxWait $maxWait', as
   for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed, fixed);
 });
 
-// Each case has other seeds, so that together they meet more faults.
-test.each(WORLDS)('and for a world on $volume under $owner whose save is $sigterm', async (fixed) => {
-  const offset = HAS_CHOSEN_SEEDS ? 0 : 21 * WORLDS.indexOf(fixed);
-  for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed + offset, fixed);
-});
+// `npm test` has each owner and each end once. Each case has other seeds, so that together they meet more faults.
+test.each(WORLDS.filter((_, index) => IS_FULL || index % 5 === 0))(
+  'and for a world on $volume under $owner whose save is $sigterm',
+  async (fixed) => {
+    const offset = HAS_CHOSEN_SEEDS ? 0 : 21 * WORLDS.indexOf(fixed);
+    for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed + offset, fixed);
+  },
+);
 
 test('the seeds draw each feature and each fault', () => {
   const draws = SEEDS.map((seed) => drawGuard(seed, new Random(seed)));
