@@ -164,10 +164,10 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
   closeAllEntries(draft, 'retried', nowMs);
   openEntry(draft, RESTART_ENTRY, nowMs, message);
   closeEntry(draft, RESTART_ENTRY, 'done', nowMs);
+  closeGateForRetry(draft, nowMs);
   delete draft.aborted;
   delete draft.ignoresCrashes;
   delete draft.stepEvents;
-  closeGateForRetry(draft, nowMs);
   resetBackgroundHook(draft, 'retried', nowMs);
   draft.movesSinceMs = nowMs;
   enterPart(draft, skipsSteps(draft) ? draft.steps.length : 0, 'partition', nowMs);

@@ -154,7 +154,7 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
   if (isPausedByBackgroundHook(at)) return;
   if (at.paused && at.pausedBy === 'PausedForWorlds') {
     state.aborted = { atMs: nowMs, because: 'the canary failed before the previous workflow run was lost' };
-    // Only the workload's next look at the pods can withdraw this.
+    // Only the workload's next observation can withdraw this.
     state.safeguards = { keepsWorlds: {}, ...state.safeguards };
     openEntry(state, WORLDS_ENTRY, nowMs);
   } else if (at.aborted) {

@@ -10,11 +10,14 @@ import type { RolloutView } from './types.ts';
 /** `unchecked`: the rollout has neither steps nor an open background hook. `rollback`: its target passed earlier. */
 export type Pass = 'checked' | 'unchecked' | 'rollback';
 
-type Position = Pick<RolloutView, 'phase' | 'stepIndex' | 'stepCount' | 'backgroundHook' | 'release' | 'skipReason'>;
+type Position = Pick<
+  RolloutView,
+  'phase' | 'pause' | 'stepIndex' | 'stepCount' | 'backgroundHook' | 'release' | 'skipReason'
+>;
 
 /** A member of a Release has not passed until it is confirmed, because the Release may still abort it. */
 export function findPass(view: Position | null | undefined): Pass | undefined {
-  if (!view || view.phase === 'Aborted') return undefined;
+  if (!view || view.phase === 'Aborted' || view.pause?.reason === 'PausedForWorlds') return undefined;
   const { gate = 'Passed', isWithdrawn } = view.release ?? {};
   // A rollback passes with its first admission.
   if (view.skipReason === 'rollback' && (gate !== 'Waiting' || isWithdrawn)) return 'rollback';

@@ -10,6 +10,7 @@ import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { rolloutCommand } from './command-text.ts';
 import { addNote } from './notes.ts';
 import {
+  isAbortWithheld,
   isAwaitingAdmission,
   isMemberReturn,
   isoSeconds,
@@ -95,10 +96,10 @@ export function withdrawAdmission(state: RolloutState, nowMs: number): void {
   Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isWithdrawn: true });
 }
 
-/** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. Until then, the abort goes on. */
+/** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. Until then, the abort goes on, unless it was withheld. Call before `aborted` is removed. */
 export function closeGateForRetry(state: RolloutState, nowMs: number): void {
   if (state.release === undefined || state.release.gate === 'Passed') return;
-  Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isReturning: true });
+  Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs }, !isAbortWithheld(state) && { isReturning: true });
   delete state.release.isWithdrawn;
 }
 

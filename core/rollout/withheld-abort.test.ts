@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { resumePointOf } from './initial-state.ts';
+import { findPass } from './passed.ts';
 import type { Safeguards, Step } from './types.ts';
 
 const STEPS: Step[] = [{ partition: 4, hook: { templateName: 'check' }, onFailure: 'abort' }];
@@ -52,4 +53,22 @@ test('the abort goes on once no world has to be kept, and stops if one turns up'
 test('a run that replaces a lost one stays paused', () => {
   const resumeAt = resumePointOf(start().crash().state.view);
   expect(new RolloutScenario(STEPS, { resumeAt }).state.view.pause?.reason).toBe('PausedForWorlds');
+});
+
+test('a member of a Release keeps its pods while a retry waits for admission', () => {
+  const rollout = new RolloutScenario(STEPS, { safeguards: { ...safeguards, release: 'shards' } });
+  rollout.sendFromRelease('admit');
+  rollout.crash().send('retry');
+  expect(rollout.state.view.pause?.reason).toBe('PausedByRelease');
+  expect(rollout.sent.map((each) => each.allowance.revision)).not.toContain('lobby-old');
+});
+
+test('a revision that fails after its last step has not passed', () => {
+  const rollout = new RolloutScenario([{ partition: 0 }], {
+    safeguards: { progressDeadlineAbort: true, keepsWorlds: {} },
+    progressDeadlineSeconds: 60,
+  });
+  rollout.send('promote');
+  expect(findPass(rollout.state.view)).toBe('checked');
+  expect(findPass(rollout.advanceTime(61).state.view)).toBeUndefined();
 });

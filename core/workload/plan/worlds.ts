@@ -138,7 +138,7 @@ export class Worlds {
           ? { ...planned, revision: this.revisionFor(planned.pod, planned.revision, partition) }
           : planned;
       const isChanged = this.changed.has(place);
-      // Otherwise the missing pod would count as one that has run.
+      // A missing pod counts as one that has run, so the entry of a pod that cannot start must go before the pod.
       if (move.act === 'delete' && this.record.has(place) && !isChanged) return { ...move, world: null };
       const revision = move.act === 'delete' ? repairs.get(move.uid) : 'revision' in move ? move.revision : undefined;
       const pod = podsByName.get(move.pod);

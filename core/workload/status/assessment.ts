@@ -202,7 +202,7 @@ function describePause({ planInput, view }: StatusInput): Finding<PauseReason> |
   return { reason: 'PausedByUser', message };
 }
 
-/** The rollout hears of the worlds a moment later. Without any, its abort is about to go on. */
+/** The view gets the names of the worlds only with the next `revise`. Without any, the abort is about to go on. */
 function describeWorldsPause(input: PlanInput<GameWorkload>, view: RolloutView): Finding<PauseReason> | null {
   const names = withWorldSafeguard(undefined, { ...input, isAbortAutomatic: true })?.keepsWorlds?.names;
   if (names === undefined) return null;
