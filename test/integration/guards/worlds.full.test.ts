@@ -113,18 +113,19 @@ test.concurrent.each([
   await poll(() => next.condition('StartBlocked')).toEqual(undefined);
 });
 
-test.concurrent('a workload without a guard is woken when the old server has gone', async () => {
-  const old = await install('GameDeployment', 'guarded', { claim: 'unguarded' });
-  const server = await old.locked();
-  setPlayers(server, 1);
-  const next = await install('Deployment', 'unguarded', { claim: 'unguarded', hasPlayers: false });
+test('a workload without a guard is woken when the old server has gone', async () => {
+  const claim = 'unguarded';
+  const old = await install('GameDeployment', 'guarded', { claim });
+  setPlayers(await old.locked(), 0);
+  // Its pod stays refused, so the ReplicaSet's own retry cannot come first.
+  const podSpec = { priorityClassName: 'missing' };
+  const next = await install('Deployment', 'unguarded', { claim, podSpec, hasPlayers: false });
   await cluster.waitFor(next.workload, 'ReplicaFailure');
+  const readWake = async () =>
+    (await cluster.get('replicasets', '--selector=app=unguarded')).items[0].metadata.labels['holdfast.dev/wake'];
+  const before = await readWake();
   await old.uninstall();
-  setPlayers(server, 0);
-  await next.ready();
-  const readLabels = async () =>
-    (await cluster.get('replicasets', '--selector=app=unguarded')).items[0].metadata.labels;
-  await poll(readLabels).toMatchObject({ 'holdfast.dev/wake': expect.any(String) });
+  await expect.poll(readWake).not.toBe(before);
 });
 
 test.concurrent('other games, several replicas and a twin that says so share a volume', async () => {
