@@ -1,10 +1,11 @@
 /** No older version starts on a world by itself: with the chart's defaults, a real kubelet and a developer's token. */
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { API_VERSION } from '../../crds/api.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import type { Commands } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { createDeveloper, useGames } from './games/fixture.ts';
 
@@ -15,7 +16,7 @@ const GAME = `trap 'exit 0' TERM; cd /data
 echo $VERSION > format; echo $VERSION >> log; echo 0 > players; echo '{"errors":0}' > errors; httpd -p 8080
 [ $VERSION = 2 ] && { sleep 15 & wait; exit 1; }; sleep 99999 & wait`;
 
-function aWorld(version: number, { image = DEFAULT_BUSYBOX_IMAGE, ordinal = 1, ...more } = {}) {
+function aWorld(version: number, { image = DEFAULT_BUSYBOX_IMAGE, ordinal = 1, progressDeadlineSeconds = 600 } = {}) {
   const game = {
     ...{ name: 'game', image, command: ['sh', '-c', GAME], ports: [{ containerPort: 8080 }] },
     env: [{ name: 'VERSION', value: String(version) }],
@@ -29,7 +30,7 @@ function aWorld(version: number, { image = DEFAULT_BUSYBOX_IMAGE, ordinal = 1, .
   const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   const selector = { matchLabels: { app: 'world' } };
   const spec = {
-    ...{ replicas: 2, serviceName: 'world', podManagementPolicy: 'Parallel', selector, ...more },
+    ...{ replicas: 2, serviceName: 'world', podManagementPolicy: 'Parallel', selector, progressDeadlineSeconds },
     players: { protocol: 'HTTP', port: 8080 },
     updateStrategy: { canary },
     template: { metadata: { labels: selector.matchLabels }, spec: { containers: [game] } },
@@ -72,14 +73,16 @@ async function evict({ get, exec }: Commands, name: string): Promise<void> {
   const { uid, namespace } = (await get('pod', name)).metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
   const args = ['create', `--raw=/api/v1/namespaces/${namespace}/pods/${name}/eviction`, '-f', '-'];
-  await expect.poll(() => exec('kubectl', args, eviction)).toContain('Success');
-  await expect.poll(async () => (await get('pod', name)).metadata.uid).not.toBe(uid);
+  await eventually('the pod is evicted', () => exec('kubectl', args, eviction).catch(() => undefined));
+  const readUid = async () => (await get('pod', name).catch(() => undefined))?.metadata.uid ?? uid;
+  await eventually('it is replaced', readUid, { until: (next) => next !== uid });
 }
 
 describeWith(REAL_NODE_PREREQUISITES, 'a world that a new version has converted', () => {
   const games = useGames([], 1, { execHooks: undefined });
 
   test.concurrent('outlasts an automatic abort, an eviction and a newer canary', async (context) => {
+    const { expect } = context;
     const developer = await createDeveloper(games, context);
     const seed = await start(developer);
     const claim = 'the claim data-world-1';
@@ -104,6 +107,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world that a new version has converted'
   });
 
   test.concurrent('keeps its version through an eviction in a pause, and goes back when a person asks', async (context) => {
+    const { expect } = context;
     const developer = await createDeveloper(games, context);
     await start(developer);
     await developer.apply(aWorld(3));
@@ -119,6 +123,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world that a new version has converted'
   });
 
   test.concurrent('a version that never starts is aborted by itself', async (context) => {
+    const { expect } = context;
     const developer = await createDeveloper(games, context);
     const seed = await start(developer);
     await developer.apply(aWorld(2, { image: 'example/missing:1', progressDeadlineSeconds: 45 }));
