@@ -48,8 +48,10 @@ export function planGameLock(pod: Pod, workload: GameWorkload, node?: Node): Ret
 /** A new pod has its lock from the start, because its workload may be renamed before the leader has seen it. */
 export function withWorldLock(pod: Pod, workload: GameWorkload): Pod {
   const { labels, annotations } = planGameLock(pod, workload);
-  const add = (own: Record<string, string> | undefined, keys: typeof labels): typeof own =>
-    Object.entries(keys).reduce((all, [key, value]) => (value === null ? all : { ...all, [key]: value }), own);
+  const add = (own: Record<string, string> | undefined, keys: typeof labels): typeof own => {
+    const added = Object.entries(keys).flatMap(([key, value]) => (value === null ? [] : [[key, value] as const]));
+    return added.length === 0 ? own : { ...own, ...Object.fromEntries(added) };
+  };
   const { metadata } = pod;
   return {
     ...pod,

@@ -5,9 +5,9 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import { GATE_CLOSED_REASON } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { withCondition } from '../api-server.ts';
+import { isUp } from './containers.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
-import { isUp } from './containers.ts';
 
 it("a hook's time limit does not apply to the wait, and the hook saves again after it", async () => {
   const script = await new Script({ preDelete: 'timed' }).updateOccupied('r2');

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { isClaimedForPlayers } from '../../../core/claims/claim.ts';
 import { getMoveMark, getPostUpdateMark } from '../../../core/pods/marks.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
+import { isUp } from './containers.ts';
 import type { Draw, Fault } from './draw.ts';
 import { Script } from './script.ts';
-import { isUp } from './containers.ts';
 
 async function breakSidecar(fault: Fault, isAborted: boolean, features: Partial<Draw> = {}) {
   const script = new Script({

@@ -20,8 +20,8 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import { BLOCKING_MS } from './hook-steps.ts';
 import { actualStatusOf } from './containers.ts';
+import { BLOCKING_MS } from './hook-steps.ts';
 import type { World } from './world.ts';
 
 export const hookKeyOf = (run: HookRun) =>

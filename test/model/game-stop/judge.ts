@@ -7,6 +7,7 @@ import { imagePatchOf } from '../../../core/pods/in-place/state.ts';
 import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { FreePodBudget } from '../fleet/budget.ts';
+import { actualStatusOf, isUp } from './containers.ts';
 import type { Holdfast } from './holdfast.ts';
 import {
   beginsUpdate,
@@ -19,7 +20,6 @@ import {
 import { checkHook, findBrokenPromises, type Stop } from './promises.ts';
 import { findEarlyOffer, findTrustInReady } from './readiness.ts';
 import { VolumeJudge } from './volume-judge.ts';
-import { actualStatusOf, isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 /** The kubelet counts a restart only after its back-off, when the game has long been gone. */

@@ -7,10 +7,10 @@ import { conditionOf, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Move } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { isUp } from './containers.ts';
 import { excuses } from './excuses.ts';
 import type { Holdfast } from './holdfast.ts';
 import { BATCH_SIZE, minReadyOf } from './manifests.ts';
-import { isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 /** Once a batch of servers has answered, the rollout need not wait for fewer than a batch that are starting, until they are overdue. */

@@ -5,10 +5,10 @@ import { isPatchPending } from '../../../core/pods/in-place/state.ts';
 import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
+import { isUp } from './containers.ts';
 import { excuses } from './excuses.ts';
 import { claimSecondsOf, MAX_WAIT_SECONDS, rolesOf } from './manifests.ts';
 import { isAnnotated, skipsHook } from './webhooks.ts';
-import { isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 /** A write that stops a running game, or a running container that its players depend on. */

@@ -1,10 +1,10 @@
 /** The excuses that random runs hardly ever need. Each script shows that the product does what its excuse allows. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { isClaimedForPlayers } from '../../../core/claims/claim.ts';
+import { isUp } from './containers.ts';
 import { excuses } from './excuses.ts';
 import { findBrokenPromises } from './promises.ts';
 import { Script } from './script.ts';
-import { isUp } from './containers.ts';
 
 /** Judges each later restart of a running game. Returns the promises that it broke, and all excuses that held. */
 function judgeRestarts({ world }: Script): string[] {

@@ -5,10 +5,10 @@ import { isUnanswered, playerStateOf } from '../../../core/pods/player-state.ts'
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { actualStatusOf, isUp } from './containers.ts';
 import { excuses } from './excuses.ts';
 import { minReadyOf } from './manifests.ts';
 import { countWithStale } from './progress.ts';
-import { actualStatusOf, isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 const isClosed = (pod: Pod) => conditionOf(pod, 'InPlaceUpdateReady')?.status === 'False';

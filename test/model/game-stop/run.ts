@@ -23,6 +23,7 @@ import type { Request } from '../../support/fixtures/fake-client.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import { Random } from '../random.ts';
+import { isUp } from './containers.ts';
 import { findStrayContent, hasOwnContent } from './copies.ts';
 import { type Draw, drawFor, type Scope } from './draw.ts';
 import { excuses } from './excuses.ts';
@@ -34,7 +35,6 @@ import { checkRefusal } from './promises.ts';
 import { forgetFinishedRestarts } from './readiness.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
 import { VolumeEvents } from './volume-events.ts';
-import { isUp } from './containers.ts';
 import { World } from './world.ts';
 
 const BUSY_STEPS = 70;

@@ -3,9 +3,9 @@ import { expect } from 'vitest';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
+import { isUp } from './containers.ts';
 import type { Draw, Fault } from './draw.ts';
 import { Holdfast } from './holdfast.ts';
-import { isUp } from './containers.ts';
 import { World } from './world.ts';
 
 export const PLAIN: Draw = {

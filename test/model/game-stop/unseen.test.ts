@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { isFree } from '../../../core/claims/claim.ts';
 import { getMoveMark } from '../../../core/pods/marks.ts';
+import { isUp } from './containers.ts';
 import type { Draw } from './draw.ts';
 import { Script } from './script.ts';
-import { isUp } from './containers.ts';
 
 /** The only server has r2, refuses each query, and has twenty players. */
 async function reachRefusal(features: Partial<Draw>): Promise<Script> {

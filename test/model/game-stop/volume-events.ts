@@ -5,12 +5,12 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { aPod, iso } from '../../support/fixtures/pods.ts';
 import type { Random } from '../random.ts';
+import { isUp } from './containers.ts';
 import type { Holdfast } from './holdfast.ts';
 import { buildWorkload, GRACE_SECONDS } from './manifests.ts';
 import { isHalt } from './volume-judge.ts';
 import { BACKUP } from './volume-promises.ts';
 import { LOST_NODE } from './volumes.ts';
-import { isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 const ROLLOUT_EVENTS = ['pause', 'resume', 'failHook', 'deletePod'] as const;
@@ -142,8 +142,7 @@ export class VolumeEvents {
 
   /** No webhook is asked, as in a preemption. */
   #delete(pod: Pod): void {
-    if (!pod.metadata.deletionTimestamp)
-      this.#world.api.server.delete(podType, this.#estrange(pod).metadata);
+    if (!pod.metadata.deletionTimestamp) this.#world.api.server.delete(podType, this.#estrange(pod).metadata);
   }
 
   #fail(pod: Pod): void {

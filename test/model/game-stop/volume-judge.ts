@@ -4,12 +4,12 @@ import { revisionOf } from '../../../core/pods/predicates.ts';
 import { isControlledBy } from '../../../core/util/ownership.ts';
 import type { Blocker, Plan } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { hasEnded, isUp } from './containers.ts';
 import type { Fault } from './draw.ts';
 import type { Holdfast } from './holdfast.ts';
 import { hasOneServer, runsImageOf } from './manifests.ts';
 import { BACKUP, VolumePromises } from './volume-promises.ts';
 import { findVolume, LOST_NODE, type Process } from './volumes.ts';
-import { hasEnded, isUp } from './containers.ts';
 import type { World } from './world.ts';
 
 export const isHalt = ({ reason }: Blocker): boolean => reason === 'KilledAfterGracePeriod' || reason === 'SaveFailed';
@@ -24,6 +24,8 @@ export class VolumeJudge {
   readonly #report: (violation: string) => void;
   /** The revision of each pod, by its UID. */
   readonly #written = new Map<string | undefined, string>();
+  /** The one that has last run in it. */
+  readonly #ran = new Map<string | undefined, string>();
   /** The UIDs of the pods that an update has deleted. */
   readonly #deleted = new Set<string | undefined>();
   /** As of the start of the current wave. */
@@ -45,7 +47,7 @@ export class VolumeJudge {
     this.#promises.onSecondWriter = report;
     if (!draw.oldVersionsReadWorlds) this.#promises.onOlderRevision = report;
     this.#promises.onTooLittleTime = report;
-    world.volumes.revisionOf = (pod) => (runsImageOf(pod) ? this.#identify(revisionOf(pod)) : undefined);
+    world.volumes.revisionOf = (pod) => this.#findRunningRevision(pod);
     api.server.listeners.push((plural, _, object) => {
       const [pod, { uid }] = [object as Pod, object.metadata];
       if (plural !== 'pods' || this.#written.get(uid) === revisionOf(pod)) return;
@@ -93,6 +95,20 @@ export class VolumeJudge {
     if (cutShort) this.#report(`a save was cut short without a halt: ${name} is updated after ${cutShort}`);
     const saving = this.#saving.find(({ uid }) => this.#deleted.has(uid) && !this.#isLost(uid));
     if (saving) this.#report(`a server is updated while another saves: ${name} beside ${saving.pod}`);
+  }
+
+  /** An update in place that leaves the game as it is has not run until the new sidecar has. */
+  #findRunningRevision(pod: Pod): string | undefined {
+    if (!runsImageOf(pod)) return undefined;
+    const [before, revision] = [this.#ran.get(pod.metadata.uid), this.#identify(revisionOf(pod))];
+    const gameOf = (name?: string) => {
+      const { metadata, spec } = this.#holdfast.revisions.find((each) => each.name === name)?.template ?? {};
+      return [metadata, spec?.containers.find((each) => each.name === 'game')];
+    };
+    const isSidecarDown = pod.spec.containers.some(({ name }) => name === 'side' && !isUp(pod, name));
+    if (before && isSidecarDown && isDeepStrictEqual(gameOf(before), gameOf(revision))) return before;
+    this.#ran.set(pod.metadata.uid, revision);
+    return revision;
   }
 
   /** In a draw without a sidecar or configuration, some revisions have the same template. */

@@ -30,7 +30,8 @@ export class VolumePromises {
     world.volumes.onRevision = (process) => this.#checkRevision(process);
     world.volumes.onCutShort = (process) => {
       this.cutShort.add(process.pod);
-      if (world.draw.sigterm === 'slow') this.onTooLittleTime(`a world got too little time to save: ${process.pod}`, process);
+      if (world.draw.sigterm === 'slow')
+        this.onTooLittleTime(`a world got too little time to save: ${process.pod}`, process);
       if (this.#stopped.has(process)) this.unanswered ??= process.pod;
     };
   }

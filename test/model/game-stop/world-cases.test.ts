@@ -16,7 +16,7 @@ async function start(features: Partial<Draw>, replicas = 1) {
   const { world, holdfast } = script;
   const { violations } = new Judge(world, holdfast);
   world.volumes.isBadSave = () => true;
-  await script.run();
+  await script.run(() => holdfast.plan?.reached === true);
   return { script, world, holdfast, violations, events: new VolumeEvents(world, holdfast) };
 }
 

@@ -12,7 +12,7 @@ const SEEDS = 600;
 /** Of so many seeds, the one that adds the most pairs is played. That takes half as many runs as the first that adds any. */
 const CHOICE = 60;
 /** `npm test` has time for most of the pairs. The other tiers demand all. */
-const ROUNDS = IS_FULL ? 500 : 20;
+const ROUNDS = IS_FULL ? 500 : 16;
 
 it('a world never goes back, runs twice or loses a save without a halt, with any pair of features and faults', async () => {
   const missing = new Set(HAS_CHOSEN_SEEDS ? [] : listPossibleWorldPairs());

@@ -1,13 +1,13 @@
 /** The game model, with a state that can be written to a file and read back. */
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { isUp } from '../../model/game-stop/containers.ts';
 import type { Draw } from '../../model/game-stop/draw.ts';
 import type { GuardDraw } from '../../model/game-stop/guards/draw.ts';
 import { versionOf } from '../../model/game-stop/guards/native.ts';
 import { startCluster } from '../../model/game-stop/guards/start.ts';
 import type { Holdfast } from '../../model/game-stop/holdfast.ts';
 import { PLAIN, Script } from '../../model/game-stop/script.ts';
-import { isUp } from '../../model/game-stop/containers.ts';
 import type { World } from '../../model/game-stop/world.ts';
 import { Random } from '../../model/random.ts';
 

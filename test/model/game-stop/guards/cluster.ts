@@ -136,7 +136,8 @@ export class Cluster {
 
   apply(edit: Partial<Pick<NativeControllers, 'version' | 'replicas'>>): void {
     this.world.log(`the workload gets ${JSON.stringify(edit)}`);
-    if (edit.version !== undefined && edit.version !== this.native.version) this.promises.worlds.noteVersion(edit.version);
+    if (edit.version !== undefined && edit.version !== this.native.version)
+      this.promises.worlds.noteVersion(edit.version);
     Object.assign(this.native, edit);
   }
 
@@ -269,7 +270,8 @@ export class Cluster {
     else if (removal === 'restart' && guardNameOf(pod) !== undefined) this.restart(pod);
     else {
       const response = await this.#remove(pod, 'drain', removal === 'eviction' ? undefined : 'person');
-      if (!response.allowed && response.message.includes('holdfast restart --pod') && guardNameOf(pod)) this.restart(pod);
+      if (!response.allowed && response.message.includes('holdfast restart --pod') && guardNameOf(pod))
+        this.restart(pod);
     }
   }
 

@@ -51,7 +51,8 @@ const FAULTS = [...GAME_FAULTS, 'admissionOutage', 'totalOutage', 'hookMissing',
 
 type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
 export type GuardFault = (typeof FAULTS)[number];
-export type GuardDraw = Values<typeof FEATURES & typeof GAME_FEATURES> & Pick<Draw, 'volume' | 'sigterm' | 'slowSidecar'> & { faults: GuardFault[] };
+export type GuardDraw = Values<typeof FEATURES & typeof GAME_FEATURES> &
+  Pick<Draw, 'volume' | 'sigterm' | 'slowSidecar'> & { faults: GuardFault[] };
 
 export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[number] =>
   GAME_FAULTS.some((each) => each === fault);

@@ -2,8 +2,8 @@
 import { isWaitRun } from '../../../../core/hooks/names.ts';
 import { isControlledBy } from '../../../../core/util/ownership.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
-import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import { isUp } from '../containers.ts';
+import { MAX_WAIT_SECONDS } from '../manifests.ts';
 import type { Cluster } from './cluster.ts';
 import { guardExcuses } from './excuses.ts';
 import { type Ledger, LIMITS, listMarks } from './ledger.ts';

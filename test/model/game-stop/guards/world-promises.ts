@@ -53,7 +53,10 @@ export class WorldPromises {
     if (by !== 'owner' || !cluster.native.isUpdate(pod)) return;
     const cutShort = this.#promises.noteUpdate(pod);
     if (cutShort && !cluster.promises.isRequested(pod))
-      this.#ledger.report(`a save was cut short without a halt: ${pod.metadata.name} is updated after ${cutShort}`, pod);
+      this.#ledger.report(
+        `a save was cut short without a halt: ${pod.metadata.name} is updated after ${cutShort}`,
+        pod,
+      );
   }
 
   checkStep(): void {
@@ -63,6 +66,7 @@ export class WorldPromises {
     if (lostSave && !isCutShort && this.#ledger.lastFaultMs < 0)
       this.#ledger.report(`a halt for a server that has saved: ${lostSave.message}`);
     const isGone = stopping.some(({ uid }) => !world.api.allPods.some(({ metadata }) => metadata.uid === uid));
-    if (this.#ledger.lasts('stopping', isGone, LIMITS.leader)) this.#ledger.report('updates wait for a pod that is gone');
+    if (this.#ledger.lasts('stopping', isGone, LIMITS.leader))
+      this.#ledger.report('updates wait for a pod that is gone');
   }
 }
