@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Condition, Pod } from '../../crds/kubernetes.ts';
-import { NOW } from '../../test/support/fixtures/pods.ts';
+import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { aLockedPod } from '../../test/support/fixtures/world-locks.ts';
 import { type Creator, describeStartWait, findNeighborWait, findVolumeWait } from './start-wait.ts';
 
@@ -11,12 +11,21 @@ const aSet = (spec: object = {}, kind = 'GameStatefulSet'): Creator =>
     spec: { replicas: 3, template: { spec: { containers: [] } }, ...spec },
   }) as unknown as Creator;
 
-/** One letter for each ordinal: ready, crashed, unscheduled or missing. */
+const taints = [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule', timeAdded: iso(NOW) }];
+const DRAINED = { metadata: { name: 'node-1' }, spec: { taints } };
+
+/** One letter for each ordinal: ready, crashed, unscheduled, Unscheduled since before the drain, or missing. */
 const podsOf = (states: string): Pod[] =>
   states.split('').flatMap((state, ordinal) => {
     const conditions: Condition[] = [{ type: 'Ready', status: state === 'r' ? 'True' : 'False' }];
-    const spec = { ...aLockedPod().spec, nodeName: state === 'u' ? undefined : 'node-1' };
-    return state === '-' ? [] : { metadata: { name: `world-${ordinal}` }, spec, status: { conditions } };
+    const spec = { ...aLockedPod().spec, nodeName: 'uU'.includes(state) ? undefined : 'node-1' };
+    return state === '-'
+      ? []
+      : {
+          metadata: { name: `world-${ordinal}`, creationTimestamp: iso(state === 'U' ? NOW - 60_000 : NOW) },
+          spec,
+          status: { conditions },
+        };
   });
 
 test.each([
@@ -30,8 +39,9 @@ test.each([
   ['a later first ordinal', aSet({ ordinals: { start: 1 } }, 'StatefulSet'), '-rr', false, false],
   ['an unscheduled neighbor', aSet(), 'u-r', false, true],
   ['a neighbor that the drain has left without a node', aSet(), 'u-r', true, false],
+  ['a neighbor that had no node before the drain', aSet(), 'U-r', true, true],
 ])('whether the stop of world-2 waits, with %s', (_, set, states, isDrain, waits) => {
-  expect(findNeighborWait(set, 'world-2', podsOf(states), isDrain) !== undefined).toBe(waits);
+  expect(findNeighborWait(set, 'world-2', podsOf(states), isDrain ? DRAINED : undefined) !== undefined).toBe(waits);
 });
 
 test.each([
@@ -39,7 +49,7 @@ test.each([
   ['crr', true, 'world-1'],
   ['cr-', false, 'world-2'],
 ])('for the pods %s, and a drain: %s, the status names %s', (states, isDrained, name) => {
-  const around = { findWriters: () => [], isDrained: () => isDrained, nowMs: NOW };
+  const around = { findWriters: () => [], findDrainedNode: () => (isDrained ? DRAINED : undefined), nowMs: NOW };
   expect(describeStartWait(aSet(), podsOf(states), around)?.message.split(' ')[3]).toBe(name);
 });
 

@@ -5,7 +5,7 @@
 import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
 import { deploymentNameOf } from '../deployment/replica-sets.ts';
 import { resolveReplicas } from '../kinds.ts';
@@ -17,6 +17,7 @@ import { holds, isLeaving, type PodDraft, SHARING_FIX, TAKEOVER_MS } from '../po
 import { describeWorld, hasWorld, listWorlds, type World } from '../pods/worlds.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { CORDON_TAINT } from '../well-known-keys.ts';
 import { isExclusive } from '../workload/plan/volume-wait.ts';
 import { isRestartRequested } from './requests.ts';
 
@@ -89,19 +90,22 @@ function describeGap(creator: Creator, gap: Gap, name: string): StartWait {
   };
 }
 
-/** A neighbor without a node may wait for the very uncordon that follows this drain. */
-const holdsUp = (gap: Gap, name: string, isDrain: boolean): boolean =>
-  gap.waiting.includes(name) && !(isDrain && gap.pod !== undefined && !isScheduled(gap.pod));
+/** A neighbor that this drain has left without a node may wait for the very uncordon that follows it. */
+function holdsUp({ waiting, pod }: Gap, name: string, drained: Node | undefined): boolean {
+  const cordon = drained?.spec?.taints?.find(({ key }) => key === CORDON_TAINT);
+  const isOlder = parseTimestampMs(pod?.metadata.creationTimestamp) < parseTimestampMs(cordon?.timeAdded);
+  return waiting.includes(name) && (drained === undefined || pod === undefined || isScheduled(pod) || isOlder);
+}
 
-/** `pods` are those of the workload. */
+/** `pods` are those of the workload. `drained` is the server's node, if a drain stops it. */
 export function findNeighborWait(
   creator: Creator,
   name: string,
   pods: readonly Pod[],
-  isDrain: boolean,
+  drained: Node | undefined,
 ): StartWait | undefined {
   const gap = findGap(creator, pods);
-  return gap && holdsUp(gap, name, isDrain) ? describeGap(creator, gap, name) : undefined;
+  return gap && holdsUp(gap, name, drained) ? describeGap(creator, gap, name) : undefined;
 }
 
 /** Returns the pods that may have a lock on the world. */
@@ -131,7 +135,7 @@ export function findVolumeWait(creator: Creator, name: string, findWriters: Find
 
 interface Surroundings {
   findWriters: FindWriters;
-  isDrained(pod: Pod): boolean;
+  findDrainedNode(pod: Pod): Node | undefined;
   nowMs: number;
 }
 
@@ -146,8 +150,8 @@ export function describeStartWait(creator: Creator, pods: readonly Pod[], around
   const gap = findGap(creator, pods);
   if (gap === undefined) return undefined;
   const stopping = pods.find((pod) => {
-    const isDrain = around.isDrained(pod);
-    return (isRestartRequested(pod) || isDrain) && mustComeBack(pod) && holdsUp(gap, pod.metadata.name, isDrain);
+    const drained = around.findDrainedNode(pod);
+    return (isRestartRequested(pod) || drained) && mustComeBack(pod) && holdsUp(gap, pod.metadata.name, drained);
   });
   const existing = new Set(pods.map(({ metadata }) => metadata.name));
   const isStuck = gap.pod !== undefined && examinePod(gap.pod).dueAtMs <= around.nowMs;

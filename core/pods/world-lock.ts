@@ -12,11 +12,12 @@ import { LOCKED_WORLDS_ANNOTATION, SHARED_VOLUME_LABEL, SHARES_WORLDS_ANNOTATION
 import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { HOSTNAME_LABEL } from '../well-known-keys.ts';
+import { classifyContainers } from './game-containers.ts';
 import { listPinnedKeys, mayRunOn, NODE_NAME_FIELD, type NodeValues, valuesOfNode } from './node-pins.ts';
 import { ownSpecOf } from './own-containers.ts';
 import { splitImage } from './pinned-images.ts';
 import { isTerminal, isTerminating } from './predicates.ts';
-import { listWritableMounts, type World, worldKey, worldsOf } from './worlds.ts';
+import { listWorlds, listWritableMounts, type World, worldKey, worldsOf } from './worlds.ts';
 
 /** A pod, or a template with the volumes that its pod would get. */
 export interface PodDraft {
@@ -40,14 +41,26 @@ export const hasWorldLock = (pod: Pod): boolean =>
 export const isLeaving = (pod: Pod): boolean =>
   isTerminating(pod) || pod.metadata.labels?.[SHARED_VOLUME_LABEL] === LEAVING;
 
+const repositoryOf = (container: unknown): string =>
+  splitImage(String(fieldsOf(container).image)).name.replace(REGISTRY_PATTERN, '');
+
+const listLines = (container: unknown, worlds: World[]): string[] =>
+  worlds.flatMap((world) =>
+    listWritableMounts(container, world).map(
+      ({ subPath = '' }) => `${worldKey(world)} ${repositoryOf(container)} /${String(subPath)}`,
+    ),
+  );
+
 /** Init containers are left out, because unrelated pods prepare their volumes with the same few images. */
-function listLines(pod: PodDraft, world: World): string[] {
-  if (pod.metadata?.annotations?.[SHARES_WORLDS_ANNOTATION] === 'true') return [];
-  return itemsOf(ownSpecOf(pod).containers).flatMap((container) => {
-    const repository = splitImage(String(fieldsOf(container).image)).name.replace(REGISTRY_PATTERN, '');
-    const mounts = listWritableMounts(container, world);
-    return mounts.map(({ subPath = '' }) => `${worldKey(world)} ${repository} /${String(subPath)}`);
-  });
+const listLocking = (pod: PodDraft): unknown[] =>
+  pod.metadata?.annotations?.[SHARES_WORLDS_ANNOTATION] === 'true' ? [] : itemsOf(ownSpecOf(pod).containers);
+
+/** The backup sidecars of unrelated servers often write to one share, so only the game locks. */
+function listGameLines(pod: Pod, worlds: World[]): string[] {
+  const { likely } = classifyContainers(pod, undefined);
+  const games = listLocking(pod).filter((container) => likely.includes(String(fieldsOf(container).name)));
+  const lines = games.flatMap((container) => listLines(container, worlds));
+  return lines.length > 0 ? lines : listLocking(pod).flatMap((container) => listLines(container, worlds));
 }
 
 /** Only the labels by which a pod is likely to be pinned, because the pod's readers may not be allowed to read nodes. */
@@ -67,7 +80,8 @@ interface Lock {
 /** The keys of a merge patch. A directory is locked once its node is known. */
 export function planWorldLock(pod: Pod, lock: Lock | undefined): Record<'labels' | 'annotations', Changes> {
   const { worlds = [], node } = lock ?? {};
-  const lines = worlds.flatMap((world) => (world.kind !== 'directory' || node ? listLines(pod, world) : []));
+  const located = worlds.filter(({ kind }) => kind !== 'directory' || node);
+  const lines = located.length === 0 ? [] : listGameLines(pod, located);
   if (node && lines.length > 0 && worlds.some(({ kind }) => kind === 'directory'))
     lines.push(...describeNode(pod, node));
   return {
@@ -99,6 +113,17 @@ const nodeValuesOf =
 export const mayShare = (pod: Pod, draft: PodDraft, world: World): boolean =>
   world.kind !== 'directory' || mayRunOn(draft.spec, nodeValuesOf(pod));
 
-/** Whether the pod's lock keeps such a pod of another workload off this world of the draft. */
-export const holds = (pod: Pod, draft: PodDraft, world: World): boolean =>
-  listLines(draft, world).some((line) => readLines(pod).includes(line)) && mayShare(pod, draft, world);
+/**
+ * Whether the pod's lock keeps such a pod of another workload off this world of the draft. If each game also has a world that
+ * the other lacks, they are two servers that share a folder, as of plugins.
+ */
+export function holds(pod: Pod, draft: PodDraft, world: World): boolean {
+  const locked = new Set(readLines(pod));
+  const isSuccessor = (container: unknown): boolean => {
+    if (!listLines(container, [world]).some((line) => locked.has(line))) return false;
+    const wanted = new Set(listLines(container, listWorlds(draft.spec)));
+    const ofGame = [...locked].filter((line) => line.includes(` ${repositoryOf(container)} /`));
+    return wanted.isSubsetOf(locked) || ofGame.every((line) => wanted.has(line));
+  };
+  return listLocking(draft).some(isSuccessor) && mayShare(pod, draft, world);
+}

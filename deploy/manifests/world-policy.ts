@@ -39,7 +39,11 @@ const WORLD_KEY = [
   '""',
 ].join(' : ');
 const REPOSITORY = `c.image.split("@")[0].find("^(.*/)?[^:]*").substring(c.image.find("${REGISTRY}").size())`;
-const IS_LOCKED_MOUNT = `m.name == v.name && !m.?readOnly.orValue(false) && (${WORLD_KEY}) + " " + ${REPOSITORY} + " /" + m.?subPath.orValue("") in variables.lines`;
+const LINE = `(${WORLD_KEY}) + " " + ${REPOSITORY} + " /" + m.?subPath.orValue("")`;
+const hasMount = (condition: string): string =>
+  `${join('c', 'volumeMounts', 'volumeDevices')}.exists(m, !m.?readOnly.orValue(false) && object.spec.volumes.exists(v, m.name == v.name && ${condition}))`;
+const HAS_OWN_WORLD = hasMount(`(${WORLD_KEY}) != "" && !(${LINE} in variables.lines)`);
+const LACKS_A_WORLD = `variables.lines.exists(line, line.contains(" " + ${REPOSITORY} + " /") && !${hasMount(`${LINE} == line`)})`;
 
 const VARIABLES = {
   lines: `${annotationOf('params', LOCKED_WORLDS_ANNOTATION)}.orValue("").split("\\n")`,
@@ -47,7 +51,7 @@ const VARIABLES = {
   isSameDeployment: `"${HASH_LABEL}" in object.metadata.?labels.orValue({}) && ${deploymentsOf('object')}.exists(name, name in ${deploymentsOf('params')})`,
   isOtherWorkload: `!${ownersOf('object')}.exists(o, ${ownersOf('params')}.exists(other, other.uid == o.uid))`,
   isSharing: `${annotationOf('object', SHARES_WORLDS_ANNOTATION)}.orValue("") == "true"`,
-  hasLockedWorld: `object.spec.?volumes.orValue([]).exists(v, object.spec.containers.exists(c, ${join('c', 'volumeMounts', 'volumeDevices')}.exists(m, ${IS_LOCKED_MOUNT})))`,
+  hasLockedWorld: `object.spec.containers.exists(c, ${hasMount(`${LINE} in variables.lines`)} && !(${HAS_OWN_WORLD} && ${LACKS_A_WORLD}))`,
 };
 
 const refuseIf = (condition: string, message: string): object => ({

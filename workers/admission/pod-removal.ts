@@ -126,7 +126,7 @@ export async function reviewRemoval(
   const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const judgeServer = async () =>
-    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, isDrain }, review)) ??
+    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, drained }, review)) ??
     (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);

@@ -20,13 +20,14 @@ interface Restart {
   stop: Stop;
   workload?: GameWorkload;
   owner?: NativeOwner;
-  isDrain: boolean;
+  /** Its node, if a drain stops it. */
+  drained?: Node;
 }
 
 /** Undefined unless the server could not start again. It comes before the hook, which may close the game. @throws ApiError */
 export async function judgeNextStart(
   { client }: PodRemovalPorts,
-  { stop, workload, owner, isDrain }: Restart,
+  { stop, workload, owner, drained }: Restart,
   { requester, isDryRun, signal }: Review,
 ): Promise<AdmissionResponse | undefined> {
   const { pod } = stop;
@@ -40,7 +41,7 @@ export async function judgeNextStart(
   const own = formatLabelSelector(creator.spec.selector);
   const neighbors = isOrderedSet(creator) ? await list(own) : [];
   const locked = hasWorld(pod) ? await list(SHARED_VOLUME_LABEL) : [];
-  const wait = findNeighborWait(creator, name, neighbors, isDrain) ?? findVolumeWait(creator, name, () => locked);
+  const wait = findNeighborWait(creator, name, neighbors, drained) ?? findVolumeWait(creator, name, () => locked);
   if (wait === undefined) return undefined;
   const message = `Pod ${name} would not come back. ${wait.message} To stop it anyway, even with players: ${describeForce(pod, requester)}`;
   // `kubectl drain --dry-run=server` would retry a refusal forever.

@@ -34,7 +34,7 @@ export function findStartWait(ports: Reader, creator: Creator, pods: readonly Po
   const caches = [stores, guardStores].flatMap((each) => each?.pods.in(creator.metadata.namespace) ?? []);
   return describeStartWait(creator, pods, {
     findWriters: (world: World) => caches.flatMap((cache) => cache.byIndex(WORLD_INDEX, worldKey(world))),
-    isDrained: ({ spec }) => isDraining(stores.nodes.get({ name: spec.nodeName ?? '' })),
+    findDrainedNode: ({ spec }) => [stores.nodes.get({ name: spec.nodeName ?? '' })].find(isDraining),
     nowMs: ports.nowMs(),
   });
 }
