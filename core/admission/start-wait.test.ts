@@ -22,7 +22,7 @@ const podsOf = (states: string): Pod[] =>
     return state === '-'
       ? []
       : {
-          metadata: { name: `world-${ordinal}`, creationTimestamp: iso(state === 'U' ? NOW - 60_000 : NOW) },
+          metadata: { name: `world-${ordinal}`, creationTimestamp: iso(state === 'u' ? NOW : NOW - 3_600_000) },
           spec,
           status: { conditions },
         };

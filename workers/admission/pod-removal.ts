@@ -3,23 +3,26 @@
  * deploy/chart/templates/admission-webhooks.yaml say which requests arrive here. The leader runs it too, for stored requests.
  */
 
-import { readGuards, readNativeOwner } from '../../activities/guards/read.ts';
+import { readDeployment, readGuards, readNativeOwner } from '../../activities/guards/read.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { isDraining } from '../../core/admission/drains.ts';
 import { toEviction } from '../../core/admission/protection.ts';
 import { findStoredRequest, REQUEST_CAUSES } from '../../core/admission/requests.ts';
+import type { Stop } from '../../core/game-stop/types.ts';
 import { findOwnerWish } from '../../core/guards/owner.ts';
 import { isQueried } from '../../core/guards/pods.ts';
+import { findUpdateHold } from '../../core/guards/saves.ts';
 import { findGuard, listDependents } from '../../core/guards/select.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
-import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
+import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
+import { hasRunningContainer, isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { leaveBudget } from './budget.ts';
 import { judgeDependency } from './dependency.ts';
 import { readDrainDeadline } from './drain-clock.ts';
-import { judgeStop, type PodRemovalPorts } from './judge-stop.ts';
+import { judgeStop, type PodRemovalPorts, type Review } from './judge-stop.ts';
 import {
   type AdmissionPlugin,
   type AdmissionRequest,
@@ -30,6 +33,7 @@ import {
   readTarget,
   type Target,
 } from './plugin.ts';
+import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
 import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
 
@@ -55,6 +59,8 @@ interface Verdict {
   pod?: Pod;
   /** The node, if this removal of a server is part of its drain. */
   drained?: Node;
+  /** The removal is allowed, but would leave a guarded world too little time. */
+  longer?: LongerStop;
 }
 
 const kindOf = (request: AdmissionRequest): Removal['kind'] =>
@@ -64,10 +70,13 @@ export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
     const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
-    const { response, pod, drained } = await reviewRemoval(ports, removal, signal);
-    if (response.allowed && pod && removal.kind === 'eviction' && !removal.isDryRun)
-      await leaveBudget(ports, pod, signal);
-    return withNotice(response, pod && drained && (await readDrainNotice(ports, pod, drained, signal)));
+    const { response, pod, drained, longer } = await reviewRemoval(ports, removal, signal);
+    const isRemoved = response.allowed && pod !== undefined && !removal.isDryRun;
+    if (isRemoved && removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
+    const form = { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined };
+    const outcome = isRemoved && longer ? await removeWithGrace(ports, pod, longer, form, signal) : ALLOWED;
+    const notice = pod && drained && (await readDrainNotice(ports, pod, drained, signal));
+    return withNotice(outcome.allowed ? response : outcome, notice);
   };
 
 /**
@@ -84,7 +93,8 @@ export async function reviewRemoval(
   const { client, clocks, trustsRequests } = ports;
   const { kind, isDryRun } = removal;
   const { pod, node } = await readPodAndNode(ports, removal, signal);
-  if (pod === undefined || !isActive(pod)) return { response: ALLOWED };
+  if (pod === undefined || !isActive(pod))
+    return { response: refuseShortening(pod, removal.gracePeriodSeconds, kind === 'eviction') ?? ALLOWED };
   const free = { response: ALLOWED, ...(kind !== 'stored' && { pod }) };
   // An update on a cordoned node is no part of its drain.
   const isDrain = isDraining(node) && (kind === 'eviction' || kind === 'deletion');
@@ -100,7 +110,8 @@ export async function reviewRemoval(
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
     const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    return { response: { allowed: true, warning }, pod, drained };
+    const longer = own && node && isNodeReady(node) ? toLongerStop(findGuardedGrace(pod, removal.gracePeriodSeconds), true) : undefined;
+    return { response: { allowed: true, warning }, pod, drained, longer };
   }
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
@@ -117,6 +128,9 @@ export async function reviewRemoval(
     const message = `${owner.kind} ${owner.metadata.name} does not show that this pod must go.`;
     return { response: { allowed: false, message }, pod };
   }
+  const hold = own && isByOwner && !stored && !stop.isForced ? findUpdateHold(own, pod) : undefined;
+  if (hold && owner && findOwnerWish(pod, owner, await readDeployment(client, owner, signal)) === 'Update')
+    return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
@@ -130,6 +144,18 @@ export async function reviewRemoval(
     (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
-  if (response.allowed || deadline === undefined) return { response, pod: stop.pod, drained };
+  // A game workload's pod has the short period only if it was adopted, or created by an earlier release.
+  const isShort = own !== undefined || (workload !== undefined && kind === 'eviction' && isDrain && findLongerGrace(workload, pod) !== undefined);
+  if (response.allowed) return { response, pod: stop.pod, drained, longer: isShort ? findLongerStop(stop, removal, requester) : undefined };
+  if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
+}
+
+const toLongerStop = (gracePeriodSeconds: number | undefined, isRequested: boolean): LongerStop | undefined =>
+  gracePeriodSeconds === undefined ? undefined : { gracePeriodSeconds, isRequested };
+
+/** An override must work whatever else fails, and a lost node runs no save. */
+function findLongerStop(stop: Stop, removal: Removal, requester: Review['requester']): LongerStop | undefined {
+  if (stop.isOverridden || !stop.isNodeReady) return undefined;
+  return toLongerStop(findGuardedGrace(stop.pod, removal.gracePeriodSeconds), requester !== undefined || stop.isForced === true);
 }

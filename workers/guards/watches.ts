@@ -4,6 +4,8 @@
  */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { shortHash } from '../../core/util/hash.ts';
 import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -15,12 +17,15 @@ import { trimToIdentity } from '../trim.ts';
 
 type NativeWorkload = Deployment | ReplicaSet | StatefulSet;
 
+/** The hash is that of the whole template. */
+type Hashed<T> = T & { templateHash?: string };
+
 export interface NamespaceStores {
   /** With only their identity, owners, labels and phase. */
   pods: StoreReader<Pod>;
   replicaSets: StoreReader<ReplicaSet>;
-  deployments: StoreReader<Deployment>;
-  statefulSets: StoreReader<StatefulSet>;
+  deployments: StoreReader<Hashed<Deployment>>;
+  statefulSets: StoreReader<Hashed<StatefulSet>>;
 }
 
 interface Listeners {
@@ -33,13 +38,18 @@ function trimPod(pod: Pod): Pod {
   return { metadata: { ...metadata, labels: pod.metadata.labels }, spec, status: { phase: pod.status?.phase } };
 }
 
-const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
+const withHash = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
   ...workload,
+  templateHash: workload.templateHash ?? shortHash(canonicalJson([workload.metadata.name, workload.spec.template])),
+});
+
+const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
+  ...withHash(workload),
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 
 /** The volumes of one that wants pods tell whether the policy may have refused them. */
-const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? set : withoutPodSpec(set));
+const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? withHash(set) : withoutPodSpec(set));
 
 export class NamespaceWatches {
   readonly #ports: { client: KubernetesClient; log: Pick<Logger, 'warn'> };

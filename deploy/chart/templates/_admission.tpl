@@ -147,6 +147,9 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 - { apiGroups: [""], resources: [pods], verbs: [list] }
 # To tell a drain which worlds stay on its node.
 - { apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get] }
+# It repeats the removal of a guarded world with a longer grace period.
+- { apiGroups: [""], resources: [pods], verbs: [delete] }
+- { apiGroups: [""], resources: [pods/eviction], verbs: [create] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [hookruns], verbs: [get, create, delete] }
 {{- if .Values.hookSecrets }}

@@ -58,7 +58,7 @@ webhooks:
   {{- if contains "pod-removal" $plugins }}
   {{- $common := include "holdfast.webhook" (dict "root" . "path" "pod-removal" "caBundle" $caBundle) }}
   {{- /* Not all of kube-system, where node autoscalers run. The leader finishes for the garbage collector and for taint eviction. */}}
-  {{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) "system:kube-scheduler" }}
+  {{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) (printf "system:serviceaccount:%s:holdfast-admission" .Release.Namespace) "system:kube-scheduler" }}
   {{- range list "namespace-controller" "pod-garbage-collector" "device-taint-eviction-controller" }}
     {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
   {{- end }}
@@ -94,8 +94,12 @@ webhooks:
       # Where all controllers have one name. Only this one names no pod, and after an error it repeats the same request.
       - name: user-is-not-the-namespace-controller
         expression: request.userInfo.username != 'system:kube-controller-manager' || request.?name.orValue('') != ''
+      # When Holdfast deletes a world with 600 s in place of a request, the API server tries that request again, with 30 s.
       - name: pod-has-not-ended
-        expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed'])"
+        expression: >-
+          !(oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed']) && (!has(oldObject.metadata.deletionTimestamp) ||
+          oldObject.metadata.?deletionGracePeriodSeconds.orValue(0) == 600 && oldObject.spec.?terminationGracePeriodSeconds.orValue(0) == 30 &&
+          request.options.?gracePeriodSeconds.orValue(30) == 30)
       # A sidecar that cannot start keeps its pod Pending, although the game runs or is between two restarts.
       - name: pod-has-started
         expression: >-
