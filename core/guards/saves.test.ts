@@ -57,3 +57,8 @@ test('a server that is down, or has no world, is not held', () => {
   const withoutWorld = aWorldPod(({ spec }) => (spec.volumes = []));
   expect([holdOf(FAILED, aWorldPod(exited(1, -9))), holdOf(FAILED, withoutWorld)]).toEqual([undefined, undefined]);
 });
+
+test("a drain's stop is not followed, because the leader may miss its end", () => {
+  const node = { ...aNode('True'), spec: { unschedulable: true } };
+  expect(follow({}, { terminating: aWorldPod(deleted()), node }).stopping).toBeUndefined();
+});
