@@ -6,6 +6,7 @@
 import { MAX_GUARD_SERVERS } from '../../crds/api.ts';
 import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PlayerGuard, PlayerGuardStatus } from '../../crds/player-guard.ts';
+import { isDraining } from '../admission/drains.ts';
 import { terminationGraceSecondsOf } from '../pods/containers.ts';
 import { describeLostSave, type EndedPod, findLostSave, isStillStopping } from '../pods/game-end.ts';
 import { findGuardedGrace } from '../pods/grace-period.ts';
@@ -67,10 +68,12 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
     return isSeen || nowMs < parseTimestampMs(until) ? [] : { reason: 'KilledAfterGracePeriod', message, template };
   });
   const lostSave = [status?.lostSave, ...seen, ...unseen].find((each) => each && templates.has(each.template));
-  // A lost node reports nothing, and says nothing about the other servers.
+  // A lost node reports nothing, and says nothing about the other servers. A drain may evict the leader before the game ends.
   const stopping = visible.flatMap(({ pod, node, template }) => {
     const { name, uid = '', deletionTimestamp: until = '' } = pod.metadata;
-    return template && node && isNodeReady(node) && isSaving(pod) ? { pod: name, uid, until, template } : [];
+    return template && node && isNodeReady(node) && !isDraining(node) && isSaving(pod)
+      ? { pod: name, uid, until, template }
+      : [];
   });
   for (const entry of status?.stopping ?? []) {
     const pod = findActive(entry.uid);

@@ -47,10 +47,10 @@ export interface GuardSurroundings {
   hasHookTemplate: boolean;
   /** The index of an entry of `spec.dependencies` that selects neither a pod nor a template. */
   missingDependency?: number;
-  saves?: GuardSaves;
-  terminating?: readonly Pod[];
   startWait?: StartWait;
   drainedWorlds?: Cause;
+  saves?: GuardSaves;
+  terminating?: readonly Pod[];
 }
 
 type Finding = Cause & { leavesUnprotected?: boolean };

@@ -1,5 +1,5 @@
 /** The time that a server with a world gets to save. Kubernetes' 30 s are too short for a large world. */
-import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import {
@@ -8,6 +8,7 @@ import {
   runningContainers,
   terminationGraceSecondsOf,
 } from './containers.ts';
+import { classifyContainers } from './game-containers.ts';
 import { isStillStopping, listJudgedContainers } from './game-end.ts';
 import { hasWorld } from './worlds.ts';
 
@@ -27,8 +28,8 @@ export function findLongerGrace({ spec: { template } }: GameWorkload, pod: Pod):
 }
 
 /**
- * The same for a guarded pod whose game runs. The API server fills in 30 s, in a pod and in a deletion, so any other period
- * is somebody's choice, and that one is not.
+ * The same for a guarded pod whose game runs. Only 30 s is raised: the API server fills that in, in a pod and in a deletion,
+ * so any other period has been chosen.
  */
 export function findGuardedGrace(pod: Pod, requested = DEFAULT_TERMINATION_GRACE_SECONDS): number | undefined {
   const isDefault = [requested, terminationGraceSecondsOf(pod.spec)].every(
@@ -41,12 +42,15 @@ export function findGuardedGrace(pod: Pod, requested = DEFAULT_TERMINATION_GRACE
  * The containers of a terminating world that cannot write to it, if the pod may be deleted without them. None if it has
  * ports of its node, which it would keep from the next server, or if it has no longer than a pod without a world.
  */
-export function listLeavableSidecars(pod: Pod): string[] {
+export function listLeavableSidecars(pod: Pod, workload?: WorkloadOrGuard): string[] {
   const { metadata, spec } = pod;
   if ((metadata.deletionGracePeriodSeconds ?? 0) <= DEFAULT_TERMINATION_GRACE_SECONDS || !hasWorld(pod)) return [];
   const [all, writers] = [runningContainers(spec), listJudgedContainers(pod)];
   const hasHostPort = all.some(({ ports }) => itemsOf(ports).some((port) => fieldsOf(port).hostPort));
-  if (hasHostPort || spec.hostNetwork || writers.length === 0) return [];
+  // A game may save elsewhere, beside a log shipper that writes to the volume.
+  const { likely, starting } = classifyContainers(pod, workload);
+  const isGameWriter = (workload?.spec.players ? starting : likely).every((name) => writers.includes(name));
+  if (hasHostPort || spec.hostNetwork || !isGameWriter) return [];
   return all.flatMap(({ name }) =>
     !writers.includes(name) && containerStatusOf(pod, name)?.state?.running ? name : [],
   );

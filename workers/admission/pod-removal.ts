@@ -15,8 +15,8 @@ import { addStopping, findUpdateHold, type GuardSaves } from '../../core/guards/
 import { findGuard, listDependents } from '../../core/guards/select.ts';
 import { toGuardedStop } from '../../core/guards/stop.ts';
 import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
-import { findGuardedGrace } from '../../core/pods/grace-period.ts';
-import { hasRunningContainer, isActive } from '../../core/pods/predicates.ts';
+import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
+import { hasRunningContainer, isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import { hasWorld } from '../../core/pods/worlds.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
@@ -61,10 +61,10 @@ interface Verdict {
   response: AdmissionResponse;
   /** The version that was judged. Absent if the pod is gone, or the leader finds no request. */
   pod?: Pod;
-  /** The removal is allowed, but would leave a guarded world too little time. */
-  longer?: LongerStop;
   /** The node, if this removal of a server is part of its drain. */
   drained?: Node;
+  /** The removal is allowed, but would leave a guarded world too little time. */
+  longer?: LongerStop;
 }
 
 const kindOf = (request: AdmissionRequest): Removal['kind'] =>
@@ -74,23 +74,13 @@ export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
     const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
-    const verdict = await reviewRemoval(ports, removal, signal);
-    const { pod, longer, drained } = verdict;
-    const response = withNotice(
-      verdict.response,
-      pod && drained && (await readDrainNotice(ports, pod, drained, signal)),
-    );
-    if (!response.allowed || pod === undefined || removal.isDryRun) return response;
-    if (removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
-    if (longer === undefined) return response;
-    const outcome = await removeWithGrace(
-      ports,
-      pod,
-      longer,
-      { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined },
-      signal,
-    );
-    return outcome.allowed ? response : outcome;
+    const { response, pod, drained, longer } = await reviewRemoval(ports, removal, signal);
+    const isRemoved = response.allowed && pod !== undefined && !removal.isDryRun;
+    if (isRemoved && removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
+    const form = { isEviction: isEviction(request), namesPeriod: removal.gracePeriodSeconds !== undefined };
+    const outcome = isRemoved && longer ? await removeWithGrace(ports, pod, longer, form, signal) : ALLOWED;
+    const notice = pod && drained && (await readDrainNotice(ports, pod, drained, signal));
+    return withNotice(outcome.allowed ? response : outcome, notice);
   };
 
 /**
@@ -124,7 +114,11 @@ export async function reviewRemoval(
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
     const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    return { response: { allowed: true, warning }, pod, drained };
+    const longer =
+      own && node && isNodeReady(node)
+        ? toLongerStop(findGuardedGrace(pod, removal.gracePeriodSeconds), true)
+        : undefined;
+    return { response: { allowed: true, warning }, pod, drained, longer };
   }
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
@@ -155,7 +149,7 @@ export async function reviewRemoval(
   const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const judgeServer = async () =>
-    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, isDrain }, review)) ??
+    (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, drained }, review)) ??
     (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
@@ -163,8 +157,12 @@ export async function reviewRemoval(
     response.allowed && isUpdate && !isDryRun && stop.isNodeReady && addStopping(own, pod, deployment ?? owner, nowMs);
   if (saves && !(await storeSaves(ports, own, saves, signal, attempt)))
     return await reviewRemoval(ports, removal, signal, attempt + 1);
+  // A game workload's pod has the short period only if it was adopted, or created by an earlier release.
+  const isShort =
+    own !== undefined ||
+    (workload !== undefined && kind === 'eviction' && isDrain && findLongerGrace(workload, pod) !== undefined);
   if (response.allowed)
-    return { response, pod: stop.pod, drained, longer: own && findLongerStop(stop, removal, requester) };
+    return { response, pod: stop.pod, drained, longer: isShort ? findLongerStop(stop, removal, requester) : undefined };
   if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }
@@ -186,9 +184,14 @@ async function storeSaves(
   }
 }
 
+const toLongerStop = (gracePeriodSeconds: number | undefined, isRequested: boolean): LongerStop | undefined =>
+  gracePeriodSeconds === undefined ? undefined : { gracePeriodSeconds, isRequested };
+
 /** An override must work whatever else fails, and a lost node runs no save. */
 function findLongerStop(stop: Stop, removal: Removal, requester: Review['requester']): LongerStop | undefined {
-  const gracePeriodSeconds = findGuardedGrace(stop.pod, removal.gracePeriodSeconds);
-  if (gracePeriodSeconds === undefined || stop.isOverridden || !stop.isNodeReady) return undefined;
-  return { gracePeriodSeconds, isRequested: requester !== undefined || stop.isForced === true };
+  if (stop.isOverridden || !stop.isNodeReady) return undefined;
+  return toLongerStop(
+    findGuardedGrace(stop.pod, removal.gracePeriodSeconds),
+    requester !== undefined || stop.isForced === true,
+  );
 }

@@ -60,7 +60,7 @@ export function refuseShortening(
   seconds: number | undefined,
   isEviction: boolean,
 ): AdmissionResponse | undefined {
-  if (pod === undefined || nativeOwnerOf(pod) === undefined || (isEviction && seconds === undefined)) return undefined;
+  if (pod === undefined || (isEviction ? seconds === undefined : nativeOwnerOf(pod) === undefined)) return undefined;
   const isShorter = findGuardedGrace(pod, seconds) === (pod.metadata.deletionGracePeriodSeconds ?? 0);
   return isShorter
     ? { allowed: false, message: `Pod ${pod.metadata.name} is being deleted by Holdfast, with more time to save.` }

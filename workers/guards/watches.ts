@@ -43,12 +43,12 @@ const withHash = <T extends NativeWorkload>(workload: Hashed<T>): T => ({
 });
 
 const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
-  ...workload,
+  ...withHash(workload),
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 
 /** The volumes of one that wants pods tell whether the policy may have refused them. */
-const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? set : withoutPodSpec(set));
+const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? withHash(set) : withoutPodSpec(set));
 
 export class NamespaceWatches {
   readonly #ports: { client: KubernetesClient; log: Pick<Logger, 'warn'> };
@@ -99,8 +99,8 @@ export class NamespaceWatches {
     const stores = {
       pods: watch(pods, trimPod, onPod),
       replicaSets: watch(replicaSets, trimSet, onWorkload),
-      deployments: watch(deployments, (each) => withoutPodSpec(withHash(each)), onWorkload),
-      statefulSets: watch(statefulSets, (set) => trimSet(withHash(set)), onWorkload),
+      deployments: watch(deployments, withoutPodSpec, onWorkload),
+      statefulSets: watch(statefulSets, trimSet, onWorkload),
     };
     return { stores, group };
   }

@@ -32,12 +32,12 @@ export function leaveSidecars(ports: Ports, sidecarMs = SIDECAR_MS): Duty {
     concurrency: 64,
     delayMs: 2_000,
     hasWork: ({ pod, workload, node }) =>
-      listLeavableSidecars(pod).length > 0 && workload !== undefined && node !== undefined && isNodeReady(node),
+      listLeavableSidecars(pod, workload).length > 0 && workload !== undefined && node !== undefined && isNodeReady(node),
     async perform({ pod, workload }, signal) {
       const { namespace, name, uid } = pod.metadata;
       const isSaved = async (): Promise<boolean> => {
         const current = getServer(ports, namespace, uid);
-        if (!current || listLeavableSidecars(current).length === 0 || ports.players.playersOf(pod)) return false;
+        if (!current || listLeavableSidecars(current, workload).length === 0 || ports.players.playersOf(pod)) return false;
         for (const container of listJudgedContainers(pod))
           if (!(await limit(() => hasExited(ports, pod, container, signal)))) return false;
         return true;
@@ -45,7 +45,7 @@ export function leaveSidecars(ports: Ports, sidecarMs = SIDECAR_MS): Duty {
       // A connection to the kubelet that breaks ends a log too, so one answer is no evidence.
       if (!(await isSaved()) || !(await sleep(sidecarMs, undefined, { signal }).then(isSaved))) return REPEAT;
       await ports.client.delete(pods, pod.metadata, { uid, gracePeriodSeconds: 0, signal });
-      const message = `The game in pod ${name} has exited, but container ${listLeavableSidecars(pod).join(' or ')} ignores SIGTERM, so the pod was deleted without it. That hides the game's exit code, and so a failed save. Make the container exit on SIGTERM.`;
+      const message = `The game in pod ${name} has exited, but container ${listLeavableSidecars(pod, workload).join(' or ')} ignores SIGTERM, so the pod was deleted without it. That hides the game's exit code, and so a failed save. Make the container exit on SIGTERM.`;
       recordWarning(ports.recorder, workload!, 'Stop', { reason: 'SidecarLeftBehind', message });
       return undefined;
     },

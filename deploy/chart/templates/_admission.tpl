@@ -145,13 +145,13 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [playerguards.holdfast.dev] }
 - { apiGroups: [apps], resources: [deployments, replicasets, statefulsets], verbs: [get] }
 - { apiGroups: [""], resources: [pods], verbs: [list] }
-# It repeats the removal of a guarded world with a longer grace period.
-- { apiGroups: [""], resources: [pods], verbs: [delete] }
-- { apiGroups: [""], resources: [pods/eviction], verbs: [create] }
 # It records the stop of a guarded world before it allows that world's update.
 - { apiGroups: [holdfast.dev], resources: [playerguards/status], verbs: [update] }
 # To tell a drain which worlds stay on its node.
 - { apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get] }
+# It repeats the removal of a guarded world with a longer grace period.
+- { apiGroups: [""], resources: [pods], verbs: [delete] }
+- { apiGroups: [""], resources: [pods/eviction], verbs: [create] }
 - { apiGroups: [tkex.tencent.com], resources: [gamedeployments, gamestatefulsets, hooktemplates], verbs: [get] }
 - { apiGroups: [tkex.tencent.com], resources: [hookruns], verbs: [get, create, delete] }
 {{- if .Values.hookSecrets }}
