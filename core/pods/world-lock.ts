@@ -97,7 +97,9 @@ type Changes = Record<string, string | null>;
 function readLines(pod: Pod): string[] {
   if (!hasWorldLock(pod)) return [];
   const lines = pod.metadata.annotations?.[LOCKED_WORLDS_ANNOTATION]?.split('\n');
-  return lines ?? worldsOf(pod).flatMap((world) => (world.kind === 'directory' ? listLines(pod, world) : []));
+  if (lines !== undefined) return lines;
+  const directories = worldsOf(pod).filter(({ kind }) => kind === 'directory');
+  return listGameLines(pod, directories);
 }
 
 /** For a pod whose workload is gone, so that nothing tells any more which worlds it has shared. */
