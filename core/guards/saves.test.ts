@@ -5,7 +5,8 @@ import { NOW } from '../../test/support/fixtures/pods.ts';
 import { aWorldPod, deleted, exited } from '../../test/support/fixtures/stopping-worlds.ts';
 import { findUpdateHold, followSaves, type GuardSaves } from './saves.ts';
 
-const aGuard = (status: GuardSaves = {}) => ({ metadata: { name: 'world', namespace: 'games' }, status }) as PlayerGuard;
+const aGuard = (status: GuardSaves = {}) =>
+  ({ metadata: { name: 'world', namespace: 'games' }, status }) as PlayerGuard;
 const aNode = (status: string) => ({ status: { conditions: [{ type: 'Ready', status }] } }) as Node;
 
 interface Seen {
@@ -46,7 +47,9 @@ test.each<[string, Seen, string | undefined]>([
 });
 
 test('a halt needs only the status, and names the way on', () => {
-  expect(holdOf(follow(FAILED, {}))).toMatch(/exited with code 1.*new template.*holdfast restart --pod lobby-a -n games/);
+  expect(holdOf(follow(FAILED, {}))).toMatch(
+    /exited with code 1.*new template.*holdfast restart --pod lobby-a -n games/,
+  );
 });
 
 test('a new template ends a halt, although the end is still remembered', () => {

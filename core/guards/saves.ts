@@ -40,7 +40,9 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
   // A lost node reports nothing, and says nothing about the other servers. A drain may evict the leader before the game ends.
   const stopping = visible.flatMap(({ pod, node, template }) => {
     const { name, uid = '', deletionTimestamp: until = '' } = pod.metadata;
-    return template && node && isNodeReady(node) && !isDraining(node) && isSaving(pod) ? { pod: name, uid, until, template } : [];
+    return template && node && isNodeReady(node) && !isDraining(node) && isSaving(pod)
+      ? { pod: name, uid, until, template }
+      : [];
   });
   return { lostSave, stopping: stopping.length > 0 ? stopping.slice(0, MAX_GUARD_SERVERS) : undefined };
 }

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
 import type { PodChange } from '../../test/support/fixtures/matches.ts';
 import { NOW } from '../../test/support/fixtures/pods.ts';
-import { at, aWorldPod, deleted, exited, withSidecar, withWriter } from '../../test/support/fixtures/stopping-worlds.ts';
+import {
+  at,
+  aWorldPod,
+  deleted,
+  exited,
+  withSidecar,
+  withWriter,
+} from '../../test/support/fixtures/stopping-worlds.ts';
 import { describeLostSave, findLostSave, findSlowStop, judgeEnd } from './game-end.ts';
 
 const JUST_STARTED = { startedAt: at(-3) };

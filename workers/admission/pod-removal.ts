@@ -110,7 +110,10 @@ export async function reviewRemoval(
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
   if (deadline?.hasPassed) {
     const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    const longer = own && node && isNodeReady(node) ? toLongerStop(findGuardedGrace(pod, removal.gracePeriodSeconds), true) : undefined;
+    const longer =
+      own && node && isNodeReady(node)
+        ? toLongerStop(findGuardedGrace(pod, removal.gracePeriodSeconds), true)
+        : undefined;
     return { response: { allowed: true, warning }, pod, drained, longer };
   }
 
@@ -145,8 +148,11 @@ export async function reviewRemoval(
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
   // A game workload's pod has the short period only if it was adopted, or created by an earlier release.
-  const isShort = own !== undefined || (workload !== undefined && kind === 'eviction' && isDrain && findLongerGrace(workload, pod) !== undefined);
-  if (response.allowed) return { response, pod: stop.pod, drained, longer: isShort ? findLongerStop(stop, removal, requester) : undefined };
+  const isShort =
+    own !== undefined ||
+    (workload !== undefined && kind === 'eviction' && isDrain && findLongerGrace(workload, pod) !== undefined);
+  if (response.allowed)
+    return { response, pod: stop.pod, drained, longer: isShort ? findLongerStop(stop, removal, requester) : undefined };
   if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }
@@ -157,5 +163,8 @@ const toLongerStop = (gracePeriodSeconds: number | undefined, isRequested: boole
 /** An override must work whatever else fails, and a lost node runs no save. */
 function findLongerStop(stop: Stop, removal: Removal, requester: Review['requester']): LongerStop | undefined {
   if (stop.isOverridden || !stop.isNodeReady) return undefined;
-  return toLongerStop(findGuardedGrace(stop.pod, removal.gracePeriodSeconds), requester !== undefined || stop.isForced === true);
+  return toLongerStop(
+    findGuardedGrace(stop.pod, removal.gracePeriodSeconds),
+    requester !== undefined || stop.isForced === true,
+  );
 }

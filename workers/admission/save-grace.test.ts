@@ -47,13 +47,13 @@ function setUp({ change = () => {}, status, replicas = 1, namespace = {} }: Opti
     StatefulSet: {
       kind: owner.kind,
       metadata: { ...owner, namespace: 'default' },
-      spec: { replicas },
+      spec: { replicas, selector: spec.selector, template: { spec: pod.spec } },
       status: { updateRevision: 'r2' },
     },
   };
   const client = {
     get: async ({ kind }: { kind: string }) => objects[kind] ?? Promise.reject(apiError('notFound')),
-    list: async () => ({ items: [guard] }),
+    list: async ({ kind }: { kind: string }) => ({ items: [kind === 'Pod' ? pod : guard] }),
     ...{ patch: async () => pod, create: vi.fn(async () => {}), delete: vi.fn(async () => {}) },
   };
   const ports = { client, queryPlayers: async () => ({ players: 0 }), nowMs: Date.now, clocks: createClocks(Date.now) };

@@ -55,7 +55,11 @@ test.each<[string, PodChange[], boolean]>([
   ['a host port', [withSidecar('logs', { ports: [{ containerPort: 1, hostPort: 1 }] }), deleted()], false],
   ["its node's network", [...STUCK, ({ spec }) => (spec.hostNetwork = true)], false],
   ['no world', [...STUCK, ({ spec }) => (spec.volumes = [])], false],
-  ['a game that is no writer', [withWriter('sync'), deleted(), ({ spec }) => (spec.containers[0]!.volumeMounts = [])], false],
+  [
+    'a game that is no writer',
+    [withWriter('sync'), deleted(), ({ spec }) => (spec.containers[0]!.volumeMounts = [])],
+    false,
+  ],
 ])('a pod with %s is checked: %s', (_, changes, isChecked) => {
   const { duty, server } = setUp(changes);
   expect([duty.hasWork(server), duty.hasWork({ ...server, node: aNode('Unknown') })]).toEqual([isChecked, false]);

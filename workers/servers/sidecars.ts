@@ -32,12 +32,16 @@ export function leaveSidecars(ports: Ports, sidecarMs = SIDECAR_MS): Duty {
     concurrency: 64,
     delayMs: 2_000,
     hasWork: ({ pod, workload, node }) =>
-      listLeavableSidecars(pod, workload).length > 0 && workload !== undefined && node !== undefined && isNodeReady(node),
+      listLeavableSidecars(pod, workload).length > 0 &&
+      workload !== undefined &&
+      node !== undefined &&
+      isNodeReady(node),
     async perform({ pod, workload }, signal) {
       const { namespace, name, uid } = pod.metadata;
       const isSaved = async (): Promise<boolean> => {
         const current = getServer(ports, namespace, uid);
-        if (!current || listLeavableSidecars(current, workload).length === 0 || ports.players.playersOf(pod)) return false;
+        if (!current || listLeavableSidecars(current, workload).length === 0 || ports.players.playersOf(pod))
+          return false;
         for (const container of listJudgedContainers(pod))
           if (!(await limit(() => hasExited(ports, pod, container, signal)))) return false;
         return true;

@@ -125,7 +125,9 @@ describe('while a deleted server stops', () => {
     });
 
     it('halts the rollout that has stopped it, even if the status lagged', () => {
-      expect(planAfter(1, 'r1', { startFailures: planOn({ ready: true }).startFailures }).blockers).toMatchObject(FAILED);
+      expect(planAfter(1, 'r1', { startFailures: planOn({ ready: true }).startFailures }).blockers).toMatchObject(
+        FAILED,
+      );
     });
 
     it('halts nothing if it has saved, although a sidecar has used up the period', () => {
