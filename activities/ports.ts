@@ -119,7 +119,7 @@ export interface Ports {
   /** Without them, every restart in place closes the readiness gate. */
   readers?: ReaderStores;
   /** Without it, a plan can miss a failed save. `rollout` is the workload's update revision. */
-  endedPods?: Pick<EndedPods, 'list'>;
+  endedPods?: Omit<EndedPods, 'stop'>;
   /** Used in the commands that messages suggest. Defaults to `default`. */
   temporalNamespace?: string;
   /** The image that provides a shell to loader sidecars and pull pods. Defaults to DEFAULT_BUSYBOX_IMAGE. */

@@ -91,7 +91,8 @@ const templateHash = z.string().max(16).describe("A hash of the template of the 
 const stoppingSchema = z.object({
   pod: objectName.describe('Name of the pod.'),
   uid: z.string().max(64).describe('UID of the pod.'),
-  until: timestamp.describe('End of its grace period.'),
+  since: timestamp.describe('Start of its grace period.'),
+  until: timestamp.describe('End of that period.'),
   template: templateHash,
 });
 

@@ -11,10 +11,16 @@ const KEEP_MS = 900_000;
 
 export interface EndedPods {
   list(namespace: string | undefined): EndedPod[];
+  /** An end before this time was missed. */
+  sinceMs: number;
   stop: Unsubscribe;
 }
 
-export function rememberEndedPods(store: StoreReader<Pod>, findRollout: (pod: Pod) => string | undefined): EndedPods {
+export function rememberEndedPods(
+  store: StoreReader<Pod>,
+  sinceMs: number,
+  findRollout: (pod: Pod) => string | undefined,
+): EndedPods {
   const ended = new Map<string | undefined, EndedPod>();
   const remember = (pod: Pod): void => {
     const { uid } = pod.metadata;
@@ -25,6 +31,7 @@ export function rememberEndedPods(store: StoreReader<Pod>, findRollout: (pod: Po
   store.list().forEach(remember);
   return {
     list: (namespace) => [...ended.values().filter(({ pod }) => pod.metadata.namespace === namespace)],
+    sinceMs,
     stop: store.onChange(({ object }) => remember(object)),
   };
 }

@@ -246,6 +246,7 @@ function buildObservedState(
     listReadyReaders: createReaderLister(ports.readers, key.namespace),
     findDeparture: ports.readers?.endpoints.findDeparture,
     findUnreadySinceMs: ports.readers?.findUnreadySinceMs,
+    seesEndsSinceMs: ports.endedPods?.sinceMs,
     listEndedPods: () => ports.endedPods?.list(key.namespace) ?? [],
     hookRuns,
     listRemovalRuns: (pod) => listControlled(ports.stores.hookRuns, pod).filter(isRemovalRun),

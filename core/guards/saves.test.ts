@@ -15,12 +15,17 @@ interface Seen {
   template?: string;
   node?: Node;
   afterMs?: number;
+  seesEndsSinceMs?: number;
 }
 
-function follow(known: GuardSaves, { terminating, ended, template = 't1', node = aNode('True'), afterMs = 0 }: Seen) {
+function follow(
+  known: GuardSaves,
+  { terminating, ended, template = 't1', node = aNode('True'), afterMs = 0, seesEndsSinceMs }: Seen,
+) {
   const stops = {
     terminating: terminating ? [{ pod: terminating, node, template }] : [],
     ended: ended ? [{ pod: ended, rollout: 't1' }] : [],
+    seesEndsSinceMs,
     templates: new Set([template]),
   };
   return followSaves(aGuard(known), stops, NOW + afterMs);
@@ -41,6 +46,7 @@ test.each<[string, Seen, string | undefined]>([
   ['has failed', { ended: aWorldPod(deleted(), exited(1, 0)) }, 'SaveFailed'],
   ['was killed', { ended: aWorldPod(deleted(), exited(137, 600)) }, 'KilledAfterGracePeriod'],
   ['is found gone in time', { afterMs: 599_000 }, undefined],
+  ['is found gone by a new leader', { afterMs: 20_000, seesEndsSinceMs: NOW + 19_000 }, 'KilledAfterGracePeriod'],
   ['is found gone after its period', { afterMs: 601_000 }, 'KilledAfterGracePeriod'],
 ])('a world that %s', (_, seen, reason) => {
   const { lostSave, stopping } = follow(SAVING, seen);

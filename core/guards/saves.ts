@@ -10,12 +10,12 @@ import { isDraining } from '../admission/drains.ts';
 import { terminationGraceSecondsOf } from '../pods/containers.ts';
 import { describeLostSave, type EndedPod, findLostSave, isStillStopping } from '../pods/game-end.ts';
 import { findGuardedGrace } from '../pods/grace-period.ts';
-import { isNodeReady } from '../pods/predicates.ts';
+import { deletionRequestedAtMs, isNodeReady } from '../pods/predicates.ts';
 import { requestCommand } from '../pods/stop-commands.ts';
 import { hasWorld } from '../pods/worlds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
-import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
+import { formatRfc3339, parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../util/timestamps.ts';
 
 export type GuardSaves = Pick<PlayerGuardStatus, 'stopping' | 'lostSave'>;
 
@@ -38,7 +38,13 @@ export function addStopping(
 ): GuardSaves | undefined {
   if (!hasWorld(pod) || !isStillStopping(pod, graceMsOf(pod) / 1000)) return undefined;
   const { name, uid = '' } = pod.metadata;
-  const entry = { pod: name, uid, until: formatRfc3339(nowMs + graceMsOf(pod)), template: hashTemplate(workload) };
+  const entry = {
+    pod: name,
+    uid,
+    since: formatRfc3339(nowMs),
+    until: formatRfc3339(nowMs + graceMsOf(pod)),
+    template: hashTemplate(workload),
+  };
   return { stopping: [...(status?.stopping ?? []).filter((each) => each.uid !== uid), entry] };
 }
 
@@ -49,12 +55,14 @@ interface Stops {
   terminating: readonly { pod: Pod; node?: Node; template?: string }[];
   /** `rollout` is such a hash too. */
   ended: readonly EndedPod[];
+  /** `ended` lacks the pods that were gone before this time. */
+  seesEndsSinceMs?: number;
   /** Those of all workloads. A new template starts afresh. */
   templates: ReadonlySet<string | undefined>;
 }
 
 export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number): GuardSaves {
-  const { active = [], terminating, ended, templates } = stops;
+  const { active = [], terminating, ended, seesEndsSinceMs = 0, templates } = stops;
   const findActive = (uid: string) => active.find(({ metadata }) => metadata.uid === uid);
   const visible = terminating.filter(({ pod }) => pod.metadata.deletionGracePeriodSeconds);
   const seen = ended.flatMap(({ pod, rollout }) => {
@@ -62,22 +70,24 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
     const template = rollout ?? status?.stopping?.find(({ uid }) => uid === pod.metadata.uid)?.template;
     return end && template ? { ...describeLostSave(end), template } : [];
   });
-  const unseen = (status?.stopping ?? []).flatMap(({ pod, uid, until, template }) => {
+  const unseen = (status?.stopping ?? []).flatMap(({ pod, uid, since, until, template }) => {
     const isSeen = findActive(uid) || [...visible, ...ended].some((each) => each.pod.metadata.uid === uid);
-    const message = `Pod ${pod} was not seen to stop before the end of its grace period, and may not have saved.`;
-    return isSeen || nowMs < parseTimestampMs(until) ? [] : { reason: 'KilledAfterGracePeriod', message, template };
+    const message = `Pod ${pod} was not seen to stop, and may not have saved.`;
+    const isMissed =
+      nowMs >= parseTimestampMs(until) || parseTimestampMs(since) + TIMESTAMP_RESOLUTION_MS <= seesEndsSinceMs;
+    return isSeen || !isMissed ? [] : { reason: 'KilledAfterGracePeriod', message, template };
   });
   const lostSave = [status?.lostSave, ...seen, ...unseen].find((each) => each && templates.has(each.template));
   // A lost node reports nothing, and says nothing about the other servers. A drain may evict the leader before the game ends.
   const stopping = visible.flatMap(({ pod, node, template }) => {
     const { name, uid = '', deletionTimestamp: until = '' } = pod.metadata;
     return template && node && isNodeReady(node) && !isDraining(node) && isSaving(pod)
-      ? { pod: name, uid, until, template }
+      ? { pod: name, uid, since: formatRfc3339(deletionRequestedAtMs(pod)), until, template }
       : [];
   });
   for (const entry of status?.stopping ?? []) {
     const pod = findActive(entry.uid);
-    if (pod && nowMs < parseTimestampMs(entry.until) - graceMsOf(pod) + ADMITTED_MS) stopping.push(entry);
+    if (pod && nowMs < parseTimestampMs(entry.since) + ADMITTED_MS) stopping.push(entry);
   }
   return { lostSave, stopping: stopping.length > 0 ? stopping.slice(0, MAX_GUARD_SERVERS) : undefined };
 }

@@ -29,7 +29,7 @@ test.each<[string, string | undefined, PodChange[]]>([
   ['a SIGKILL at the end of the period', 'killed', [exited(137, 600)]],
   ['a game that was down', undefined, [exited(1, -30)]],
   ['a game that has just crashed at its start', undefined, [exited(1, -1, JUST_STARTED)]],
-  ['a game that keeps crashing', undefined, [afterCrash, exited(1, 1, JUST_STARTED)]],
+  ['a crash after SIGTERM, which looks like a failed save', 'failed', [afterCrash, exited(1, 1, JUST_STARTED)]],
   ['a lost container', undefined, [exited(137, 600, { reason: 'ContainerStatusUnknown' })]],
   ["a sidecar's kill", 'clean', [withSidecar('logs'), exited(0, 1), exited(137, 600, {}, 'logs')]],
   ["a second writer's kill", 'killed', [withWriter('sync'), exited(1, 1), exited(137, 600, {}, 'sync')]],

@@ -25,7 +25,7 @@ const SIGKILL_EXIT_CODE = 137;
 const CLEAN_EXIT_CODES: ReadonlySet<number | undefined> = new Set([0, 130, 143]);
 /** The node stamps the exit, and another machine the start of the period. */
 const CLOCK_SKEW_MS = 5_000;
-/** A game that has restarted, and has run for less than this, may be crashing. */
+/** A game that has run for less than this may be crashing. */
 const SETTLED_MS = 60_000;
 /** A deletion with a shorter period ends before it can be observed, and whoever asks for it expects no save. */
 const MIN_OBSERVED_GRACE_SECONDS = 5;
@@ -89,8 +89,6 @@ interface ContainerStop {
   sigkillAtMs: number;
   isRunning: boolean;
   exit?: ContainerExit;
-  /** The run before this one may have ended in a crash. */
-  mayHaveCrashed: boolean;
 }
 
 function listStops(pod: Pod): ContainerStop[] {
@@ -99,10 +97,9 @@ function listStops(pod: Pod): ContainerStop[] {
   return listJudgedContainers(pod).flatMap((name): ContainerStop | [] => {
     const { state, lastState, containerID } = containerStatusOf(pod, name) ?? {};
     if (isTerminating(pod)) {
-      const mayHaveCrashed = !CLEAN_EXIT_CODES.has(lastState?.terminated?.exitCode ?? 0);
       // A pod's deletionTimestamp is the end of its period.
       const [sigtermAtMs, sigkillAtMs] = [deletionRequestedAtMs(pod), parseTimestampMs(pod.metadata.deletionTimestamp)];
-      return { name, sigtermAtMs, sigkillAtMs, isRunning: !!state?.running, exit: state?.terminated, mayHaveCrashed };
+      return { name, sigtermAtMs, sigkillAtMs, isRunning: !!state?.running, exit: state?.terminated };
     }
     const recorded = patch?.lastContainerStatuses[name];
     if (patch === undefined || recorded === undefined) return [];
@@ -119,21 +116,20 @@ function listStops(pod: Pod): ContainerStop[] {
       sigkillAtMs: recorded.replacesPatch ? 0 : sigtermAtMs + terminationGraceSecondsOf(pod.spec) * 1000,
       isRunning: !!state?.running && containerID === recorded.containerID && !patch.isHot,
       exit: isByPatch ? exit : undefined,
-      mayHaveCrashed: (recorded.restartCount ?? 0) > 0,
     };
   });
 }
 
-function judgeExit({ exit, sigtermAtMs, sigkillAtMs, mayHaveCrashed }: ContainerStop): GameEnd['verdict'] | undefined {
+function judgeExit({ exit, sigtermAtMs, sigkillAtMs }: ContainerStop): GameEnd['verdict'] | undefined {
   if (exit === undefined || UNKNOWN_EXIT_REASONS.includes(exit.reason)) return undefined;
   const atMs = parseTimestampMs(exit.finishedAt);
   const isSigkill = exit.exitCode === SIGKILL_EXIT_CODE && exit.reason !== 'OOMKilled';
   if (isSigkill && atMs + CLOCK_SKEW_MS >= sigkillAtMs) return 'killed';
   // A pre-delete hook may have told the game to save and exit.
   if (CLEAN_EXIT_CODES.has(exit.exitCode)) return 'clean';
-  // The crashes of a bad version must not halt its fix.
+  // A game that had crashed before the stop had nothing to save. A young one may be crashing, so it gets no allowance for skew.
   const isNew = sigtermAtMs - parseTimestampMs(exit.startedAt) < SETTLED_MS;
-  const wasUp = isNew ? !mayHaveCrashed && atMs >= sigtermAtMs : atMs + CLOCK_SKEW_MS >= sigtermAtMs;
+  const wasUp = atMs + (isNew ? 0 : CLOCK_SKEW_MS) >= sigtermAtMs;
   return wasUp ? 'failed' : undefined;
 }
 

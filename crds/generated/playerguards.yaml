@@ -605,6 +605,7 @@ spec:
                     required:
                       - pod
                       - uid
+                      - since
                       - until
                       - template
                     properties:
@@ -617,11 +618,16 @@ spec:
                         type: string
                         maxLength: 64
                         description: UID of the pod.
+                      since:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Start of its grace period.
                       until:
                         type: string
                         maxLength: 64
                         format: date-time
-                        description: End of its grace period.
+                        description: End of that period.
                       template:
                         type: string
                         maxLength: 16

@@ -20,7 +20,7 @@ export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'r
   players: Pick<ServerRecords, 'playersOf'>;
   /** Undefined until the namespace has been listed, and once it has no guard. */
   watched: NamespaceStores | undefined;
-  endedPods: Pick<EndedPods, 'list'>;
+  endedPods: Omit<EndedPods, 'stop'>;
   /** Since when this leader has watched the guard's current selector. */
   selectsSinceMs(guard: PlayerGuard): number;
   /** Gets the patterns for the pods of the workloads that the guard selects or depends on. */

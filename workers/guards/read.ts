@@ -59,6 +59,7 @@ export function readSaves(
       template: findTemplate(watched, pod),
     })),
     ended: endedPods.list(namespace).filter(({ pod }) => guardNameOf(pod) === name),
+    seesEndsSinceMs: endedPods.sinceMs,
     templates: new Set(listWorkloads(watched).map(({ templateHash }) => templateHash)),
   };
   return { saves: followSaves(guard, stops, nowMs()), terminating };

@@ -66,7 +66,7 @@ export function runGuards(ports: TaskPorts): () => void {
     list: () => [...guardStores.guards.list().flatMap(keysOf), ...guardStores.pods.list().flatMap(namedBy)],
     watch(queue) {
       watches = watchNamespaces(ports, queue);
-      endedPods = rememberEndedPods(guardStores.pods, (pod) => {
+      endedPods = rememberEndedPods(guardStores.pods, ports.nowMs(), (pod) => {
         const watched = watches.find(pod.metadata.namespace);
         return watched && findTemplate(watched, pod);
       });

@@ -49,6 +49,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
   const services = watchServerServices(caches);
   const endedPods = rememberEndedPods(
     ports.stores.pods,
+    ports.nowMs(),
     (pod) => getCachedController(ports.stores, pod)?.status?.updateRevision,
   );
   const outageMode = new OutageMode(ports, temporalHealth, isFallbackDue);

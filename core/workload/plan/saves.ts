@@ -7,7 +7,7 @@ import { terminationGraceSecondsOf } from '../../pods/containers.ts';
 import { findLostSave, findSlowStop, isStillStopping } from '../../pods/game-end.ts';
 import { findLongerGrace } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
-import { revisionOf } from '../../pods/predicates.ts';
+import { deletionRequestedAtMs, revisionOf } from '../../pods/predicates.ts';
 import { hasWorld } from '../../pods/worlds.ts';
 import { factsOf } from '../../reasons.ts';
 import { isControlledBy } from '../../util/ownership.ts';
@@ -51,8 +51,11 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   const isUnseen = (uid: string): boolean =>
     !views.some((view) => view.uid === uid && (!view.isTerminating || deleted.includes(view))) &&
     !ended.some(({ metadata }) => metadata.uid === uid);
-  const unseen = known?.stopping.find(({ uid, atMs }) => atMs <= nowMs && isUnseen(uid));
-  const kill = known?.kill ?? seen ?? (unseen && { ...unseen, isUnseen: true });
+  const unseen = known?.stopping.find(
+    ({ uid, atMs, sinceMs = atMs }) => (atMs <= nowMs || sinceMs < (input.seesEndsSinceMs ?? 0)) && isUnseen(uid),
+  );
+  const kill =
+    known?.kill ?? seen ?? (unseen && { pod: unseen.pod, atMs: Math.min(unseen.atMs, nowMs), isUnseen: true });
   if (kill !== undefined) {
     const isSkipped =
       known?.isSkipped || [gates, gates.pods?.[kill.pod]].some((each) => (each?.skippedAtMs ?? 0) >= kill.atMs);
@@ -61,7 +64,12 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   // A lost node reports nothing, and says nothing about the other servers.
   const stopping = stopped
     .filter(({ pod, isNodeReady }) => isNodeReady && isStillStopping(pod))
-    .map(({ name, uid, pod }) => ({ pod: name, uid, atMs: parseTimestampMs(pod.metadata.deletionTimestamp) }))
+    .map(({ name, uid, pod }): Saves['stopping'][number] => ({
+      pod: name,
+      uid,
+      atMs: parseTimestampMs(pod.metadata.deletionTimestamp),
+      sinceMs: deletionRequestedAtMs(pod),
+    }))
     .concat(listRestarting(views, revision))
     .slice(0, MAX_STOPPING);
   return stopping.length > 0 ? { revision, stopping } : undefined;
@@ -89,7 +97,7 @@ export function addPlannedStops(
     .filter(({ pod }) => hasWorld(pod))
     .flatMap(({ name, uid, pod }) => {
       const seconds = findLongerGrace(workload, pod) ?? terminationGraceSecondsOf(pod.spec);
-      return isStillStopping(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000 } : [];
+      return isStillStopping(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000, sinceMs: nowMs } : [];
     });
   const stopping = [...(saves?.stopping ?? []), ...planned].slice(0, MAX_STOPPING);
   return stopping.length > 0 ? { revision, stopping } : undefined;
@@ -117,8 +125,10 @@ function describeHalt({ pod, isUnseen, exitCode }: NonNullable<Saves['kill']>): 
     return { reason: 'SaveFailed', message, pod };
   }
   const message =
-    `Pod ${pod} ${isUnseen ? 'was not seen to stop before' : 'was killed at'} the end of its grace period and may not have saved, so no further server is updated. ` +
-    'Raise terminationGracePeriodSeconds in the template, or send skip to update the other servers even if they are killed.';
+    `Pod ${pod} ${isUnseen ? 'was not seen to stop' : 'was killed at the end of its grace period'} and may not have saved, so no further server is updated. ` +
+    (isUnseen
+      ? 'Check its world, and send skip to update the other servers.'
+      : 'Raise terminationGracePeriodSeconds in the template, or send skip to update the other servers even if they are killed.');
   return { reason: 'KilledAfterGracePeriod', message, pod };
 }
 

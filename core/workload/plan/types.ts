@@ -250,6 +250,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   findUnreadySinceMs?: (pod: Pod) => number;
   /** The recently deleted worlds of the namespace, as far as this process has seen them end. */
   listEndedPods?: () => readonly EndedPod[];
+  /** That list lacks the pods that were gone before this time. */
+  seesEndsSinceMs?: number;
   hookRuns: HookRun[];
   /** The HookRuns that evictions and deletions have started. Their pod owns them. */
   listRemovalRuns?: (pod: Pod) => readonly HookRun[];

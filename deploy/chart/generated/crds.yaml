@@ -14420,6 +14420,7 @@ spec:
                     required:
                       - pod
                       - uid
+                      - since
                       - until
                       - template
                     properties:
@@ -14432,11 +14433,16 @@ spec:
                         type: string
                         maxLength: 64
                         description: UID of the pod.
+                      since:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Start of its grace period.
                       until:
                         type: string
                         maxLength: 64
                         format: date-time
-                        description: End of its grace period.
+                        description: End of that period.
                       template:
                         type: string
                         maxLength: 16

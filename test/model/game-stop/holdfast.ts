@@ -240,7 +240,11 @@ export class Holdfast {
       return;
     }
     if (world.draw.volume)
-      this.#endedPods ??= rememberEndedPods(this.connection.pods.store, () => this.workload.status?.updateRevision);
+      this.#endedPods ??= rememberEndedPods(
+        this.connection.pods.store,
+        this.#world.api.nowMs,
+        () => this.workload.status?.updateRevision,
+      );
     await this.#lead(node);
     for (const run of world.api.list<HookRun>('HookRun')) {
       const pod = world.api.pods.find(({ metadata }) => metadata.uid === run.metadata.labels?.[POD_UID_LABEL]);
@@ -397,6 +401,7 @@ export class Holdfast {
       listReadyReaders: () => this.#listReadyReaders(),
       findDeparture: this.#world.proxy.endpoints.findDeparture,
       findUnreadySinceMs: this.#findUnreadySinceMs,
+      seesEndsSinceMs: this.#endedPods?.sinceMs,
       listEndedPods: () => this.#endedPods?.list('default') ?? [],
       ...(this.isAbortAutomatic && !isOutage && { isAbortAutomatic: true }),
       gates: draw.volume ? { ...this.commands, target: this.#target } : this.commands,

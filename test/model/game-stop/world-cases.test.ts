@@ -145,6 +145,18 @@ it.each(PACES)('a kill during an outage halts a rollout with %j and %j', async (
   expect(violations[0]).toMatch(/^a save was cut short without a halt/);
 });
 
+it('a save that fails during a short outage halts a rollout', async () => {
+  const { script, world, holdfast, violations } = await start({ ...SHARDS, sigterm: 'failing' }, 3);
+  holdfast.target = 'r2';
+  const isTerminating = () => world.api.allPods.some(({ metadata }) => metadata.deletionTimestamp);
+  await script.run(isTerminating);
+  world.faults.add('controllerOutage');
+  await script.run(() => !isTerminating());
+  world.faults.clear();
+  await script.run();
+  expect([violations, script.status]).toEqual([[], expect.stringContaining('was not seen to stop')]);
+});
+
 it.each([
   [{ volume: 'claim' }, 1, 2],
   [{ volume: 'readOnly' }, 1, 0],

@@ -33,11 +33,11 @@ export interface SlowStart {
 /** How the old servers with a volume stop in the rollout to `revision`. See ../saves.ts. */
 export interface Saves {
   revision: string;
-  /** `atMs` is the end of the grace period. */
-  stopping: { pod: string; uid: string; atMs: number }[];
+  /** `atMs` is the end of the grace period, and `sinceMs` the start of a deletion. */
+  stopping: { pod: string; uid: string; atMs: number; sinceMs?: number }[];
   /**
    * The first lost save. With `exitCode`, it has failed and was not killed. With `isUnseen`, the pod was gone when it was
-   * next observed, after its grace period.
+   * next observed, after its grace period or a restart of the controller.
    */
   kill?: { pod: string; atMs: number; exitCode?: number; isUnseen?: boolean };
   isSkipped?: boolean;
