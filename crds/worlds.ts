@@ -11,12 +11,13 @@ export const oldVersionsReadWorlds = z
 
 const worldGroup = z.object({
   revision: z.string().max(253).describe('The revision that they were given last.'),
-  ordinals: z.string().optional().describe('Such as `0-3,7`. Absent in a GameDeployment.'),
+  ordinals: z.string().max(1_000_000).optional().describe('Such as `0-3,7`. Absent in a GameDeployment.'),
   unstarted: z.boolean().optional().describe('No newer revision has been seen to start on them.'),
 });
 
 export const newerWorlds = z
   .array(worldGroup)
+  .max(10_000)
   .optional()
   .describe('The worlds that have a newer revision than `currentRevision`. Only a person sends them back.');
 

@@ -21,13 +21,18 @@ export async function tryEviction(
 /** @throws ApiError */
 export async function evict(
   client: Pick<KubernetesClient, 'create'>,
-  { namespace, name }: ObjectMeta,
+  { namespace, name, annotations }: ObjectMeta,
   deleteOptions: { preconditions: { uid?: string }; gracePeriodSeconds: number } | undefined,
   options: WriteOptions,
 ): Promise<void> {
   // An Eviction is created below its pod's path.
   const plural = `pods/${name}/eviction`;
   const evictions: ResourceType<KubernetesObject> = { ...pods, plural, kind: 'Eviction', example: undefined };
-  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions };
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name, annotations },
+    deleteOptions,
+  };
   await client.create(evictions, eviction, options);
 }

@@ -1677,6 +1677,7 @@ spec:
                       maxLength: 64
                 newerWorlds:
                   description: The worlds that have a newer revision than `currentRevision`. Only a person sends them back.
+                  maxItems: 10000
                   type: array
                   items:
                     type: object
@@ -1690,6 +1691,7 @@ spec:
                       ordinals:
                         description: Such as `0-3,7`. Absent in a GameDeployment.
                         type: string
+                        maxLength: 1000000
                       unstarted:
                         description: No newer revision has been seen to start on them.
                         type: boolean

@@ -1595,6 +1595,7 @@ spec:
                       maxLength: 64
                 newerWorlds:
                   description: The worlds that have a newer revision than `currentRevision`. Only a person sends them back.
+                  maxItems: 10000
                   type: array
                   items:
                     type: object
@@ -1608,6 +1609,7 @@ spec:
                       ordinals:
                         description: Such as `0-3,7`. Absent in a GameDeployment.
                         type: string
+                        maxLength: 1000000
                       unstarted:
                         description: No newer revision has been seen to start on them.
                         type: boolean

@@ -711,6 +711,7 @@ spec:
                 membersWithWorlds:
                   description: The first members whose worlds an abort could send back.
                   type: string
+                  maxLength: 2048
                 knownHosts:
                   description: The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.
                   maxItems: 32

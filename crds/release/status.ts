@@ -196,7 +196,11 @@ export const releaseStatusSchema = z.object({
     .max(MAX_CLUSTERS + 1)
     .optional()
     .describe('Clusters whose members cannot be read. Each blocks the stages that name it.'),
-  membersWithWorlds: z.string().optional().describe('The first members whose worlds an abort could send back.'),
+  membersWithWorlds: z
+    .string()
+    .max(2048)
+    .optional()
+    .describe('The first members whose worlds an abort could send back.'),
   knownHosts: z
     .array(
       z.object({

@@ -18,6 +18,7 @@ import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
 import { hasRunningContainer, isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import { hasWorld } from '../../core/pods/worlds.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -112,14 +113,7 @@ export async function reviewRemoval(
   if (key === undefined && guard === undefined) return free;
   const drained = isDrain && guard === own ? node : undefined;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
-  if (deadline?.hasPassed) {
-    const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
-    const longer =
-      own && node && isNodeReady(node)
-        ? toLongerStop(findGuardedGrace(pod, removal.gracePeriodSeconds), true)
-        : undefined;
-    return { response: { allowed: true, warning }, pod, drained, longer };
-  }
+  if (deadline?.hasPassed) return { ...passAfterCap(removal, pod, own && node), drained };
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
   const owner = guard && (await readNativeOwner(client, pod, signal));
@@ -157,12 +151,8 @@ export async function reviewRemoval(
     response.allowed && isUpdate && !isDryRun && stop.isNodeReady && addStopping(own, pod, deployment ?? owner, nowMs);
   if (saves && !(await storeSaves(ports, own, saves, signal, attempt)))
     return await reviewRemoval(ports, removal, signal, attempt + 1);
-  // A game workload's pod has the short period only if it was adopted, or created by an earlier release.
-  const isShort =
-    own !== undefined ||
-    (workload !== undefined && kind === 'eviction' && isDrain && findLongerGrace(workload, pod) !== undefined);
   if (response.allowed)
-    return { response, pod: stop.pod, drained, longer: isShort ? findLongerStop(stop, removal, requester) : undefined };
+    return { response, pod: stop.pod, drained, longer: findLongerStop(stop, removal, requester, { own, workload }) };
   if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }
@@ -184,14 +174,30 @@ async function storeSaves(
   }
 }
 
-const toLongerStop = (gracePeriodSeconds: number | undefined, isRequested: boolean): LongerStop | undefined =>
-  gracePeriodSeconds === undefined ? undefined : { gracePeriodSeconds, isRequested };
+/** `guardedOn` is the node of a guarded server, which keeps its time to save. */
+function passAfterCap(removal: Removal, pod: Pod, guardedOn: Node | undefined): Verdict {
+  const warning = `The cap on drains has passed, so nothing waits for pod ${pod.metadata.name}.`;
+  const seconds = guardedOn && isNodeReady(guardedOn) && findGuardedGrace(pod, removal.gracePeriodSeconds);
+  return {
+    response: { allowed: true, warning },
+    pod,
+    longer: seconds ? { gracePeriodSeconds: seconds, isRequested: true } : undefined,
+  };
+}
 
 /** An override must work whatever else fails, and a lost node runs no save. */
-function findLongerStop(stop: Stop, removal: Removal, requester: Review['requester']): LongerStop | undefined {
-  if (stop.isOverridden || !stop.isNodeReady) return undefined;
-  return toLongerStop(
-    findGuardedGrace(stop.pod, removal.gracePeriodSeconds),
-    requester !== undefined || stop.isForced === true,
-  );
+function findLongerStop(
+  { pod, isOverridden, isNodeReady, isForced }: Stop,
+  removal: Removal,
+  requester: Review['requester'],
+  { own, workload }: { own?: PlayerGuard; workload?: GameWorkload },
+): LongerStop | undefined {
+  if (isOverridden || !isNodeReady) return undefined;
+  // A game workload's pod has the short period only if it was adopted, or created by an earlier release.
+  const isDrain = removal.kind === 'eviction' && requester === 'Drain';
+  if (own === undefined && !(isDrain && workload && findLongerGrace(workload, pod))) return undefined;
+  const gracePeriodSeconds = findGuardedGrace(pod, removal.gracePeriodSeconds);
+  return gracePeriodSeconds
+    ? { gracePeriodSeconds, isRequested: requester !== undefined || isForced === true }
+    : undefined;
 }

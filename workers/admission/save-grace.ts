@@ -37,7 +37,7 @@ export async function removeWithGrace(
     );
   try {
     if (request.isEviction)
-      await evict(client, pod.metadata, { preconditions: { uid }, gracePeriodSeconds }, { signal });
+      await evict(client, { namespace, name }, { preconditions: { uid }, gracePeriodSeconds }, { signal });
     else await client.delete(pods, pod.metadata, { uid, gracePeriodSeconds, signal });
   } catch (error) {
     // Two webhooks can review one request at once, and a budget then refuses the second eviction.

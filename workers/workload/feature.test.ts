@@ -17,7 +17,7 @@ test.each([
   const stores = { gameDeployments: empty, gameStatefulSets, pods: empty, nodes: empty, hookRuns: empty };
   const context = {
     config: readConfig({}, {}),
-    ports: { stores },
+    ports: { stores, nowMs: Date.now },
     caches: { watch: () => empty },
   } as unknown as FeatureContext;
   const feature = setUpWorkloads(context);

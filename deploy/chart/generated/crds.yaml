@@ -1679,6 +1679,7 @@ spec:
                       maxLength: 64
                 newerWorlds:
                   description: The worlds that have a newer revision than `currentRevision`. Only a person sends them back.
+                  maxItems: 10000
                   type: array
                   items:
                     type: object
@@ -1692,6 +1693,7 @@ spec:
                       ordinals:
                         description: Such as `0-3,7`. Absent in a GameDeployment.
                         type: string
+                        maxLength: 1000000
                       unstarted:
                         description: No newer revision has been seen to start on them.
                         type: boolean
@@ -3654,6 +3656,7 @@ spec:
                       maxLength: 64
                 newerWorlds:
                   description: The worlds that have a newer revision than `currentRevision`. Only a person sends them back.
+                  maxItems: 10000
                   type: array
                   items:
                     type: object
@@ -3667,6 +3670,7 @@ spec:
                       ordinals:
                         description: Such as `0-3,7`. Absent in a GameDeployment.
                         type: string
+                        maxLength: 1000000
                       unstarted:
                         description: No newer revision has been seen to start on them.
                         type: boolean
@@ -13216,6 +13220,7 @@ spec:
                 membersWithWorlds:
                   description: The first members whose worlds an abort could send back.
                   type: string
+                  maxLength: 2048
                 knownHosts:
                   description: The hosts of each kubeconfig that has worked. They stand in for a missing `spec.clusters[].hosts`.
                   maxItems: 32

@@ -47,6 +47,8 @@ status:
   pods: 1
   players: 2
   waiting: Update
+  stopping: [{ pod: world-1, uid: a1, since: "2026-03-03T04:10:00Z", until: "2026-03-03T04:20:00Z", template: x7k2p }]
+  lostSave: { reason: SaveFailed, message: It has exited with code 1., template: x7k2p }
   servers:
     - pod: world-0
       state: occupied
