@@ -87,7 +87,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world on a volume', () => {
       .poll(() => conditionOf('Ready'))
       .toMatchObject({
         reason: 'WaitsForVolume',
-        message: expect.stringContaining(`PersistentVolumeClaim world. Pod ${first} mounts it, and is terminating`),
+        message: expect.stringContaining(`the claim world. Pod ${first} mounts it, and is terminating`),
       });
     const second = await waitForServer(first);
     expect(await readLog(second)).toBe('1 loaded, 1 saved, 2 loaded');
