@@ -20,8 +20,7 @@ export interface World {
 }
 
 /** Devices and the node's own files are no world. */
-export const SYSTEM_PATHS = '^/(dev|etc|proc|run|sys|var/log|var/run)(/|$)';
-const SYSTEM_PATH = new RegExp(SYSTEM_PATHS);
+const SYSTEM_PATH = /^\/(dev|etc|proc|run|sys|var\/log|var\/run)(\/|$)/;
 
 function readVolume(source: unknown, node: string | undefined): World | undefined {
   const { name: volume, persistentVolumeClaim: claim, nfs, hostPath } = fieldsOf(source);
