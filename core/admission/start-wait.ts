@@ -13,7 +13,7 @@ import { examinePod } from '../outcome/pod-trouble.ts';
 import { firstOrdinals, ordinalPodName } from '../pods/ordinals.ts';
 import { hasLeftServices, isActive, isReady, isScheduled } from '../pods/predicates.ts';
 import { volumesWithClaims } from '../pods/volume-claims.ts';
-import { holds, isLeaving, type PodDraft, SHARING_FIX, TAKEOVER_MS } from '../pods/world-lock.ts';
+import { holds, isLeaving, type PodDraft, SHARING_FIX, takeoverEndMs } from '../pods/world-lock.ts';
 import { describeWorld, hasWorld, listWorlds, type World } from '../pods/worlds.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -144,7 +144,7 @@ export function describeStartWait(creator: Creator, pods: readonly Pod[], around
   const names = listPodNames(creator);
   for (const name of names.length > 0 ? names : ['']) {
     const wait = findVolumeWait(creator, name, around.findWriters);
-    const isNew = around.nowMs < parseTimestampMs(creator.metadata.creationTimestamp) + TAKEOVER_MS;
+    const isNew = around.nowMs < takeoverEndMs(creator);
     if (wait !== undefined) return { ...wait, needsPerson: wait.needsPerson && !isNew };
   }
   const gap = findGap(creator, pods);

@@ -8,11 +8,11 @@ import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PlayerGuard, PlayerGuardStatus } from '../../crds/player-guard.ts';
 import { isDraining } from '../admission/drains.ts';
 import { terminationGraceSecondsOf } from '../pods/containers.ts';
-import { describeLostSave, type EndedPod, findLostSave, isStillStopping } from '../pods/game-end.ts';
+import { describeLostSave, type EndedPod, findLostSave } from '../pods/game-end.ts';
 import { findGuardedGrace } from '../pods/grace-period.ts';
 import { deletionRequestedAtMs, isNodeReady } from '../pods/predicates.ts';
+import { describeSaveWait, describeUnseenStop, hasSaveToLose } from '../pods/saves.ts';
 import { requestCommand } from '../pods/stop-commands.ts';
-import { hasWorld } from '../pods/worlds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
 import { formatRfc3339, parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../util/timestamps.ts';
@@ -36,7 +36,7 @@ export function addStopping(
   workload: Templated,
   nowMs: number,
 ): GuardSaves | undefined {
-  if (!hasWorld(pod) || !isStillStopping(pod, graceMsOf(pod) / 1000)) return undefined;
+  if (!hasSaveToLose(pod, graceMsOf(pod) / 1000)) return undefined;
   const { name, uid = '' } = pod.metadata;
   const entry = {
     pod: name,
@@ -72,7 +72,7 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
   });
   const unseen = (status?.stopping ?? []).flatMap(({ pod, uid, since, until, template }) => {
     const isSeen = findActive(uid) || [...visible, ...ended].some((each) => each.pod.metadata.uid === uid);
-    const message = `Pod ${pod} was not seen to stop, and may not have saved.`;
+    const message = `${describeUnseenStop(pod)}.`;
     const isMissed =
       nowMs >= parseTimestampMs(until) || parseTimestampMs(since) + TIMESTAMP_RESOLUTION_MS <= seesEndsSinceMs;
     return isSeen || !isMissed ? [] : { reason: 'KilledAfterGracePeriod', message, template };
@@ -81,7 +81,7 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
   // A lost node reports nothing, and says nothing about the other servers. A drain may evict the leader before the game ends.
   const stopping = visible.flatMap(({ pod, node, template }) => {
     const { name, uid = '', deletionTimestamp: until = '' } = pod.metadata;
-    return template && node && isNodeReady(node) && !isDraining(node) && isSaving(pod)
+    return template && node && isNodeReady(node) && !isDraining(node) && hasSaveToLose(pod)
       ? { pod: name, uid, since: formatRfc3339(deletionRequestedAtMs(pod)), until, template }
       : [];
   });
@@ -92,8 +92,6 @@ export function followSaves({ status }: PlayerGuard, stops: Stops, nowMs: number
   return { lostSave, stopping: stopping.length > 0 ? stopping.slice(0, MAX_GUARD_SERVERS) : undefined };
 }
 
-const isSaving = (pod: Pod): boolean => hasWorld(pod) && isStillStopping(pod);
-
 export const describeHalt = ({ metadata }: PlayerGuard, message: string, pod = 'POD'): string =>
   `${message} No other world is updated until that pod's workload has a new template. To update one anyway: \`${requestCommand(metadata.namespace, pod)}\`.`;
 
@@ -102,8 +100,8 @@ export const holdsUpdates = ({ status }: PlayerGuard): boolean => (status?.lostS
 /** Why an update of the pod must wait. A server that is down has no save to lose, and the update may be its repair. */
 export function findUpdateHold(guard: PlayerGuard, pod: Pod): string | undefined {
   const { lostSave, stopping = [] } = guard.status ?? {};
-  if (!holdsUpdates(guard) || !hasWorld(pod) || !isStillStopping(pod, Number.POSITIVE_INFINITY)) return undefined;
+  if (!holdsUpdates(guard) || !hasSaveToLose(pod, Number.POSITIVE_INFINITY)) return undefined;
   if (lostSave !== undefined) return describeHalt(guard, lostSave.message, pod.metadata.name);
   const other = stopping.find(({ uid }) => uid !== pod.metadata.uid);
-  return other && `Pod ${other.pod} may still be saving, so the next server waits.`;
+  return other && describeSaveWait(other.pod);
 }

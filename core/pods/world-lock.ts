@@ -9,9 +9,10 @@
  * A world's line has the repository of the image that writes to it, and the mount's `subPath`. So a file browser or another game is not held back.
  */
 import { LOCKED_WORLDS_ANNOTATION, SHARED_VOLUME_LABEL, SHARES_WORLDS_ANNOTATION } from '../../crds/api.ts';
-import type { Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { hasController } from '../util/ownership.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 import { HOSTNAME_LABEL } from '../well-known-keys.ts';
 import { classifyContainers } from './game-containers.ts';
 import { listPinnedKeys, mayRunOn, NODE_NAME_FIELD, type NodeValues, valuesOfNode } from './node-pins.ts';
@@ -26,14 +27,17 @@ export interface PodDraft {
   spec: PodSpec;
 }
 
-/** Helm creates the new workload before it deletes the old one. */
-export const TAKEOVER_MS = 30_000;
+const TAKEOVER_MS = 30_000;
 /** It is left out of a repository, because a mirror has the same game. */
 export const REGISTRY = '^([^/]*[.:][^/]*/)?(library/)?';
 const REGISTRY_PATTERN = new RegExp(REGISTRY);
 const LEAVING = 'leaving';
 
 export const SHARING_FIX = `If both are to run on it, give either pod template the annotation ${SHARES_WORLDS_ANNOTATION}: "true"`;
+
+/** Until then, a lock that keeps out this workload needs no attention: Helm creates the new one before it deletes the old one. */
+export const takeoverEndMs = ({ metadata }: KubernetesObject): number =>
+  (parseTimestampMs(metadata.creationTimestamp) || 0) + TAKEOVER_MS;
 
 export const hasWorldLock = (pod: Pod): boolean =>
   SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);

@@ -4,10 +4,11 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { terminationGraceSecondsOf } from '../../pods/containers.ts';
-import { findLostSave, findSlowStop, isStillStopping } from '../../pods/game-end.ts';
+import { findLostSave, findSlowStop } from '../../pods/game-end.ts';
 import { findLongerGrace } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { deletionRequestedAtMs, revisionOf } from '../../pods/predicates.ts';
+import { describeSaveWait, describeUnseenStop, hasSaveToLose } from '../../pods/saves.ts';
 import { hasWorld } from '../../pods/worlds.ts';
 import { factsOf } from '../../reasons.ts';
 import { isControlledBy } from '../../util/ownership.ts';
@@ -63,7 +64,7 @@ export function watchSaves(input: PlanInput<GameWorkload>, views: readonly PodVi
   }
   // A lost node reports nothing, and says nothing about the other servers.
   const stopping = stopped
-    .filter(({ pod, isNodeReady }) => isNodeReady && isStillStopping(pod))
+    .filter(({ pod, isNodeReady }) => isNodeReady && hasSaveToLose(pod))
     .map(({ name, uid, pod }): Saves['stopping'][number] => ({
       pod: name,
       uid,
@@ -94,10 +95,9 @@ export function addPlannedStops(
   if (deletes.size === 0 || revision === stableRevision || saves?.kill !== undefined) return saves;
   const planned = views
     .filter((view) => deletes.has(view.uid) && view.isActive && view.isNodeReady && view.revision !== revision)
-    .filter(({ pod }) => hasWorld(pod))
     .flatMap(({ name, uid, pod }) => {
       const seconds = findLongerGrace(workload, pod) ?? terminationGraceSecondsOf(pod.spec);
-      return isStillStopping(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000, sinceMs: nowMs } : [];
+      return hasSaveToLose(pod, seconds) ? { pod: name, uid, atMs: nowMs + seconds * 1000, sinceMs: nowMs } : [];
     });
   const stopping = [...(saves?.stopping ?? []), ...planned].slice(0, MAX_STOPPING);
   return stopping.length > 0 ? { revision, stopping } : undefined;
@@ -109,7 +109,7 @@ export function holdForSaves(hold: RolloutHold, saves: Saves | undefined, old: P
   const { kill, stopping } = saves;
   if (kill === undefined) {
     const { pod } = stopping[0]!;
-    const message = `Pod ${pod} may still be saving, so the next server waits.`;
+    const message = describeSaveWait(pod);
     // A pod that is gone by then has stopped in time.
     const deadlinesMs = [...hold.deadlinesMs, ...stopping.map(({ atMs }) => atMs - TIMESTAMP_RESOLUTION_MS)];
     return { ...hold, isHolding: true, deadlinesMs, forSave: { reason: 'PodTerminating', message, pod } };
@@ -124,11 +124,10 @@ function describeHalt({ pod, isUnseen, exitCode }: NonNullable<Saves['kill']>): 
       'Correct the cause, such as a full volume, and send skip to update the other servers.';
     return { reason: 'SaveFailed', message, pod };
   }
-  const message =
-    `Pod ${pod} ${isUnseen ? 'was not seen to stop' : 'was killed at the end of its grace period'} and may not have saved, so no further server is updated. ` +
-    (isUnseen
-      ? 'Check its world, and send skip to update the other servers.'
-      : 'Raise terminationGracePeriodSeconds in the template, or send skip to update the other servers even if they are killed.');
+  const message = isUnseen
+    ? `${describeUnseenStop(pod)}, so no further server is updated. Check its world, and send skip to update the other servers.`
+    : `Pod ${pod} was killed at the end of its grace period and may not have saved, so no further server is updated. ` +
+      'Raise terminationGracePeriodSeconds in the template, or send skip to update the other servers even if they are killed.';
   return { reason: 'KilledAfterGracePeriod', message, pod };
 }
 

@@ -16,7 +16,7 @@ import {
   type PodDraft,
   planWorldLock,
   SHARING_FIX,
-  TAKEOVER_MS,
+  takeoverEndMs,
 } from '../../pods/world-lock.ts';
 import { describeWorld, listWorlds, listWorldsFor, type World, worldKey, worldsOf } from '../../pods/worlds.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
@@ -115,7 +115,7 @@ function explainWait(
   const state = owner === undefined ? 'has no owner' : `belongs to ${owner.kind} ${owner.name}`;
   return {
     message: `${state}. If it is an old server, delete it${owner ? ' and its workload' : ''}. ${fix}`,
-    overdueAtMs: (parseTimestampMs(workload.metadata.creationTimestamp) || 0) + TAKEOVER_MS,
+    overdueAtMs: takeoverEndMs(workload),
   };
 }
 
