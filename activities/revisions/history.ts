@@ -6,7 +6,7 @@ import { isLabelValue } from '../../core/util/label-syntax.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
-import { getRevisionHistoryLimit } from '../../core/workload/history-limit.ts';
+import { getRevisionHistoryLimit, listPinnedRevisions } from '../../core/workload/history-limit.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -103,9 +103,7 @@ export function protectedRevisionNames(
   status: GameWorkload['status'],
   extraNames: (string | undefined)[],
 ): Set<string> {
-  const held = status && 'heldOrdinals' in status ? status.heldOrdinals?.map(({ revision }) => revision) : [];
-  const onWorlds = status?.newerWorlds?.map(({ revision }) => revision) ?? [];
-  const names = [...extraNames, ...(held ?? []), ...onWorlds, status?.canary?.revision, status?.currentRevision];
+  const names = [...extraNames, ...listPinnedRevisions(status), status?.canary?.revision, status?.currentRevision];
   return new Set(names.filter((name) => name !== undefined));
 }
 

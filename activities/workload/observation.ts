@@ -23,7 +23,6 @@ import { fitWaveToPayloadLimit } from '../../core/workload/plan/payload-size.ts'
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { MAX_BLOCKERS, selectWave } from '../../core/workload/plan/wave.ts';
-import { withWorldSafeguard } from '../../core/workload/plan/worlds.ts';
 import { isFirstCreation } from '../../core/workload/rollout-choice.ts';
 import { findWorkloadSkipReason } from '../../core/workload/skip-steps.ts';
 import { isRolloutStopped } from '../../core/workload/stable-revision.ts';
@@ -113,7 +112,7 @@ export function buildObservation(
   const skipReason = findWorkloadSkipReason(input);
   const partition = getActiveSpecPartition(input);
   const { spec, ...identity } = identityOf(workload);
-  const safeguards = withWorldSafeguard(spec.safeguards, input);
+  const safeguards = plan.worlds.withSafeguard(spec.safeguards);
   return {
     ...identity,
     spec: safeguards ? { ...spec, safeguards } : spec,

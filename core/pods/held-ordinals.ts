@@ -12,9 +12,6 @@ export const heldOrdinalsOf = (workload: GameWorkload): readonly number[] =>
 export const recordedHoldsOf = (workload: GameWorkload): readonly HeldOrdinal[] =>
   (isGameStatefulSet(workload) && workload.status?.heldOrdinals) || [];
 
-export const heldRevisionsOf = (workload: GameWorkload): string[] =>
-  recordedHoldsOf(workload).flatMap(({ revision }) => revision ?? []);
-
 export const countHeldReplicas = (workload: GameWorkload): number =>
   (isGameStatefulSet(workload) && workload.status?.heldReplicas) || 0;
 

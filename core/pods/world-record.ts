@@ -66,11 +66,13 @@ export function nameWorlds(
   places: Iterable<number>,
   spec = workload.spec.template.spec,
 ): string {
-  const pods = [...places].sort((a, b) => a - b).map((place) => ordinalPodName(workload.metadata.name, place));
-  return truncateList(
-    [...new Set(pods.flatMap((pod) => listWorldsFor(workload, pod, spec).map(describeWorld)))],
-    MAX_NAMED,
-  );
+  const sorted = [...new Set(places)].sort((a, b) => a - b);
+  const pods = sorted.slice(0, MAX_NAMED).map((place) => ordinalPodName(workload.metadata.name, place));
+  const byPod = pods.map((pod) => new Set(listWorldsFor(workload, pod, spec).map(describeWorld)));
+  const names = [...new Set(byPod.flatMap((each) => [...each]))];
+  // Each further pod has as many worlds of its own as the second one.
+  const ownCount = byPod[1]?.difference(byPod[0]!).size ?? 0;
+  return truncateList(names, MAX_NAMED, String, names.length + (sorted.length - pods.length) * ownCount);
 }
 
 /** The warning for whoever aborts or rolls back. `revision` is not the template's. Undefined if no world would go back. */

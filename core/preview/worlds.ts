@@ -2,6 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { listPlaces, nameWorlds, protectsWorlds, warnAboutReturn } from '../pods/world-record.ts';
+import { findAbortSetting } from '../rollout/safeguards.ts';
 import type { RolloutPreview } from './types.ts';
 
 export function warnAboutWorlds(
@@ -14,8 +15,7 @@ export function warnAboutWorlds(
   // A template that has been recorded before is an older version, even if it was never stable.
   if (rollout.skipReason === 'rollback' || recorded.some(({ metadata }) => metadata.name === rollout.toRevision))
     return [warnAboutReturn(live, rollout.toRevision) ?? []].flat();
-  const { steps = [], backgroundHook, progressDeadlineAbort } = applied.spec.updateStrategy?.canary ?? {};
-  const aborts = progressDeadlineAbort || [...steps, backgroundHook].some((each) => each?.onFailure === 'abort');
+  const aborts = findAbortSetting(applied.spec.updateStrategy?.canary ?? {});
   const names = aborts && protectsWorlds(applied) && nameWorlds(applied, listPlaces(applied));
   return names ? [`An automatic abort only pauses once the new version has run on a world: ${names}.`] : [];
 }

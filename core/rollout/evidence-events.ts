@@ -8,6 +8,7 @@ import { type EvidenceRequest, evidenceKeyOf, needsEvidence } from './evidence.t
 import { abortRollout } from './exit-steps.ts';
 import type { Crashed, Evidence } from './messages.ts';
 import { addNote, noteHookResult } from './notes.ts';
+import { findAbortSetting } from './safeguards.ts';
 import { copyState, isPastSteps, type RolloutState } from './state.ts';
 import { CRASH_ENTRY, openEntry } from './step-log.ts';
 
@@ -58,7 +59,8 @@ function recordCrash(draft: RolloutState, { message, endedAtMs }: Crash, nowMs: 
   if (crash || aborted || closed || ignoresCrashes || isPastSteps(draft)) return;
   if (endedAtMs <= Math.max(movesSinceMs - TIMESTAMP_RESOLUTION_MS, retriedCrashAtMs)) return;
   const because = message.slice(0, 500);
-  const by = findAbortSetting(draft);
+  // Whoever has asked for any automatic abort is not waiting to decide about a pause.
+  const by = findAbortSetting({ ...draft.safeguards, steps: draft.steps, backgroundHook: backgroundHookOf(draft) });
   if (by !== undefined) {
     abortRollout(draft, { by, reason: because }, nowMs, because);
     return;
@@ -66,10 +68,4 @@ function recordCrash(draft: RolloutState, { message, endedAtMs }: Crash, nowMs: 
   draft.crash = { message: because, atMs: nowMs, endedAtMs };
   addNote(draft, `step ${draft.stepIndex} is paused, because ${quote(because, 280)}`);
   openEntry(draft, CRASH_ENTRY, nowMs, { reason: because });
-}
-
-/** Whoever has asked for any automatic abort is not waiting to decide about a pause. */
-function findAbortSetting(state: RolloutState): string | undefined {
-  if ([...state.steps, backgroundHookOf(state)].some((each) => each?.onFailure === 'abort')) return 'onFailure: abort';
-  return state.safeguards?.progressDeadlineAbort && 'progressDeadlineAbort';
 }

@@ -35,3 +35,16 @@ function toBackgroundHook(hook: NonNullable<Canary['backgroundHook']>): Backgrou
     ...(onFailure === undefined ? {} : { onFailure }),
   };
 }
+
+type Failable = Pick<BackgroundHook, 'onFailure'>;
+
+/** Names a setting that asks for an automatic abort. */
+export function findAbortSetting(canary: {
+  steps?: readonly Failable[];
+  backgroundHook?: Failable;
+  progressDeadlineAbort?: boolean;
+}): string | undefined {
+  const { steps = [], backgroundHook, progressDeadlineAbort } = canary;
+  if ([...steps, backgroundHook].some((each) => each?.onFailure === 'abort')) return 'onFailure: abort';
+  return progressDeadlineAbort ? 'progressDeadlineAbort' : undefined;
+}

@@ -8,8 +8,13 @@ export function truncateText(text: string, length: number): string {
   return `${head.toWellFormed()}…`;
 }
 
-/** `a, b, c and 7 more`. `format` is called only for the items that are shown. */
-export function truncateList<T>(items: readonly T[], count: number, format: (item: T) => string = String): string {
+/** `a, b, c and 7 more`. `format` is called only for the items that are shown. With `total`, `items` may lack the others. */
+export function truncateList<T>(
+  items: readonly T[],
+  count: number,
+  format: (item: T) => string = String,
+  total = items.length,
+): string {
   const shown = items.slice(0, count).map(format).join(', ');
-  return items.length > count ? `${shown} and ${items.length - count} more` : shown;
+  return total > count ? `${shown} and ${total - count} more` : shown;
 }

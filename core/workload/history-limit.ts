@@ -1,7 +1,6 @@
 /** Detects from cached objects that a workload has more unused revisions than `revisionHistoryLimit` allows. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { heldRevisionsOf } from '../pods/held-ordinals.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import type { PlanInput } from './plan/types.ts';
 
@@ -9,6 +8,12 @@ const DEFAULT_REVISION_HISTORY_LIMIT = 10;
 
 export const getRevisionHistoryLimit = ({ spec }: GameWorkload): number =>
   spec.revisionHistoryLimit ?? DEFAULT_REVISION_HISTORY_LIMIT;
+
+/** The revisions that a held ordinal or a world keeps while it has no pod. */
+export function listPinnedRevisions(status: GameWorkload['status']): string[] {
+  const held = (status && 'heldOrdinals' in status && status.heldOrdinals) || [];
+  return [...held, ...(status?.newerWorlds ?? [])].flatMap(({ revision }) => revision ?? []);
+}
 
 /** A revision can become unused without a status change, when its last terminating pod disappears. */
 export function countExcessRevisions(input: PlanInput<GameWorkload>): number {
@@ -22,8 +27,7 @@ export function countExcessRevisions(input: PlanInput<GameWorkload>): number {
   const inUse = new Set([
     ...[...pods, ...unselected].map(revisionOf),
     ...issued.map(({ revision }) => revision),
-    ...heldRevisionsOf(workload),
-    ...(workload.status?.newerWorlds ?? []).map(({ revision }) => revision),
+    ...listPinnedRevisions(workload.status),
   ]);
   return Math.max(0, others.filter(({ metadata }) => !inUse.has(metadata.name)).length - limit);
 }

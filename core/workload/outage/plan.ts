@@ -15,7 +15,6 @@ import { isPercent } from '../../util/int-or-percent.ts';
 import { getSpecPartition, resolvePartition, sizesCanary } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
 import { allowsSurge } from '../plan/volume-wait.ts';
-import { Worlds } from '../plan/worlds.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -40,9 +39,8 @@ export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Pl
     updateRevision,
     allowance: { revision: maxUpdated > 0 ? updateRevision : stableRevision, ...split, paused: false },
   });
-  const known = { ...input, stableRevision, updateRevision };
-  const moves = limitUpdatedPods(result.moves, known, maxUpdated);
-  return { ...result, moves: new Worlds(known).apply(moves, result.resolved.partition) };
+  const moves = limitUpdatedPods(result.moves, { ...input, stableRevision, updateRevision }, maxUpdated);
+  return { ...result, moves: result.worlds.apply(moves, result.resolved.partition) };
 }
 
 function recoverLimits(workload: GameWorkload): RolloutLimits {

@@ -84,7 +84,7 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
   const unresolved = pruneUnresolvedWrites(input.unresolved, input.pods, plan.retired);
   const issued = pruneIssuedPods(input.issued, input.pods, { unresolved, isQuorum: false, retired: plan.retired });
   const next = planWorkload(kind, { ...input, issued, unresolved });
-  return { ...next, retired: [...plan.retired, ...next.retired] };
+  return { ...next, retired: [...plan.retired, ...next.retired], worlds: plan.worlds };
 }
 
 function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
@@ -151,6 +151,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
     ]),
+    worlds: snapshot.worlds,
   };
   return nameSlowStop(snapshot, kind.finish?.(snapshot, plan) ?? plan);
 }

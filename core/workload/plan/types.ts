@@ -14,10 +14,10 @@ import type { ReadyReader } from '../../pods/in-place/gate-need.ts';
 import type { Mark } from '../../pods/marks.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import type { IndexAssignment } from '../../pods/pod-index.ts';
-import type { WorldEntry } from '../../pods/world-record.ts';
+import type { WorldEntry, WorldRecord } from '../../pods/world-record.ts';
 import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
-import type { Allowance } from '../../rollout/types.ts';
+import type { Allowance, Safeguards } from '../../rollout/types.ts';
 import type { StartFailures } from './failed-starts/types.ts';
 
 /** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
@@ -317,4 +317,13 @@ export interface Plan {
    * When to plan again without an event, in epoch milliseconds: a grace period, minReadySeconds or backoff ends then.
    */
   lookAgainAtMs?: number;
+  worlds: PlanWorlds;
+}
+
+/** Which worlds are ahead of the stable revision, before the moves. */
+export interface PlanWorlds {
+  record: WorldRecord;
+  apply(moves: Move[], partition: number): Move[];
+  nameChanged(): string | undefined;
+  withSafeguard(safeguards: Safeguards | undefined): Safeguards | undefined;
 }

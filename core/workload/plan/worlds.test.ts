@@ -13,7 +13,7 @@ import { planDuringOutage } from '../outage/plan.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
 import { planGameStatefulSet } from './game-stateful-set/planner.ts';
 import type { PlanInput } from './types.ts';
-import { Worlds, withWorldSafeguard } from './worlds.ts';
+import { Worlds } from './worlds.ts';
 
 const mount = (spec: Pod['spec']) => {
   spec.volumes = [{ name: 'data', hostPath: { path: '/srv/world' } }];
@@ -163,7 +163,8 @@ describe('an automatic abort', () => {
       .annotated({ 'inplace-update-state': JSON.stringify(state) })
       .build();
   };
-  const safeguardOf = (changes: StatefulSetOverrides) => withWorldSafeguard(undefined, inputOf(changes))?.keepsWorlds;
+  const safeguardOf = (changes: StatefulSetOverrides) =>
+    new Worlds(inputOf(changes)).withSafeguard(undefined)?.keepsWorlds;
 
   test('is withheld until the pods show that it is harmless', () => expect(safeguardOf({ pods: [OLD] })).toEqual({}));
 

@@ -6,7 +6,7 @@
  * stable revision. A move stores its entry before it is sent, because Holdfast may be down for all of the new pod's life.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Pod, PodSpec } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { containerStatusOf } from '../../pods/containers.ts';
 import { heldOrdinalsOf } from '../../pods/held-ordinals.ts';
@@ -32,7 +32,7 @@ import { listWriters } from '../../pods/worlds.ts';
 import { isSameVersion } from '../../rollout/skip-steps.ts';
 import type { Safeguards } from '../../rollout/types.ts';
 import { hasOneServer } from './limits.ts';
-import type { Move, PlanInput } from './types.ts';
+import type { Move, PlanInput, PlanWorlds } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -52,12 +52,13 @@ function judgeStart(pod: Pod): 'started' | 'cannot-start' | 'unknown' {
   return hasNoChance || names.every(isStuck) ? 'cannot-start' : 'unknown';
 }
 
-export class Worlds {
+export class Worlds implements PlanWorlds {
   /** What the status should have. */
   readonly record: WorldRecord = new Map();
   /** The places in `record` on which a newer revision may have run. */
   readonly changed = new Set<number>();
   readonly #input: Input;
+  readonly #stableSpec: PodSpec | undefined;
   readonly #numbers: ReadonlyMap<string, number>;
   /** The revisions that are newer than the stable one, by more than a restart. */
   readonly #newer: ReadonlySet<string>;
@@ -70,12 +71,13 @@ export class Worlds {
     this.#numbers = new Map(revisions.map(({ name, number }) => [name, number]));
     this.#isSentBack = allowance?.revision === stableRevision && !isAbortAutomatic && !isOutage;
     const stable = revisions.find(({ name }) => name === stableRevision);
+    this.#stableSpec = stable?.template.spec;
     const later = revisions.filter(({ number }) => stable && number > stable.number);
     const history = {
       templates: new Map(revisions.map(({ name, template }) => [name, template])),
       isEqual: equalGameTemplates,
     };
-    const newer = later.length > 0 && protectsWorlds(workload, stable?.template.spec) ? later : [];
+    const newer = later.length > 0 && protectsWorlds(workload, this.#stableSpec) ? later : [];
     this.#newer = new Set(newer.flatMap(({ name }) => (isSameVersion(history, stableRevision, name) ? [] : name)));
     if (this.#newer.size === 0) return;
     const stored = readWorldRecord(workload);
@@ -146,17 +148,21 @@ export class Worlds {
       return { ...move, world: isChanged ? { revision } : { revision, unstarted: true } };
     });
   }
-}
 
-/**
- * An automatic abort pauses while the rollout has this setting. It is withdrawn only after such an abort, and only on the
- * evidence of the pods, so a late signal cannot send a world back.
- */
-export function withWorldSafeguard(safeguards: Safeguards | undefined, input: Input): Safeguards | undefined {
-  const { workload, revisions, stableRevision, isAbortAutomatic } = input;
-  const spec = revisions.find(({ name }) => name === stableRevision)?.template.spec;
-  if (!protectsWorlds(workload, spec)) return safeguards;
-  if (!isAbortAutomatic) return { ...safeguards, keepsWorlds: {} };
-  const names = nameWorlds(workload, new Worlds(input).changed, spec);
-  return names === '' ? safeguards : { ...safeguards, keepsWorlds: { names } };
+  /** Names the worlds in `changed`. Undefined if there are none. */
+  nameChanged(): string | undefined {
+    return nameWorlds(this.#input.workload, this.changed, this.#stableSpec) || undefined;
+  }
+
+  /**
+   * An automatic abort pauses while the rollout has this setting. It is withdrawn only after such an abort, and only on the
+   * evidence of the pods, so a late signal cannot send a world back.
+   */
+  withSafeguard(safeguards: Safeguards | undefined): Safeguards | undefined {
+    const { workload, isAbortAutomatic } = this.#input;
+    if (!protectsWorlds(workload, this.#stableSpec)) return safeguards;
+    if (!isAbortAutomatic) return { ...safeguards, keepsWorlds: {} };
+    const names = this.nameChanged();
+    return names === undefined ? safeguards : { ...safeguards, keepsWorlds: { names } };
+  }
 }

@@ -22,7 +22,6 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
-import { withWorldSafeguard } from '../plan/worlds.ts';
 import { listWaysOut } from '../ways-out.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
@@ -186,11 +185,12 @@ function appendPauseError(pause: Finding<PauseReason> | null, error: string | un
 }
 
 /** The rollout's own pause takes precedence over `paused: true`, which BCS users also set during a canary pause. */
-function describePause({ planInput, view }: StatusInput): Finding<PauseReason> | null {
+function describePause(input: StatusInput): Finding<PauseReason> | null {
+  const { planInput, view } = input;
   if (isOpenView(view) && isPausedByRelease(view))
     return { reason: 'PausedByRelease', message: view.message, wait: { summary: readViewText(view).summary } };
   const pause = isOpenView(view) ? view.pause : undefined;
-  if (view && pause?.reason === 'PausedForWorlds') return describeWorldsPause(planInput, view);
+  if (view && pause?.reason === 'PausedForWorlds') return describeWorldsPause(input, view);
   const isPausedBySpec = planInput.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {
     const { summary, cause, hint } = describeRolloutPause(planInput, view, pause);
@@ -203,8 +203,8 @@ function describePause({ planInput, view }: StatusInput): Finding<PauseReason> |
 }
 
 /** The view gets the names of the worlds only with the next `revise`. Without any, the abort is about to go on. */
-function describeWorldsPause(input: PlanInput<GameWorkload>, view: RolloutView): Finding<PauseReason> | null {
-  const names = withWorldSafeguard(undefined, { ...input, isAbortAutomatic: true })?.keepsWorlds?.names;
+function describeWorldsPause({ planInput: input, plan }: StatusInput, view: RolloutView): Finding<PauseReason> | null {
+  const names = plan.worlds.nameChanged();
   if (names === undefined) return null;
   const position = { revision: input.updateRevision, step: view.stepIndex, temporalNamespace: view.temporalNamespace };
   const hint = (verb: string): string => formatCommandHint(input.workload, verb, position);

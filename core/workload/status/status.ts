@@ -19,7 +19,6 @@ import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
-import { Worlds } from '../plan/worlds.ts';
 import { readStableHistory } from '../skip-steps.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
@@ -58,7 +57,7 @@ export function computeStatusWithoutLists(input: StatusInput): GameWorkloadStatu
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetFieldsOf(input),
-    newerWorlds: toNewerWorlds(new Worlds(input.planInput).record),
+    newerWorlds: toNewerWorlds(input.plan.worlds.record),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
