@@ -47,6 +47,7 @@ const measurementSchema = z.object({
   startedAt: timestamp.optional().describe('Time at which the measurement started.'),
   finishedAt: timestamp.optional().describe('Time at which the measurement finished. Absent while it is running.'),
   resumeAt: timestamp.optional().describe('Time at which a running measurement, such as a Job, is next checked.'),
+  unschedulable: z.boolean().optional().describe('True while a pod of the Job has had no node for over two minutes.'),
   exitCode: z.int32().optional().describe('Exit code of an `exec` command, unless it was 0.'),
   value: z
     .string()

@@ -232,8 +232,8 @@ const jobProviderSchema = z.object({
   spec: z
     .looseObject({
       template: podTemplateSchema.describe(
-        "Pod template of the Job. A container's `command`, `args` and `env` values may contain `{{ args.NAME }}`. " +
-          '`restartPolicy` defaults to `Never`.',
+        "Pod template of the Job. A container's `command`, `args` and `env` values and a volume's `claimName` may " +
+          'contain `{{ args.NAME }}`, and no other field may. `restartPolicy` defaults to `Never`.',
       ),
     })
     .describe('A standard JobSpec. `ttlSecondsAfterFinished` is not allowed here; set it on the HookTemplate instead.'),

@@ -68,9 +68,9 @@ async function measure(
   const result = await tryProvider(metric, context);
   const nowMs = ports.nowMs();
   if ('pending' in result) {
-    const { pending, againInMs, startedAt } = result;
+    const { pending, againInMs, ...rest } = result;
     const resumeAt = new Date(nowMs + againInMs).toISOString();
-    return { phase: 'Running', message: pending, resumeAt, ...(startedAt !== undefined && { startedAt }) };
+    return { phase: 'Running', message: pending, resumeAt, ...rest };
   }
   const displayValue = formatValue(result);
   const redactedValue = displayValue && secrets.redact(displayValue);

@@ -1,10 +1,11 @@
 /**
- * Renders the Job spec of a hook. Arguments are substituted only in `command`, `args` and `env` values, so they cannot
- * alter the rest of the Job.
+ * Renders the Job spec of a hook. Arguments are substituted only in `command`, `args`, `env` values and the names of
+ * claims, so they cannot alter the rest of the Job.
  */
 import type { JobProvider } from '../../crds/provider.ts';
-import { isFields } from '../util/plain-json.ts';
-import { containerText } from './places/text.ts';
+import { fieldsOf, isFields } from '../util/plain-json.ts';
+import type { Syntax } from './places/place.ts';
+import { containerText, objectName } from './places/text.ts';
 import { templateRenderer } from './template.ts';
 
 type JobSpec = JobProvider['spec'];
@@ -13,13 +14,13 @@ type Container = JobSpec['template']['spec']['containers'][number];
 /** @throws TemplateError */
 export function renderJobSpec(spec: JobSpec, args: ReadonlyMap<string, string>): JobSpec {
   const render = templateRenderer(args);
-  return mapJobTexts(spec, (_path, text) => render(text, containerText));
+  return mapJobTexts(spec, (_path, text, syntax) => render(text, syntax));
 }
 
 /** Applies `transform` to every string that may contain arguments. Paths are relative to `spec`. */
-export function mapJobTexts(spec: JobSpec, transform: (path: string, text: string) => string): JobSpec {
+export function mapJobTexts(spec: JobSpec, transform: Transform): JobSpec {
   const pod = spec.template.spec;
-  const { containers, initContainers } = pod;
+  const { containers, initContainers, volumes } = pod;
   return {
     ...spec,
     template: {
@@ -33,12 +34,21 @@ export function mapJobTexts(spec: JobSpec, transform: (path: string, text: strin
           initContainers.every(isFields) && {
             initContainers: mapContainers(initContainers, 'initContainers', transform),
           }),
+        ...(Array.isArray(volumes) && { volumes: volumes.map((each, index) => mapVolume(each, index, transform)) }),
       },
     },
   };
 }
 
-type Transform = (path: string, text: string) => string;
+type Transform = (path: string, text: string, syntax: Syntax) => string;
+
+function mapVolume(volume: unknown, index: number, transform: Transform): unknown {
+  const claim = fieldsOf(fieldsOf(volume).persistentVolumeClaim);
+  if (typeof claim.claimName !== 'string') return volume;
+  const path = `template.spec.volumes[${index}].persistentVolumeClaim.claimName`;
+  const claimName = transform(path, claim.claimName, objectName);
+  return { ...fieldsOf(volume), persistentVolumeClaim: { ...claim, claimName } };
+}
 
 function mapContainers(containers: Container[], field: string, transform: Transform): Container[] {
   return containers.map((container, index) => mapContainer(container, `template.spec.${field}[${index}]`, transform));
@@ -55,10 +65,12 @@ function mapContainer(container: Container, path: string, transform: Transform):
 }
 
 function mapTexts(texts: unknown[], path: string, transform: Transform): unknown[] {
-  return texts.map((text, index) => (typeof text === 'string' ? transform(`${path}[${index}]`, text) : text));
+  return texts.map((text, index) =>
+    typeof text === 'string' ? transform(`${path}[${index}]`, text, containerText) : text,
+  );
 }
 
 function mapEnvVar(entry: unknown, path: string, transform: Transform): unknown {
   if (typeof entry !== 'object' || entry === null || !('value' in entry)) return entry;
-  return typeof entry.value === 'string' ? { ...entry, value: transform(path, entry.value) } : entry;
+  return typeof entry.value === 'string' ? { ...entry, value: transform(path, entry.value, containerText) } : entry;
 }

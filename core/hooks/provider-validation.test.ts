@@ -17,6 +17,11 @@ const job = (container: object, spec: object = {}): MetricProvider => ({
   } as JobProvider,
 });
 
+const jobOnClaim = (claimName: string): MetricProvider => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
+  return { job: { spec: { template: { spec: { containers: [{ name: 'c', image: 'i' }], volumes } } } } };
+};
+
 describe('accepts valid providers', () => {
   it.each<[string, MetricProvider]>([
     [
@@ -40,6 +45,7 @@ describe('accepts valid providers', () => {
       },
     ],
     ['a Job with arguments', job({ args: ['--to', '{{ args.a }}'], env: [{ name: 'A', value: '{{ args.a }}' }] })],
+    ['a Job on the claim of its pod', jobOnClaim('data-{{ args.PodName }}')],
     ['a Job with template syntax in a non-templated field', job({ image: '{{ x }}' })],
   ])('%s', (_name, provider) => {
     expect(problemsOf(provider, [POD, { name: 'a', value: 'http://v' }])).toEqual([]);
@@ -185,6 +191,25 @@ describe('reports the path of an invalid field', () => {
       { path: `${PROVIDER}.kubernetes`, message: expect.stringContaining('argument PodName') },
     ]);
     expect(validateHookTemplate({ metrics: [{ name: 'm', provider }] })).toEqual([]);
+  });
+
+  it.each(['', '../x', 'A', 'a b', 'a-'])('rejects the value "%s" in the name of a claim', (value) => {
+    expect(problemsOf(jobOnClaim('data-{{ args.a }}'), [{ name: 'a', value }])).toMatchObject([
+      { path: `${PROVIDER}.job.spec.template.spec.volumes[0].persistentVolumeClaim.claimName` },
+    ]);
+  });
+
+  const TAG = '{{args.PodName}}';
+  it.each<[string, MetricProvider]>([
+    ['spec.template.spec.containers[0].image', job({ image: TAG })],
+    ['spec.template.spec.containers[0].env[0].name', job({ env: [{ name: TAG, value: TAG }] })],
+    ['spec.template.spec.containers[0].volumeMounts[0].subPath', job({ volumeMounts: [{ subPath: TAG }] })],
+    ['metadata.annotations.pod', { job: { ...job({}).job!, metadata: { annotations: { pod: TAG } } } }],
+    [`metadata.labels.${TAG}`, { job: { ...job({}).job!, metadata: { labels: { [TAG]: '' } } } }],
+  ])('rejects a template with an argument in %s of a Job', (path, provider) => {
+    expect(validateHookTemplate({ metrics: [{ name: 'm', provider }] })).toEqual([
+      { path: `${PROVIDER}.job.${path}`, message: expect.stringContaining('Cannot contain arguments') },
+    ]);
   });
 
   it('requires a template to declare the arguments of its Job', () => {

@@ -23,8 +23,9 @@ import { isObjectName } from './object-name.ts';
 import { requestBody } from './places/body.ts';
 import type { Syntax } from './places/place.ts';
 import { promql } from './places/promql.ts';
-import { consoleCommand, containerText, headerValue, plainText } from './places/text.ts';
+import { consoleCommand, headerValue, objectName, plainText } from './places/text.ts';
 import { httpUrl } from './places/url.ts';
+import { listTaggedPaths } from './template.ts';
 
 interface ValidationContext extends ArgumentContext {
   path: string;
@@ -137,16 +138,24 @@ function checkKubernetes({ function: verb, fields = [] }: KubernetesProvider, co
   }
 }
 
-function checkJob({ spec }: JobProvider, context: ValidationContext): void {
+function checkJob({ metadata, spec }: JobProvider, context: ValidationContext): void {
   const { path, report } = context;
   if (spec.ttlSecondsAfterFinished !== undefined) {
     const message = 'The Job is kept as long as its HookRun; set ttlSecondsAfterFinished of the HookTemplate.';
     report(`${path}.spec.ttlSecondsAfterFinished`, message);
   }
-  mapJobTexts(spec, (subpath, text) => {
-    checkTemplate(text, { ...context, path: `${path}.spec.${subpath}` }, containerText);
-    return text;
+  const rest = mapJobTexts(spec, (subpath, text, syntax) => {
+    const field = `${path}.spec.${subpath}`;
+    const rendered = checkTemplate(text, { ...context, path: field }, syntax);
+    if (syntax === objectName && rendered !== undefined && !isObjectName(rendered))
+      report(field, 'Must be the name of a PersistentVolumeClaim.');
+    return '';
   });
+  for (const field of listTaggedPaths({ metadata, spec: rest }, path))
+    report(
+      field,
+      "Cannot contain arguments. A Job has them only in command, args, env values and a volume's claimName.",
+    );
 }
 
 function checkExec({ container = '', command = [], timeoutSeconds }: ExecProvider, context: ValidationContext): void {

@@ -1,4 +1,5 @@
 /** Substitutes `{{ args.NAME }}` tags in a single pass, so a value cannot reference another argument. */
+import { fieldsOf } from '../util/plain-json.ts';
 import { type Place, type Syntax, TAG } from './places/place.ts';
 import { plainText } from './places/text.ts';
 import { formOf, hasValidForm } from './pod-arguments.ts';
@@ -79,6 +80,17 @@ export function referencesArgument(fields: object, name: string): boolean {
   });
   const tags = texts.flatMap((text) => text.split('{{').slice(1));
   return tags.some((tag) => tag.split('}}')[0]?.trim() === PREFIX + name);
+}
+
+const ARGUMENT_TAG = /\{\{\s*args\./;
+
+/** The paths of the texts and keys in `value` that have a tag for an argument. Other tags may be those of another tool. */
+export function listTaggedPaths(value: unknown, path: string): string[] {
+  if (typeof value === 'string') return ARGUMENT_TAG.test(value) ? [path] : [];
+  if (Array.isArray(value)) return value.flatMap((item, index) => listTaggedPaths(item, `${path}[${index}]`));
+  return Object.entries(fieldsOf(value)).flatMap(([key, item]) =>
+    ARGUMENT_TAG.test(key) ? `${path}.${key}` : listTaggedPaths(item, `${path}.${key}`),
+  );
 }
 
 function parseTemplate(text: string): { head: string; tags: Tag[] } {

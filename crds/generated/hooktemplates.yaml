@@ -819,7 +819,7 @@ spec:
                                     type: object
                                     required:
                                       - spec
-                                    description: Pod template of the Job. A container's `command`, `args` and `env` values may contain `{{ args.NAME }}`. `restartPolicy` defaults to `Never`.
+                                    description: Pod template of the Job. A container's `command`, `args` and `env` values and a volume's `claimName` may contain `{{ args.NAME }}`, and no other field may. `restartPolicy` defaults to `Never`.
                                     properties:
                                       metadata:
                                         description: Metadata of the pods.

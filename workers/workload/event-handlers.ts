@@ -9,16 +9,18 @@ import {
   WORKLOAD_KINDS,
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
+import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { offersPods } from '../../core/claims/offer.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { describeUnschedulableJob } from '../../core/hooks/unschedulable.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
-import { hasController } from '../../core/util/ownership.ts';
+import { controllerOf, hasController } from '../../core/util/ownership.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -151,11 +153,20 @@ function onPrewarmProgress(queue: EventQueue, change: StoreChange<ControllerRevi
 
 /** A workload waits for a result, or for the deletion of a HookRun that has not succeeded. */
 function onHookRunChange(queue: EventQueue, stores: Stores, change: StoreChange<HookRun>): void {
-  const owner = ownerKey(change.object);
+  const owner = ownerKey(change.object) ?? findWorkloadOfStuckRemoval(stores, change);
   if (owner === undefined || !hasChanged(change, hookRunProjection)) return;
   const phase = change.object.status?.phase;
   const isAwaited = change.kind === 'deleted' ? phase !== 'Successful' : isTerminal(phase);
   queue.enqueue(owner, 'hook', isAwaited ? classifyNewWork(stores, change.object) : 'recurring');
+}
+
+/** The HookRun of an eviction or a deletion belongs to its pod. The workload only reports its Job. */
+function findWorkloadOfStuckRemoval(stores: Stores, change: StoreChange<HookRun>): ReturnType<typeof ownerKey> {
+  const { object: run } = change;
+  const before = change.kind === 'modified' ? describeUnschedulableJob(change.previous) : undefined;
+  if (!isRemovalRun(run) || describeUnschedulableJob(run) === before) return undefined;
+  const pod = stores.pods.get({ namespace: run.metadata.namespace, name: controllerOf(run)?.name ?? '' });
+  return pod && ownerKey(pod);
 }
 
 /** A workload may be waiting for a HookTemplate to be created or fixed. */

@@ -8,6 +8,7 @@ import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { describeSteps } from '../../core/game-stop/hook-step.ts';
 import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
+import { describeUnschedulableJob } from '../../core/hooks/unschedulable.ts';
 import { refusedAtMs } from '../../core/players/drain.ts';
 import { recordedHoldsOf } from '../../core/pods/held-ordinals.ts';
 import { restartRejectionOf } from '../../core/pods/in-place/admission.ts';
@@ -126,6 +127,7 @@ export const hookRunProjection = (run: HookRun): string =>
     run.status?.phase,
     findUnansweredMetric(run)?.name,
     getsNoAnswers(run),
+    describeUnschedulableJob(run),
     describeSteps(run.status),
   ]);
 

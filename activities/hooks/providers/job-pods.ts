@@ -1,6 +1,7 @@
 /** The pods of a hook's Job. The containers of its template decide, whatever a webhook has added. */
+import { examinePod } from '../../../core/outcome/pod-trouble.ts';
 import { initContainersOf } from '../../../core/pods/containers.ts';
-import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
+import { isActive, isScheduled, isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
 import { withoutInjected } from '../../../core/pods/without-injected.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import type { KubernetesObject, Pod, PodSpec } from '../../../crds/kubernetes.ts';
@@ -62,6 +63,12 @@ export function hasHiddenSuccess({ spec }: Job, jobPods: JobPod[]): boolean {
   const needed = Number(spec.completions ?? spec.parallelism ?? 1);
   return succeeded.some(({ stored }) => stored.status?.phase === 'Failed') && done.size >= needed;
 }
+
+/** The scheduler's message, once a game's pod would need attention for it. Until then, an autoscaler may add a node. */
+export const findUnschedulable = (jobPods: JobPod[], { ports }: ProviderContext): string | undefined =>
+  jobPods
+    .flatMap(({ stored }) => (isActive(stored) && !isScheduled(stored) ? examinePod(stored) : []))
+    .find(({ dueAtMs }) => dueAtMs <= ports.nowMs())?.message;
 
 /** Why the API server refuses the Job's pods. Kubernetes reports that only in events. */
 export async function findRefusal({ metadata }: Job, { ports, signal }: ProviderContext): Promise<string | undefined> {

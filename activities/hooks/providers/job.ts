@@ -14,7 +14,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { jobs, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { describeJobEnd } from './job-log.ts';
-import { endFinishedPods, findRefusal, hasHiddenSuccess, listJobPods } from './job-pods.ts';
+import { endFinishedPods, findRefusal, findUnschedulable, hasHiddenSuccess, listJobPods } from './job-pods.ts';
 import {
   type Job,
   type MeasuredRun,
@@ -208,6 +208,8 @@ async function evaluateJob(job: Job, provider: JobProvider, context: ProviderCon
     throw new ProviderError(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
   }
   if (outcome === undefined) {
+    const stuck = findUnschedulable(jobPods, context);
+    if (stuck) return { ...pollAgain(`is waiting for Job ${name}. ${stuck}`, createdAt(job)), unschedulable: true };
     const refusal = jobPods.length === 0 ? await findRefusal(job, context) : undefined;
     const progress = refusal === undefined ? describeProgress(job) : `, whose pod was rejected: ${refusal}`;
     return pollAgain(`is waiting for Job ${name}${progress}`, createdAt(job));
@@ -241,6 +243,6 @@ function describeProgress({ status: { active = 0, failed = 0 } = {} }: Job): str
 
 const createdAt = ({ metadata }: Job) => metadata.creationTimestamp;
 
-function pollAgain(pending: string, startedAt: string | undefined): ProviderResult {
+function pollAgain(pending: string, startedAt: string | undefined): Extract<ProviderResult, { pending: string }> {
   return { pending, againInMs: POLL_INTERVAL_MS, ...(startedAt !== undefined && { startedAt }) };
 }

@@ -28,7 +28,7 @@ export type ProviderResult =
       exitCode?: number;
       startedAt?: string;
     }
-  | { pending: string; againInMs: number; startedAt?: string };
+  | { pending: string; againInMs: number; startedAt?: string; unschedulable?: true };
 
 /** A measurement could not be taken. `field` is the path of the responsible field, relative to the metric. */
 export class ProviderError extends Error {

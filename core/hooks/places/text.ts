@@ -7,6 +7,10 @@ const IN_HEADER = only(/^[\t\P{Cc}]*$/u, 'has a line break or another control ch
 
 export const headerValue: Syntax = (outline) => everywhere(outline, IN_HEADER);
 
+const IN_NAME = only(/^[a-z0-9.-]+$/, 'is empty, or has a character that the name of an object cannot hold');
+
+export const objectName: Syntax = (outline) => everywhere(outline, IN_NAME);
+
 /** In a game's console, these characters end a command or change where its quotes end. */
 const IN_CONSOLE = only(
   /^(?:\t|[^;"\\\p{Cc}])*$/u,

@@ -1,5 +1,6 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
 
+import { describeUnschedulableJob } from '../../hooks/unschedulable.ts';
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
@@ -30,6 +31,7 @@ export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[]
     ...streaks,
     ...checkSilence(snapshot),
     checkPods(snapshot, isReached),
+    checkHookJobs(snapshot),
     checkReopened(snapshot),
   ];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
@@ -50,6 +52,12 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
     if (Number.isNaN(dueAtMs)) return [];
     return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
   });
+}
+
+function checkHookJobs({ input, withRemovalHook }: PlanSnapshot): PodTrouble {
+  const runs = [...input.hookRuns, ...withRemovalHook.flatMap(({ pod }) => input.listRemovalRuns?.(pod) ?? [])];
+  const [message] = runs.flatMap((run) => describeUnschedulableJob(run) ?? []).sort();
+  return message === undefined ? {} : { trouble: { reason: 'PodsUnschedulable', message: toSummary(message) } };
 }
 
 function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {

@@ -4862,7 +4862,7 @@ spec:
                                     type: object
                                     required:
                                       - spec
-                                    description: Pod template of the Job. A container's `command`, `args` and `env` values may contain `{{ args.NAME }}`. `restartPolicy` defaults to `Never`.
+                                    description: Pod template of the Job. A container's `command`, `args` and `env` values and a volume's `claimName` may contain `{{ args.NAME }}`, and no other field may. `restartPolicy` defaults to `Never`.
                                     properties:
                                       metadata:
                                         description: Metadata of the pods.
@@ -5861,7 +5861,7 @@ spec:
                                     type: object
                                     required:
                                       - spec
-                                    description: Pod template of the Job. A container's `command`, `args` and `env` values may contain `{{ args.NAME }}`. `restartPolicy` defaults to `Never`.
+                                    description: Pod template of the Job. A container's `command`, `args` and `env` values and a volume's `claimName` may contain `{{ args.NAME }}`, and no other field may. `restartPolicy` defaults to `Never`.
                                     properties:
                                       metadata:
                                         description: Metadata of the pods.
@@ -6127,6 +6127,9 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
+                            unschedulable:
+                              description: True while a pod of the Job has had no node for over two minutes.
+                              type: boolean
                             exitCode:
                               description: Exit code of an `exec` command, unless it was 0.
                               type: integer

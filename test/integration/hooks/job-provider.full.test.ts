@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Job } from '../../../activities/hooks/providers/types.ts';
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
+import { STUCK_AFTER_MS } from '../../../core/outcome/pod-trouble.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { jobs, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
@@ -116,6 +117,39 @@ describe('a Job', () => {
       startedAt: job?.metadata.creationTimestamp,
     });
     expect(logs.requestedPaths.at(-1)).toContain('tailLines=5');
+  });
+
+  test("mounts the claim of the hook's pod, and reports a pod that has waited two minutes for a node", async () => {
+    const run = await cluster.createRun('backup');
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-{{ args.PodName }}' } }];
+    const provider = {
+      job: { spec: { template: { spec: { containers: [{ name: 'copy', image: 'copy:1' }], volumes } } } },
+    };
+    const measure = () => cluster.measure(provider, { run, arguments: { PodName: 'world-0' } });
+    await measure();
+    const pod = await podOf('backup');
+    expect(pod).toMatchObject({
+      spec: {
+        volumes: expect.arrayContaining([{ name: 'data', persistentVolumeClaim: { claimName: 'data-world-0' } }]),
+      },
+    });
+    expect(await measure()).not.toHaveProperty('unschedulable');
+    const message = 'persistentvolumeclaim "data-world-0" not found';
+    const lastTransitionTime = new Date(Date.now() - STUCK_AFTER_MS).toISOString();
+    const conditions = [
+      { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message, lastTransitionTime },
+    ];
+    await cluster.client.patch(
+      PODS,
+      pod.metadata,
+      { kind: 'merge', body: { status: { conditions } } },
+      { subresource: 'status' },
+    );
+    expect(await measure()).toMatchObject({
+      phase: 'Running',
+      unschedulable: true,
+      message: expect.stringContaining(`Pod ${pod.metadata.name} cannot be scheduled: ${message}`),
+    });
   });
 
   test('that fails is Failed, with its exit code and a log tail with Secrets redacted', async () => {
