@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { aLockedPod } from '../../test/support/fixtures/world-locks.ts';
+import { STARTING_AFTER_MS } from '../outcome/pod-trouble.ts';
 import { type Creator, describeStartWait, findNeighborWait, findVolumeWait } from './start-wait.ts';
 
 const aSet = (spec: object = {}, kind = 'GameStatefulSet'): Creator =>
@@ -14,7 +15,10 @@ const aSet = (spec: object = {}, kind = 'GameStatefulSet'): Creator =>
 const taints = [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule', timeAdded: iso(NOW) }];
 const DRAINED = { metadata: { name: 'node-1' }, spec: { taints } };
 
-/** One letter for each ordinal: ready, crashed, unscheduled, Unscheduled since before the drain, or missing. */
+/**
+ * One letter for each ordinal: ready, crashed, unscheduled, Unscheduled since before the drain, starting since the drain,
+ * terminating, or missing.
+ */
 const podsOf = (states: string): Pod[] =>
   states.split('').flatMap((state, ordinal) => {
     const conditions: Condition[] = [{ type: 'Ready', status: state === 'r' ? 'True' : 'False' }];
@@ -22,7 +26,11 @@ const podsOf = (states: string): Pod[] =>
     return state === '-'
       ? []
       : {
-          metadata: { name: `world-${ordinal}`, creationTimestamp: iso(state === 'u' ? NOW : NOW - 3_600_000) },
+          metadata: {
+            name: `world-${ordinal}`,
+            creationTimestamp: iso('us'.includes(state) ? NOW : NOW - 3_600_000),
+            ...(state === 't' && { deletionTimestamp: iso(NOW) }),
+          },
           spec,
           status: { conditions },
         };
@@ -40,8 +48,23 @@ test.each([
   ['an unscheduled neighbor', aSet(), 'u-r', false, true],
   ['a neighbor that the drain has left without a node', aSet(), 'u-r', true, false],
   ['a neighbor that had no node before the drain', aSet(), 'U-r', true, true],
+  ['a crashed neighbor above one that the drain has left without a node', aSet(), 'ucr', true, true],
+  ['a crashed neighbor in a drain', aSet(), 'crr', true, true],
+  ['a neighbor that the drain is stopping', aSet(), 'ttr', true, false],
+  ['a neighbor that is starting after its eviction', aSet(), 's-r', true, false],
+  ['a neighbor that is starting, without a drain', aSet(), 's-r', false, true],
+  ['players, and a neighbor that the drain is stopping', aSet({ players: {} }), 'trr', true, true],
+  ['players, and a neighbor that is starting after its eviction', aSet({ players: {} }), 's-r', true, true],
+  ['a guard, and a neighbor that the drain is stopping', aSet({}, 'StatefulSet'), 'trr', true, true],
 ])('whether the stop of world-2 waits, with %s', (_, set, states, isDrain, waits) => {
-  expect(findNeighborWait(set, 'world-2', podsOf(states), isDrain ? DRAINED : undefined) !== undefined).toBe(waits);
+  expect(
+    findNeighborWait(set, 'world-2', podsOf(states), isDrain ? { node: DRAINED, nowMs: NOW } : undefined) !== undefined,
+  ).toBe(waits);
+});
+
+test('a drain waits for a neighbor that it has restarted once that start is overdue', () => {
+  const drain = { node: DRAINED, nowMs: NOW + STARTING_AFTER_MS };
+  expect(findNeighborWait(aSet(), 'world-2', podsOf('s-r'), drain)?.reason).toBe('WaitsForNeighbor');
 });
 
 test.each([

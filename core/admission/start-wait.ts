@@ -11,7 +11,8 @@ import { deploymentNameOf } from '../deployment/replica-sets.ts';
 import { resolveReplicas } from '../kinds.ts';
 import { examinePod } from '../outcome/pod-trouble.ts';
 import { firstOrdinals, ordinalPodName } from '../pods/ordinals.ts';
-import { hasLeftServices, isActive, isReady, isScheduled } from '../pods/predicates.ts';
+import { hasLeftServices, isActive, isReady, isScheduled, isTerminating } from '../pods/predicates.ts';
+import { holdsUpDrains } from '../pods/protected.ts';
 import { volumesWithClaims } from '../pods/volume-claims.ts';
 import { holds, isLeaving, type PodDraft, SHARING_FIX, takeoverEndMs } from '../pods/world-lock.ts';
 import { describeWorld, hasWorld, listWorlds, type World } from '../pods/worlds.ts';
@@ -71,15 +72,40 @@ interface Gap {
   waiting: string[];
 }
 
-/** The lowest ordinal that is not up. Under OrderedReady, no pod is created above it. */
-function findGap(creator: Creator, pods: readonly Pod[]): Gap | undefined {
+interface Drain {
+  node: Node;
+  nowMs: number;
+}
+
+/**
+ * A neighbor that this drain has left without a node may wait for the very uncordon that follows it. A workload without
+ * players or a hook has not asked drains to wait, so they also pass a neighbor that they are restarting, until that is overdue.
+ */
+function mayPass(creator: Creator, pod: Pod, { node, nowMs }: Drain): boolean {
+  const cordon = node.spec?.taints?.find(({ key }) => key === CORDON_TAINT);
+  const isOlder = parseTimestampMs(pod.metadata.creationTimestamp) < parseTimestampMs(cordon?.timeAdded);
+  if (isActive(pod) && !isScheduled(pod)) return !isOlder;
+  if (!isGame(creator) || holdsUpDrains(creator)) return false;
+  if (isTerminating(pod)) return pod.spec.nodeName === node.metadata.name;
+  const { reason, dueAtMs } = examinePod(pod);
+  return isActive(pod) && !isOlder && reason === 'PodsNotReady' && nowMs < dueAtMs;
+}
+
+/** The lowest ordinal that is not up, and that the drain may not pass. Under OrderedReady, no pod is created above it. */
+function findGap(creator: Creator, pods: readonly Pod[], drain?: Drain): Gap | undefined {
   if (!isOrderedSet(creator)) return undefined;
-  const byName = new Map(pods.filter(isActive).map((pod) => [pod.metadata.name, pod]));
-  const isUp = (pod?: Pod): boolean => pod !== undefined && (isReady(pod) || hasLeftServices(pod));
+  const byName = new Map(pods.map((pod) => [pod.metadata.name, pod]));
   const names = listPodNames(creator);
-  const index = names.findIndex((name) => !isUp(byName.get(name)));
-  const name = names[index];
-  return name === undefined ? undefined : { name, pod: byName.get(name), waiting: names.slice(index + 1) };
+  let hasPassed = false;
+  for (const [index, name] of names.entries()) {
+    const found = byName.get(name);
+    const pod = found && isActive(found) ? found : undefined;
+    // A pod that is missing above a passed one only waits for that.
+    if (pod ? isReady(pod) || hasLeftServices(pod) : hasPassed) continue;
+    if (!(drain && found && mayPass(creator, found, drain))) return { name, pod, waiting: names.slice(index + 1) };
+    hasPassed = true;
+  }
+  return undefined;
 }
 
 function describeGap(creator: Creator, gap: Gap, name: string): StartWait {
@@ -90,22 +116,15 @@ function describeGap(creator: Creator, gap: Gap, name: string): StartWait {
   };
 }
 
-/** A neighbor that this drain has left without a node may wait for the very uncordon that follows it. */
-function holdsUp({ waiting, pod }: Gap, name: string, drained: Node | undefined): boolean {
-  const cordon = drained?.spec?.taints?.find(({ key }) => key === CORDON_TAINT);
-  const isOlder = parseTimestampMs(pod?.metadata.creationTimestamp) < parseTimestampMs(cordon?.timeAdded);
-  return waiting.includes(name) && (drained === undefined || pod === undefined || isScheduled(pod) || isOlder);
-}
-
-/** `pods` are those of the workload. `drained` is the server's node, if a drain stops it. */
+/** `pods` are those of the workload. `drain` is that of the server's node, if it stops the server. */
 export function findNeighborWait(
   creator: Creator,
   name: string,
   pods: readonly Pod[],
-  drained: Node | undefined,
+  drain?: Drain,
 ): StartWait | undefined {
-  const gap = findGap(creator, pods);
-  return gap && holdsUp(gap, name, drained) ? describeGap(creator, gap, name) : undefined;
+  const gap = findGap(creator, pods, drain);
+  return gap?.waiting.includes(name) ? describeGap(creator, gap, name) : undefined;
 }
 
 /** Returns the pods that may have a lock on the world. */
@@ -149,12 +168,17 @@ export function describeStartWait(creator: Creator, pods: readonly Pod[], around
   }
   const gap = findGap(creator, pods);
   if (gap === undefined) return undefined;
-  const stopping = pods.find((pod) => {
-    const drained = around.findDrainedNode(pod);
-    return (isRestartRequested(pod) || drained) && mustComeBack(pod) && holdsUp(gap, pod.metadata.name, drained);
-  });
+  const gapsByNode = new Map<Node, Gap | undefined>();
+  for (const pod of pods) {
+    const node = around.findDrainedNode(pod);
+    if (!(isRestartRequested(pod) || node) || !mustComeBack(pod)) continue;
+    const own = node
+      ? gapsByNode.getOrInsertComputed(node, () => findGap(creator, pods, { node, nowMs: around.nowMs }))
+      : gap;
+    if (own?.waiting.includes(pod.metadata.name)) return describeGap(creator, own, pod.metadata.name);
+  }
   const existing = new Set(pods.map(({ metadata }) => metadata.name));
   const isStuck = gap.pod !== undefined && examinePod(gap.pod).dueAtMs <= around.nowMs;
-  const name = stopping?.metadata.name ?? (isStuck ? gap.waiting.find((each) => !existing.has(each)) : undefined);
+  const name = isStuck ? gap.waiting.find((each) => !existing.has(each)) : undefined;
   return name === undefined ? undefined : describeGap(creator, gap, name);
 }

@@ -41,7 +41,8 @@ export async function judgeNextStart(
   const own = formatLabelSelector(creator.spec.selector);
   const neighbors = isOrderedSet(creator) ? await list(own) : [];
   const locked = hasWorld(pod) ? await list(SHARED_VOLUME_LABEL) : [];
-  const wait = findNeighborWait(creator, name, neighbors, drained) ?? findVolumeWait(creator, name, () => locked);
+  const drain = drained && { node: drained, nowMs: stop.nowMs };
+  const wait = findNeighborWait(creator, name, neighbors, drain) ?? findVolumeWait(creator, name, () => locked);
   if (wait === undefined) return undefined;
   const message = `Pod ${name} would not come back. ${wait.message} To stop it anyway, even with players: ${describeForce(pod, requester)}`;
   // `kubectl drain --dry-run=server` would retry a refusal forever.

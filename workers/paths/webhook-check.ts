@@ -6,7 +6,7 @@ import type { RecorderPorts } from '../../activities/ports.ts';
 import { DOCTOR_PROBE, EVICTION_WEBHOOK_TIMEOUT_MS, GAME_PROBE } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { ADMISSION_PODS, explainWebhookFailure } from '../../core/paths/findings.ts';
-import { holdsUpDrains } from '../../core/pods/protected.ts';
+import { hasEvictionsReviewed } from '../../core/pods/protected.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { ApiError } from '../../kubernetes/errors.ts';
 import { tryEviction } from '../../kubernetes/eviction.ts';
@@ -71,7 +71,7 @@ export class WebhookCheck {
 
   /** Whether a drain would call the webhook for the workload's pods. */
   covers = (workload: WorkloadOrGuard): boolean =>
-    holdsUpDrains(workload) && !this.#uncovered.has(workload.metadata.namespace);
+    hasEvictionsReviewed(workload) && !this.#uncovered.has(workload.metadata.namespace);
 
   /** The cause and the remedy. Only a second failure is worth a write to every status. */
   explainFailure(workload: WorkloadOrGuard): string | undefined {
@@ -104,7 +104,7 @@ export class WebhookCheck {
   /** Those whose turn it is, and at least one that the webhook covers. */
   #chooseWorkloads(): WorkloadOrGuard[] {
     const { nowMs } = this.#ports;
-    const all = listWorkloadsAndGuards(this.#ports).filter(holdsUpDrains);
+    const all = listWorkloadsAndGuards(this.#ports).filter(hasEvictionsReviewed);
     const turnOf = ({ metadata }: WorkloadOrGuard): Turn =>
       this.#turns.get(metadata.uid) ?? { atMs: Number.MIN_SAFE_INTEGER };
     this.#turns = new Map(all.map((workload) => [workload.metadata.uid, turnOf(workload)]));

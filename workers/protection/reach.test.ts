@@ -9,6 +9,7 @@ import { ObjectStore } from '../../kubernetes/store.ts';
 import type { StoreFeed } from '../../kubernetes/store-feed.ts';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { GUARDED_POD_INDEXES } from '../players/servers.ts';
 import { WebhookReach } from './reach.ts';
@@ -66,6 +67,20 @@ function lead(stored: Record<string, string[]> | undefined, unread: string[] = [
     },
   };
 }
+
+test.each([
+  ['OrderedReady worlds', {}, ['us/world-0']],
+  ['Parallel worlds', { podManagementPolicy: 'Parallel' }, []],
+  ['one world', { replicas: 1 }, []],
+  ['no world', { volumeClaimTemplates: [] }, []],
+])('without players or a hook, whether a GameStatefulSet with %s is held', async (_, changes, held) => {
+  const { cluster, heldAfter } = lead({});
+  const set = aGameStatefulSet({ replicas: 2, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
+  Object.assign(set.spec.template.spec.containers[0]!, { volumeMounts: [{ name: 'data', mountPath: '/data' }] });
+  const metadata = { namespace: 'us', name: 'world', uid: 'world' };
+  cluster.put('gamestatefulsets', { ...set, metadata, spec: { ...set.spec, ...changes } } as typeof set);
+  expect(await heldAfter(1_000)).toEqual(held);
+});
 
 test('the pods of a workload are held for as long as it has something to wait for, whatever their names', async () => {
   const { cluster, put, heldAfter } = lead(undefined);

@@ -3,7 +3,7 @@
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { isClaimed } from '../../core/claims/claim.ts';
-import { holdsUpDrains } from '../../core/pods/protected.ts';
+import { hasEvictionsReviewed } from '../../core/pods/protected.ts';
 import { exactly, podNamesOf, toRegExp } from '../../core/protection/pod-names.ts';
 import {
   EVERY_POD,
@@ -130,7 +130,7 @@ export class WebhookReach {
     for (const workload of listCachedWorkloads(stores)) {
       const [{ kind, metadata }, servers] = [workload, listServers(this.#ports, workload)];
       // A claim outlasts `spec.fleet`.
-      if (holdsUpDrains(workload) || servers.some(isClaimed))
+      if (hasEvictionsReviewed(workload) || servers.some(isClaimed))
         addNames(metadata.namespace, [podNamesOf(kind, metadata)], servers);
     }
     for (const [namespace, guards] of Map.groupBy(guardStores.guards.list(), ({ metadata }) => metadata.namespace)) {

@@ -2,14 +2,17 @@
 import { beforeAll, expect, test } from 'vitest';
 import { hasFinalizer } from '../../../core/deletion/finalizer.ts';
 import { isActive, isReady } from '../../../core/pods/predicates.ts';
+import { toRegExp } from '../../../core/protection/pod-names.ts';
+import { readLists } from '../../../core/protection/reach.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import {
   API_VERSION,
+  EVICTION_WEBHOOK,
   HOLDFAST_API_VERSION,
   LOCKED_WORLDS_ANNOTATION,
   SHARES_WORLDS_ANNOTATION,
 } from '../../../crds/api.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Pod, Webhook } from '../../../crds/kubernetes.ts';
 import { eventually } from '../../support/eventually.ts';
 import { runDoctor } from '../cli/doctor-fixture.ts';
 import { renderChart } from '../install/render-chart.ts';
@@ -178,6 +181,22 @@ test.concurrent.each(['GameStatefulSet', 'StatefulSet'])(
     await poll(() => world.condition('StartBlocked')).toEqual(undefined);
   },
 );
+
+test.concurrent('a set without players or a hook is evicted at once, unless a lower world has crashed', async () => {
+  const world = await install('GameStatefulSet', 'plain', { spec: { replicas: 3 }, hasPlayers: false });
+  await world.ready(3);
+  expect(await evict('plain-2')).toContain('Success');
+  await world.ready(3);
+  await cluster.kubectl('set', 'image', 'pod/plain-0', 'game=game:404');
+  await world.ready(2);
+  expect(await evict('plain-2')).toContain('would not come back');
+  // The other webhook would review it too while the namespace has servers, but fails open.
+  const { webhooks } = await cluster.get('validatingwebhookconfiguration/holdfast');
+  const named = readLists((webhooks as Webhook[]).find(({ name }) => name === EVICTION_WEBHOOK))?.get('default');
+  expect(toRegExp(named ?? []).test('plain-2')).toBe(true);
+  await cluster.kubectl('annotate', 'pod/plain-2', 'holdfast.dev/allow-removal=true');
+  expect(await evict('plain-2')).toContain('Success');
+});
 
 test('a drain, the status and the doctor name the worlds that stay on the node', async () => {
   const createVolume = async (name: string, key: string, value: string) => {

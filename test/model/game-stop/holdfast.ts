@@ -17,7 +17,7 @@ import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/
 import { preconditions } from '../../../core/pods/in-place/patches.ts';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
-import { holdsUpDrains } from '../../../core/pods/protected.ts';
+import { hasEvictionsReviewed } from '../../../core/pods/protected.ts';
 import { toNewerWorlds } from '../../../core/pods/world-record.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
@@ -27,7 +27,6 @@ import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
 import type { Saves } from '../../../core/workload/plan/failed-starts/types.ts';
 import type { HookCommandState, Move, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { planGameLock } from '../../../core/workload/plan/volume-wait.ts';
-import { Worlds } from '../../../core/workload/plan/worlds.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -264,7 +263,7 @@ export class Holdfast {
     // A pod without a node is no part of the drain.
     const drain = pod.spec.nodeName && draw.removal === 'drain' ? this.#world.drain : {};
     drain.askedAtMs ??= api.nowMs;
-    const isReviewed = user ? isDeletionReviewed(read()) : holdsUpDrains(this.workload);
+    const isReviewed = user ? isDeletionReviewed(read()) : hasEvictionsReviewed(this.workload);
     const judged = read();
     this.#begin('eviction');
     this.isUnreviewed = !isReviewed;
@@ -429,13 +428,13 @@ export class Holdfast {
   }
 
   /** The part of the status that the outage mode and later plans read. A busy workflow skips some status writes. */
-  #report(input: PlanInput, { counts, resolved }: Plan): void {
+  #report(input: PlanInput, { counts, resolved, worlds }: Plan): void {
     const { api, volumes } = this.#world;
     if (volumes.random.chance(0.3)) return;
     const reason = this.isAbortAutomatic ? 'PausedForWorlds' : 'PausedByUser';
     const status = {
       ...this.workload.status,
-      newerWorlds: toNewerWorlds(new Worlds(input).record),
+      newerWorlds: toNewerWorlds(worlds.record),
       updatedReplicas: counts.updated,
       updateStrategy: { partition: resolved.partition },
       pauseConditions: input.allowance?.paused ? [{ reason }] : [],
